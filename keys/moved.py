@@ -1,37 +1,73 @@
-"""Former names of modules, for programs written against them: `import ledger.store` gives `ledger.entries.ledger`.
+"""Released names that have moved: `import ledger.store` gives `ledger.entries.ledger`. The table is `moved.txt`.
 
-It is the same module object, so what it holds is the same too. What has left a module since, or has another name there,
-is put back under its former name (`NAME`: `MODULE:NAME`) as soon as somebody imports the module by its former name.
+A module that moved whole is the same object under both names. A module that was dissolved is put together from
+its rows. A module that kept its name and lost some of its content calls `keep_moved_names(__name__)`.
+The table is read only when a program asks for a name that is not there.
 """
 
 import sys
 from collections.abc import Mapping, Sequence
+from functools import cache
 from importlib import import_module
 from importlib.machinery import ModuleSpec
 from types import CodeType, ModuleType
 from typing import Any, cast
 
-_modules: dict[str, str] = {}
-_names: dict[str, Mapping[str, str]] = {}
+_FLOORS = ("keys.", "protocol.", "ledger.", "node.", "sim.")
+_modules: dict[str, str] = {}  # released module -> today's
+_names: dict[str, dict[str, str]] = {}  # released module -> released name -> "module:name"
 
 
 def keep_former_names(package: str, modules: Mapping[str, str], names: Mapping[str, Mapping[str, str]]) -> None:
-    """Let modules of `package` be found under former names as well.
+    """Add rows to the table.
 
     modules: former name -> today's, both below the package. names: former module -> former name -> "module:name".
     """
     _modules.update({f"{package}.{former}": f"{package}.{now}" for former, now in modules.items()})
-    _names.update({f"{package}.{former}": moved for former, moved in names.items()})
+    _names.update({f"{package}.{former}": dict(moved) for former, moved in names.items()})
+
+
+def keep_moved_names(module: str) -> None:
+    """Let a loaded module look up in the table the names that it no longer has."""
+
+    def look_up(name: str) -> object:
+        if name.startswith("_") or name not in table()[1].get(module, ()):
+            raise AttributeError(f"module {module!r} has no attribute {name!r}")
+        return _load(_names[module][name])
+
+    vars(sys.modules[module])["__getattr__"] = look_up
+
+
+@cache
+def table() -> tuple[Mapping[str, str], Mapping[str, Mapping[str, str]]]:
+    """The modules that moved whole, and the single names that moved."""
+    from pathlib import Path  # not above: most programs ask for no former name
+
+    for line in Path(__file__).with_name("moved.txt").read_text("utf-8").splitlines():
+        if not line.startswith("#"):
+            former, today, *names = line.split()
+            if not names:
+                _modules[former] = today
+            for name in names:
+                _names.setdefault(former, {})[name.partition("=")[0]] = f"{today}:{name.rpartition('=')[2]}"
+    return _modules, _names
+
+
+def _load(place: str) -> object:
+    module, _, name = place.partition(":")
+    return getattr(import_module(module), name)
 
 
 class _Moved:
     """Finds and loads a module under its former name. No subclass of importlib.abc, which takes long to import."""
 
     def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
-        if name not in _modules:
+        if name.startswith(_FLOORS):
+            table()
+        if name not in _modules and name not in _names:
             return None
-        spec, today = ModuleSpec(name, cast("Any", self)), _spec(_modules[name])
-        if today is not None:  # for what runs with `python -m` and looks for its file
+        spec = ModuleSpec(name, cast("Any", self))
+        if name in _modules and (today := _spec(_modules[name])):  # for `python -m`, which looks for the file
             spec.origin, spec.has_location = today.origin, today.has_location
         return spec
 
@@ -40,10 +76,10 @@ class _Moved:
 
     def exec_module(self, module: ModuleType) -> None:
         former = module.__name__
-        today = sys.modules[former] = import_module(_modules[former])
+        if former in _modules:
+            module = sys.modules[former] = import_module(_modules[former])
         for name, place in _names.get(former, {}).items():
-            where, _, known = place.partition(":")
-            setattr(today, name, getattr(import_module(where), known))
+            setattr(module, name, _load(place))
 
     def get_code(self, name: str) -> CodeType | None:
         """For `python -m` with a former name."""

@@ -10,9 +10,7 @@ from pathlib import Path
 
 import pytest
 
-import ledger
-import node
-import protocol
+from keys.moved import table
 from tests.public_names import parameters
 
 MODULES = {}
@@ -56,10 +54,11 @@ def test_a_new_argument_may_only_be_one_that_can_be_left_out(now, then, fits):
     assert accepts(now, then) is fits
 
 
-@pytest.mark.parametrize("package", [protocol, ledger, node])
-def test_former_name_is_the_same_module(package):
-    for former, now in package._MOVED.items():
-        assert import_module(f"{package.__name__}.{former}") is import_module(f"{package.__name__}.{now}")
+def test_former_name_is_the_same_module():
+    modules, _names = table()
+    assert modules["ledger.store"] == "ledger.entries.ledger"
+    for former, now in modules.items():
+        assert import_module(former) is import_module(now)
 
 
 def test_former_name_runs_as_a_program():
