@@ -2,7 +2,8 @@
 
 One verifier decides everywhere, because verifiers that disagree would split the ledger. libsodium refuses
 small-order and non-canonical public keys and R, and non-canonical S; which of the published edge cases it
-accepts is pinned in tests/unit/test_signing.py, and the telling ones are tried when this is imported (`pinned.py`).
+accepts is pinned in tests/unit/test_signing.py, and the telling ones are tried when this is imported
+(`edge_signatures.py`).
 """
 
 from collections.abc import Callable, Iterable
@@ -18,7 +19,7 @@ from nacl.bindings import (
 )
 from nacl.exceptions import BadSignatureError, CryptoError
 
-from keys.pinned import check_verifier
+from keys.edge_signatures import check_verifier
 
 PublicKey = NewType("PublicKey", bytes)  # 32 bytes
 Signature = NewType("Signature", bytes)  # 64 bytes

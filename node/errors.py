@@ -5,7 +5,7 @@ from typing import cast
 
 from keys import errors
 from keys.errors import AdmissionError, FormatError, HamkorError, LocalError
-from keys.told import joined, parted, told
+from keys.translatable import joined, parted, told
 from protocol.codec import Value
 
 

@@ -11,7 +11,7 @@ import os
 from pathlib import Path
 from typing import Final
 
-from keys.told import Told, filled
+from keys.translatable import Told, filled
 
 LANGUAGES: Final = ("en", "uz", "ru")
 _FOLDER: Final = Path(__file__).parent / "locale"

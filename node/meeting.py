@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from keys.errors import FormatError
+from keys.moved import keep_moved_names
 from keys.sealing import NONCE_BYTES
 from keys.signing import PublicKey
 from protocol.visit import Answer, open_question, seal_answer
@@ -17,7 +18,7 @@ MEETING_S: Final = 600  # from the code to its use
 
 
 @dataclass(frozen=True, slots=True)
-class Brought:
+class Delivery:
     """What a guest brought last, and whence."""
 
     file: bytes
@@ -34,7 +35,7 @@ class Meeting:
     state: str = "open"
     file: bytes | None = None  # for every guest
     node: PublicKey | None = None  # that answers
-    brought: dict[bytes, Brought] = field(default_factory=dict)  # by guest
+    brought: dict[bytes, Delivery] = field(default_factory=dict)  # by guest
     done: set[bytes] = field(default_factory=set)  # guests who were told so
     late: int = 0  # times that somebody knew the secret and found no seat
 
@@ -51,7 +52,10 @@ class Meeting:
             self.late += 1
             answer = Answer("taken")
         elif question.file is not None:
-            self.brought[question.guest] = Brought(question.file, come_from)
+            self.brought[question.guest] = Delivery(question.file, come_from)
         if answer.state == "done":
             self.done.add(question.guest)
         return seal_answer(self.secret, answer, entropy(NONCE_BYTES), sealed)
+
+
+keep_moved_names(__name__)

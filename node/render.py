@@ -16,7 +16,7 @@ from textwrap import wrap
 from typing import TYPE_CHECKING, Any, Final, TextIO
 
 from keys.errors import LocalError
-from keys.told import joined
+from keys.translatable import joined
 from node.clock import wall_ms
 from node.field_lines import lines_of as lines_of
 from node.i18n import _, spoken

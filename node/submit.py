@@ -142,7 +142,7 @@ def submit_answer(outcome: "Outcome") -> dict[str, Value]:
 
 def commit_bundle(ledger: "Ledger", path: str) -> "CommitResult":
     """Admit the bundle in a file wholly or not at all; the caller applies the result. See `Import.commit`."""
-    from node.importing import Import  # not above: the client signs, and reads no bundles
+    from node.bundle_import import Import  # not above: the client signs, and reads no bundles
 
     return Import(path).commit(ledger)
 

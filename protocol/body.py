@@ -71,7 +71,7 @@ class Alarm:
 
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """A reader's signature on what was read at once, and where in that one consultation is: `protocol/reading.py`."""
+    """A reader's signature on a batch of consultations, and this one's place in the batch (SPEC.md 4.11)."""
 
     signature: Signature
     time_ms: int  # by the node's clock

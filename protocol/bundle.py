@@ -13,7 +13,7 @@ from os import SEEK_END
 from typing import BinaryIO, Final
 
 from keys.errors import FormatError, NetworkMismatchError
-from keys.told import told
+from keys.translatable import told
 from protocol.limits import MESSAGE_BYTES_MAX
 from protocol.message import Fork, Frame, decode_message, encode_message
 

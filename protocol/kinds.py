@@ -13,7 +13,7 @@ from protocol.body import parse_address, parse_alarm, parse_consultation, parse_
 from protocol.checkpoint import parse_checkpoint
 from protocol.compartment import parse_readers
 from protocol.erasure import parse_erasure
-from protocol.reading import parse_reading
+from protocol.reading_signature import parse_reading
 from protocol.sealed_keys import parse_keys
 from protocol.team import parse_team
 from protocol.version import parse_version

@@ -23,7 +23,7 @@ from typing import Final
 
 from keys.errors import FormatError
 from keys.signing import Signature
-from keys.told import told
+from keys.translatable import told
 from protocol.codec import Value, decode, encode
 from protocol.entry import EntryId, NetworkId, entry_id
 from protocol.limits import ANCHOR, PROOF_ATTESTATIONS_MAX, PROOF_BYTES_MAX, PROOF_HASHES_MAX, PROOF_ITEMS_MAX, SEQ_MAX

@@ -9,7 +9,7 @@ from string import ascii_lowercase, digits
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
-from keys.told import told
+from keys.translatable import told
 from protocol.codec import Value, encode
 from protocol.limits import CODE_CHARS_MAX, NAME_BYTES_MAX
 

@@ -17,7 +17,7 @@ from hashlib import sha256
 from typing import Final
 
 from keys.errors import FormatError
-from keys.told import told
+from keys.translatable import told
 
 TEXT_KINDS: Final = ("card", "charter", "invitation")
 _CHECK_BYTES: Final = 5

@@ -10,7 +10,7 @@ from hashlib import sha256
 from typing import Final
 
 from keys.signing import PublicKey
-from ledger.entries.checkpoint_store import KIND, Ranges, draft_next, is_due, stated
+from ledger.entries.checkpoint_store import KIND, PastRoots, draft_next, is_due, stated
 from protocol.charter import Charter
 from protocol.checkpoint import CheckpointChain, parse_checkpoint
 from protocol.entry import EntryId
@@ -116,7 +116,7 @@ def check_attested(stage: Stage, writers: Writers) -> list[str]:
         if key not in writers.dishonest:
             problems += _check_chain(writers, machine, roots)
     reader = stage.machines[stage.seed % len(stage.machines)]
-    ranges = Ranges()
+    ranges = PastRoots()
     with reader.storage.read() as view:
         for key, machine in nodes.items() if stage.weather.attest_every_s else ():
             for found in stated(view, key):

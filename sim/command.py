@@ -14,7 +14,7 @@ from keys.errors import UsageError
 
 if TYPE_CHECKING:  # the world is loaded when it is wanted, not for --help
     from sim.parallel import Done
-    from sim.scenario import Case, Outcome
+    from sim.scenario import RunResult, Scenario
 
 NODES_MAX: Final = 2000
 HOURS_MAX: Final = 24 * 365
@@ -55,7 +55,7 @@ def run(args: argparse.Namespace) -> int:
     from sim.scenario import draw, with_set
 
     if args.exercise is not None:
-        from sim.exercise.simulated import scenario
+        from sim.exercise.simulation import scenario
 
         return _one(with_set(scenario(args.exercise, 1 if args.seed is None else args.seed), args.set), args)
     several = args.seeds is not None
@@ -92,7 +92,7 @@ def _check(args: argparse.Namespace) -> None:
 # -- one seed ---------------------------------------------------------------------------------------
 
 
-def _one(case: "Case", args: argparse.Namespace) -> int:
+def _one(case: "Scenario", args: argparse.Namespace) -> int:
     from sim.scenario import run_case
 
     plot = None
@@ -124,7 +124,7 @@ def _one(case: "Case", args: argparse.Namespace) -> int:
     return 1 if outcome.violations else 0
 
 
-def _tell(case: "Case", outcome: "Outcome", seconds: float) -> None:
+def _tell(case: "Scenario", outcome: "RunResult", seconds: float) -> None:
     out = sys.stdout.write
     out(f"seed {case.seed}: {case.nodes} nodes, {case.minutes} virtual minutes, {outcome.forks} forked logs\n")
     out(f"faults: {_counts(outcome.faults)}\n")
@@ -146,20 +146,20 @@ def _counts(faults: dict[str, int]) -> str:
     return ", ".join(f"{name} {count:,}" for name, count in sorted(faults.items())) or "none"
 
 
-def _shrink(case: "Case") -> None:
+def _shrink(case: "Scenario") -> None:
     """Print the smallest case found; progress goes to standard error. Ctrl-C ends it with what there is."""
     from sim.scenario import run_case
     from sim.shrink import shrink
 
     smallest, runs = case, 0
 
-    def play(smaller: "Case") -> tuple[list[str], int]:
+    def play(smaller: "Scenario") -> tuple[list[str], int]:
         nonlocal runs
         runs += 1
         outcome = run_case(smaller)
         return outcome.violations, outcome.broken_minute
 
-    def tell(smaller: "Case") -> None:
+    def tell(smaller: "Scenario") -> None:
         nonlocal smallest
         smallest = smaller
         sys.stderr.write(f"run {runs}, still fails: {smaller.line()}\n")
@@ -174,7 +174,7 @@ def _shrink(case: "Case") -> None:
 # -- many seeds -------------------------------------------------------------------------------------
 
 
-def _many(cases: "list[Case]", args: argparse.Namespace) -> int:
+def _many(cases: "list[Scenario]", args: argparse.Namespace) -> int:
     from sim.parallel import many
 
     results: list[Done] = []

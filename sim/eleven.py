@@ -22,6 +22,7 @@ from pathlib import Path
 from typing import Any, Final, TextIO
 
 from keys.errors import LocalError
+from keys.moved import keep_moved_names
 from node.children import python
 from node.cli import main as hamkor
 from sim.exercise.network import end, free_ports, start
@@ -58,7 +59,7 @@ class DemoError(LocalError):
 
 
 @dataclass(slots=True)
-class Node:
+class DemoNode:
     """One node: its home, its process."""
 
     unit: str
@@ -77,7 +78,7 @@ class Demo:
     def __init__(self, folder: Path, out: TextIO) -> None:
         self.folder = folder
         self.charter = folder / "charter"
-        self.nodes: dict[str, Node] = {}
+        self.nodes: dict[str, DemoNode] = {}
         self.records: dict[str, str] = {}  # name in the case -> id
         self.sound = False
         self._out = out
@@ -134,7 +135,7 @@ class Demo:
         """Each node and officer gets a key; its agency certifies it; the certificates travel in files."""
         homes = [(f"{agency}-hq", agency) for agency in AGENCIES] + [(unit, of[0]) for unit, of in UNITS.items()]
         for (unit, agency), port in zip(homes, free_ports(len(homes)), strict=True):
-            node = Node(unit, agency, self.folder / unit, port)
+            node = DemoNode(unit, agency, self.folder / unit, port)
             self.nodes[unit] = node
             self.command(
                 "init", "--charter", self.charter, "--name", unit, "--agency", agency, "--unit", unit,
@@ -180,11 +181,11 @@ class Demo:
         )  # fmt: skip
         self.say("  every node is linked to every other")
 
-    def start_node(self, node: Node) -> None:
+    def start_node(self, node: DemoNode) -> None:
         """Start one node's daemon."""
         node.process = start(node.home)
 
-    def await_ready(self, node: Node) -> None:
+    def await_ready(self, node: DemoNode) -> None:
         """Wait until the daemon answers on its socket."""
 
         def ready() -> bool:
@@ -415,7 +416,7 @@ class Demo:
         """The path of a key file."""
         return self.folder / "keys" / f"{name}.key"
 
-    def command(self, *words: object, node: Node | None = None) -> dict[str, object]:
+    def command(self, *words: object, node: DemoNode | None = None) -> dict[str, object]:
         """Run one hamkor command in this process, as a person would in a shell; returns its JSON."""
         self.key("").parent.mkdir(mode=0o700, exist_ok=True)
         home = ["--home", str(node.home)] if node is not None else []
@@ -432,7 +433,7 @@ class Demo:
         answer: dict[str, object] = json.loads(text) if text.startswith("{") else {}
         return answer
 
-    def rows(self, *words: object, node: Node) -> list[dict[str, Any]]:
+    def rows(self, *words: object, node: DemoNode) -> list[dict[str, Any]]:
         """The JSON of a command that lists something."""
         out = io.StringIO()
         with contextlib.redirect_stdout(out):
@@ -440,7 +441,7 @@ class Demo:
         listed: list[dict[str, Any]] = json.loads(out.getvalue())
         return listed
 
-    def shown(self, *words: object, node: Node) -> str:
+    def shown(self, *words: object, node: DemoNode) -> str:
         """What a command prints for a person, both streams."""
         out = io.StringIO()
         with contextlib.redirect_stdout(out), contextlib.redirect_stderr(out):
@@ -452,11 +453,11 @@ class Demo:
         node = self.nodes[officer.partition("@")[2]]
         return self.command(*words, "--key", self.key(officer), node=node)
 
-    def status(self, node: Node) -> dict[str, object]:
+    def status(self, node: DemoNode) -> dict[str, object]:
         """What the node says of itself."""
         return self.command("status", node=node)
 
-    def has(self, node: Node, record: str) -> bool:
+    def has(self, node: DemoNode, record: str) -> bool:
         """Whether the node holds that entry."""
         try:
             return bool(self.command("show", record, node=node))
@@ -544,3 +545,6 @@ def _from_colombia(row: dict[str, str]) -> dict[str, object]:
         "items": [item],
         "narrative": f"{row['clase_de_sitio'].capitalize()}, zona {row['zona'].lower()}.",
     }
+
+
+keep_moved_names(__name__)

@@ -1,6 +1,6 @@
 """Hostile agencies: their root keys, admins and officers sign any act there is, and hand it to whom they like.
 
-They keep to the form of entries and to nothing else (`anything.py`): they certify and revoke one another in circles,
+They keep to the form of entries and to nothing else (`random_acts.py`): they certify and revoke one another in circles,
 name other people's keys, vote for everything, go on after they were revoked, continue their logs in several ways, and
 put acts into compartments, whose bodies they give to some machines and not to others. What they write at one moment
 comes to several machines in different orders, so that what one holds as void another never takes in.
@@ -22,8 +22,8 @@ from protocol.entry import EntryId, Place, sign_row
 from protocol.frame import Run
 from protocol.limits import TIME_MS_MAX
 from sim.agencies import Agencies
-from sim.anything import KINDS, Pen
 from sim.founding import ROGUES, Founding, key_of
+from sim.random_acts import KINDS, RandomActs
 from sim.stage import Machine, Stage
 from sim.writers import Writers
 
@@ -59,7 +59,7 @@ class Hostile:
         mine = [(log.signer, log.agency) for log in self._logs]
         writers.dishonest.update(log.signer.public for log in self._logs)
         nodes = [machine.key.public for machine in stage.machines]
-        self._pen = Pen(self._rng, mine, nodes, agencies.spares_machines)
+        self._pen = RandomActs(self._rng, mine, nodes, agencies.spares_machines)
         for log in self._logs[:: len(STAFF)]:
             for body in self._pen.first_bodies(log.agency):
                 self._sign(log, body)

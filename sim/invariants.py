@@ -6,7 +6,7 @@
 4. A fork is known to all, and nothing above it counts.
 6. Memory does not grow with the ledger: what an engine holds is bounded by links and logs.
 8. No relay keeps a body back: of what counts, all have what one has.
-9. What is sealed opens for its readers and for nobody else, and says the same to all of them (`readers.py`).
+9. What is sealed opens for its readers and for nobody else, and says the same to all of them (`access_judge.py`).
 10. What two keys of an agency let go is on no disk.
 7. What was signed by a right clock is shown with its time, however far that clock was ahead before.
 """
@@ -16,20 +16,20 @@ from random import Random
 
 from keys.signing import PublicKey
 from ledger.entries.checkpoint_store import latest
+from ledger.entries.count_mismatch import counted_otherwise, held_then
 from ledger.entries.ledger import Ledger, create, load
-from ledger.entries.otherwise import counted_otherwise, held_then
 from ledger.storage.layout import decode_log
 from protocol.body import time_of
 from protocol.frame import Run
 from protocol.limits import CLOCK_CARRIED_MS
 from protocol.message import Fork
+from sim.access_judge import Judge
 from sim.attesters import check_attested
-from sim.bodies import kept_back
 from sim.disk import MemoryStorage
-from sim.erasing import still_held
+from sim.erasures import still_held
 from sim.model import Found, judge_world, naive_root
-from sim.readers import Judge
 from sim.stage import Machine
+from sim.withheld_bodies import kept_back
 from sim.world import World
 
 SPARE = 512  # things that an engine may hold beside those for each link and log

@@ -3,6 +3,7 @@
 from functools import partial
 from typing import Final, NamedTuple
 
+from keys.moved import keep_moved_names
 from keys.signing import PublicKey
 from node.engine.events import PeerDown, PeerUp, Received, Send
 from protocol.entry import read_row
@@ -15,7 +16,7 @@ BIG: Final = 50  # machines: from here on they look for links seldom
 TRIED_MAX: Final = 16  # machines that one tries to link with at a time
 
 
-class Flow(NamedTuple):
+class SimulatedFlow(NamedTuple):
     """What a node's machine says of a link, where links have a limit."""
 
     waiting_bytes: int
@@ -23,7 +24,7 @@ class Flow(NamedTuple):
     rtt_s: float
 
 
-class Links:
+class SimulatedLinks:
     """Which machines are linked, and what is on its way between them."""
 
     def __init__(self, stage: Stage) -> None:
@@ -134,14 +135,14 @@ class Links:
 
     # -- messages ---------------------------------------------------------------------------------
 
-    def flow(self, machine: Machine, peer: PublicKey) -> Flow | None:
+    def flow(self, machine: Machine, peer: PublicKey) -> SimulatedFlow | None:
         """How a machine's link to a peer carries what is sent; None: at once."""
         rate, other = self._stage.weather.bytes_per_s, self._by_key.get(peer)
         if not rate or other is None:
             return None
         way = self._number(machine, other) or 0, machine.number, other.number
         waits_ns = max(0, self._free_at.get(way, 0) - self._stage.now_ns)
-        return Flow(waits_ns * rate // SECOND, rate, self._stage.weather.delay_ms / 500)
+        return SimulatedFlow(waits_ns * rate // SECOND, rate, self._stage.weather.delay_ms / 500)
 
     def carry(self, machine: Machine, send: Send) -> None:
         """One message over a link, as good as the weather allows."""
@@ -211,3 +212,6 @@ def _topology(shape: str, size: int) -> tuple[list[tuple[int, ...]], list[tuple[
 def _ring(first: int, stop: int) -> list[tuple[int, ...]]:
     size = stop - first
     return [tuple(sorted({first + (n - 1) % size, first + (n + 1) % size} - {first + n})) for n in range(size)]
+
+
+keep_moved_names(__name__)

@@ -15,9 +15,9 @@ from multiprocessing.context import SpawnProcess
 from time import perf_counter
 from typing import Final
 
-from sim.scenario import Case, Outcome, run_case
+from sim.scenario import RunResult, Scenario, run_case
 
-Work = Callable[[Case], Outcome]
+Work = Callable[[Scenario], RunResult]
 STARTS_WITHIN_S: Final = 60.0  # a process, before the time of its first case begins
 _TOLD_MAX: Final = 300  # characters of an exception
 
@@ -26,8 +26,8 @@ _TOLD_MAX: Final = 300  # characters of an exception
 class Done:
     """A case that was played, or could not be: then `failure` says why."""
 
-    case: Case
-    outcome: Outcome | None
+    case: Scenario
+    outcome: RunResult | None
     seconds: float
     failure: str = ""
 
@@ -40,12 +40,12 @@ class Done:
 @dataclass(slots=True)
 class _Worker:
     process: SpawnProcess
-    pipe: "Connection[Case, tuple[Outcome | None, str] | None]"
-    case: Case
+    pipe: "Connection[Scenario, tuple[RunResult | None, str] | None]"
+    case: Scenario
     since: float  # when its time began, by perf_counter
 
 
-def many(cases: Sequence[Case], jobs: int, limit_s: float, work: Work = run_case) -> Iterator[Done]:
+def many(cases: Sequence[Scenario], jobs: int, limit_s: float, work: Work = run_case) -> Iterator[Done]:
     """Play the cases, in the order in which they get done. Leaving the loop early ends the processes.
 
     limit_s: the wall time that one case may take. work: what a process does with a case; a function by name.
@@ -74,7 +74,7 @@ def many(cases: Sequence[Case], jobs: int, limit_s: float, work: Work = run_case
             _end(worker)
 
 
-def _start(case: Case, work: Work) -> _Worker:
+def _start(case: Scenario, work: Work) -> _Worker:
     context = get_context("spawn")
     ours, theirs = context.Pipe()
     process = context.Process(target=_serve, args=(theirs, work), daemon=True)
@@ -109,7 +109,7 @@ def _result(worker: _Worker, limit_s: float, *, ready: bool) -> Done | None:
     return None
 
 
-def _serve(pipe: "Connection[tuple[Outcome | None, str] | None, Case]", work: Work) -> None:
+def _serve(pipe: "Connection[tuple[RunResult | None, str] | None, Scenario]", work: Work) -> None:
     """A worker: plays what comes until the parent is gone. Ctrl-C is the parent's business."""
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     pipe.send(None)
@@ -119,7 +119,7 @@ def _serve(pipe: "Connection[tuple[Outcome | None, str] | None, Case]", work: Wo
         except (EOFError, ConnectionError):
             return
         try:
-            answer: tuple[Outcome | None, str] = (work(case), "")
+            answer: tuple[RunResult | None, str] = (work(case), "")
         except Exception as error:  # whatever the engine raises is what is looked for
             answer = (None, f"{type(error).__name__}: {error}"[:_TOLD_MAX])
         pipe.send(answer)

@@ -14,7 +14,7 @@ from typing import Any, Final
 
 from keys.errors import StorageError, UsageError
 from keys.signing import PublicKey
-from sim.scenario import Case, Outcome
+from sim.scenario import RunResult, Scenario
 from sim.stage import SECOND
 from sim.world import World
 
@@ -42,7 +42,7 @@ class Samples:
 class Plot:
     """Watches a world, then draws. Raises UsageError when matplotlib is not installed."""
 
-    def __init__(self, case: Case) -> None:
+    def __init__(self, case: Scenario) -> None:
         try:
             import matplotlib as _  # noqa: F401, ICN001
         except ImportError as error:
@@ -96,7 +96,7 @@ class Plot:
 
     # -- drawing ----------------------------------------------------------------------------------
 
-    def save(self, path: Path, outcome: Outcome) -> None:
+    def save(self, path: Path, outcome: RunResult) -> None:
         """Write the picture. Raises StorageError when it cannot be written."""
         from matplotlib.backends.backend_agg import FigureCanvasAgg
         from matplotlib.figure import Figure
@@ -131,7 +131,7 @@ class Plot:
                 "{path}: the picture could not be written: {strerror}", path=path, strerror=error
             ) from error
 
-    def _title(self, figure: Any, outcome: Outcome) -> None:
+    def _title(self, figure: Any, outcome: RunResult) -> None:
         case = self._case
         if outcome.violations:
             end, color = f"{len(outcome.violations)} violations: {outcome.violations[0][:90]}", RED

@@ -10,16 +10,18 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Final
 
-from sim.scenario import WEATHER, Case, kind
+from sim.scenario import WEATHER, Scenario, kind
 from sim.stage import Weather
 
 RUNS_MAX: Final = 300
 NODES_MIN: Final = 2
 
-Play = Callable[[Case], tuple[list[str], int]]  # -> the violations; by which minute the first was seen, 0: at the end
+Play = Callable[
+    [Scenario], tuple[list[str], int]
+]  # -> the violations; by which minute the first was seen, 0: at the end
 
 
-def shrink(case: Case, play: Play, tell: Callable[[Case], None] = lambda _: None) -> Case:
+def shrink(case: Scenario, play: Play, tell: Callable[[Scenario], None] = lambda _: None) -> Scenario:
     """The smallest case found that breaks what `case` breaks first; `case` itself when it breaks nothing.
 
     tell: called with each smaller case that still fails.
@@ -46,7 +48,7 @@ def shrink(case: Case, play: Play, tell: Callable[[Case], None] = lambda _: None
     return case
 
 
-def _smaller(case: Case, minute: int) -> Iterator[Case]:
+def _smaller(case: Scenario, minute: int) -> Iterator[Scenario]:
     """What to try, the greatest steps first."""
     for minutes in (minute, case.minutes // 8, case.minutes // 2, case.minutes * 3 // 4, case.minutes - 1):
         if 0 < minutes < case.minutes:

@@ -72,8 +72,8 @@ class Weather:
     attest_every_s: int = 0  # a machine attests what counts there, where that has changed
     released: int = 0  # machines that speak the first version of the link only, the first so many
     hostile_every_s: int = 0  # three more agencies, which are hostile, write any act there is; see `hostile.py`
-    sealed_every_s: int = 0  # somebody writes for some and not for others; see `sealing.py`
-    erase_every_s: int = 0  # an agency lets a text go; see `erasing.py`. Released nodes stop before the hole
+    sealed_every_s: int = 0  # somebody writes for some and not for others; see `sealed_writers.py`
+    erase_every_s: int = 0  # an agency lets a text go; see `erasures.py`. Released nodes stop before the hole
     replace_every_s: int = 0  # a machine gets a new disk, on which nothing is but the founding
 
 

@@ -5,8 +5,8 @@
     World.calm_down()              faults and writing stop
 
 Machines crash in the middle of a commit and start again from what their disk kept. `links.py` is the network,
-`writers.py` the people, `sealing.py` those who write for some only, `agencies.py` and `hostile.py` those who certify
-them, `liar.py` the node that keeps to no rule, `founding.py` the charter and the keys.
+`writers.py` the people, `sealed_writers.py` those who write for some only, `agencies.py` and `hostile.py` those who
+certify them, `liar.py` the node that keeps to no rule, `founding.py` the charter and the keys.
 """
 
 from functools import partial
@@ -34,16 +34,16 @@ from node.engine.events import (
 from node.engine.settings import EngineSettings
 from sim.agencies import Agencies
 from sim.attesters import Attesters
-from sim.bodies import kept_back
+from sim.caches import share
 from sim.disk import MemoryStorage
-from sim.erasing import Erasing
+from sim.erasures import ErasurePlan
 from sim.founding import ROGUES, founding, key_of
 from sim.hostile import Hostile
 from sim.liar import Liar
-from sim.links import Links
-from sim.quick import share
-from sim.sealing import Sealing
+from sim.links import SimulatedLinks
+from sim.sealed_writers import SealedWriters
 from sim.stage import MINUTE, MS, SECOND, Backup, Machine, Stage, Weather
+from sim.withheld_bodies import kept_back
 from sim.writers import Writers
 
 SIZE_EVERY: Final = 16  # steps between looks at how much an engine holds
@@ -66,13 +66,15 @@ class World(Stage):
         self.charter_file = self.founding.charter_file
         for number in range(size):
             self.machines.append(self._machine(number))
-        self.links = Links(self)
+        self.links = SimulatedLinks(self)
         self.writers = Writers(self, self.founding)
         self.agencies = Agencies(self, self.writers, self.founding)
         if rogues:
             self.hostile = Hostile(self, self.writers, self.agencies, self.founding)
-        self.sealing = Sealing(self, self.writers, self.agencies, self.founding) if weather.sealed_every_s else None
-        self.erasing = Erasing(self, self.writers, self.agencies)
+        self.sealing = (
+            SealedWriters(self, self.writers, self.agencies, self.founding) if weather.sealed_every_s else None
+        )
+        self.erasing = ErasurePlan(self, self.writers, self.agencies)
         self.attesters = Attesters(self, self.writers, self.founding.charter)
         self.liar = Liar(self, liar)
         for machine in self.machines:

@@ -13,19 +13,19 @@ from keys.sealing import Secret, seal_secret
 from keys.signing import PublicKey, SigningKey
 from ledger.authority import Authority, evaluate
 from ledger.authority.council import ActEntry
-from ledger.compartments.good import recipients
-from ledger.compartments.held import Held, hold
-from ledger.compartments.mending import Draft, help_out, lacks
+from ledger.compartments.catalogue import Catalogue, hold
+from ledger.compartments.encryption import NoWriterError, prepare, read_sealed
+from ledger.compartments.key_repair import Draft, help_out, lacks
 from ledger.compartments.people import people
 from ledger.compartments.ring import Ring, seal_to
 from ledger.compartments.scope import compartment
-from ledger.compartments.writing import NoWriterError, prepare, read_sealed
+from ledger.compartments.usable_keys import recipients
 from ledger.entries.rows import Kept
 from protocol.acts import Act, Certify, Revoke, encode_act, parse_act
-from protocol.compartment import Addition, Definition, Reader, Removal, Space, encode_readers
+from protocol.compartment import Addition, Definition, Grantee, Removal, Space, encode_readers
 from protocol.entry import EntryId
 from protocol.limits import SEQ_MAX
-from protocol.sealed import Content, contents
+from protocol.sealed_body import Content, contents
 from protocol.sealed_keys import Keys, Known, encode_keys, epoch_name, proof_of
 from protocol.vectors.vector_cast import NETWORK, ROOTS, founded, seeded
 
@@ -102,7 +102,7 @@ class World:
         for key, log in self.logs.items():
             yield from log if machine is None else log[: self.has[machine].get(key, 0)]
 
-    def view(self, machine: PublicKey | None) -> Held:
+    def view(self, machine: PublicKey | None) -> Catalogue:
         """What a machine knows; None: all that there is."""
         rows = list(self.rows(machine))
         acts = [ActEntry(row.id, row.key, row.seq, row.refs, row.body) for row in rows if row.kind == "act"]
@@ -164,7 +164,7 @@ class World:
         self.notes.append(Note(row, content, definition, gone))
         return self.notes[-1]
 
-    def change(self, who: PublicKey, definition: Definition, reader: Reader, *, add: bool) -> None:
+    def change(self, who: PublicKey, definition: Definition, reader: Grantee, *, add: bool) -> None:
         """Add or take out a reader, by what one machine knows."""
         held = self.view(who)
         space = definition.space(NETWORK)
@@ -227,12 +227,12 @@ class World:
             claimed = replace(keys, people=people, made=made)
             self.write(who, "keys", encode_keys(claimed), definition.space(NETWORK))
 
-    def saw(self, held: Held) -> None:
+    def saw(self, held: Catalogue) -> None:
         for definition in self.definitions:
             scope = compartment(held, definition)
             self.ever.setdefault(scope.space, set()).update(scope.people)
 
-    def reads(self, who: PublicKey, note: Note, held: Held) -> bool:
+    def reads(self, who: PublicKey, note: Note, held: Catalogue) -> bool:
         """Whether somebody who has everything, and all that they ever opened, reads it; it says what was written."""
         found = read_sealed(held, self.rings[who], note.row)
         assert not isinstance(found, Content) or found == note.content

@@ -12,14 +12,14 @@ from tempfile import TemporaryDirectory
 import pytest
 from hypothesis import HealthCheck, settings
 
-from keys import opened
+from keys import unlocked_key
 from node.i18n import use
 
 os.environ["TZ"] = "UZT-5"  # where people are; elsewhere commands name the zone (tests/unit/test_times.py)
 time.tzset()
 _ACCOUNT = TemporaryDirectory(prefix="hk-")  # whoever runs the tests may have a key open: that is for them alone
 os.environ["XDG_RUNTIME_DIR"] = _ACCOUNT.name
-opened.gettempdir = lambda: _ACCOUNT.name
+unlocked_key.gettempdir = lambda: _ACCOUNT.name
 os.environ.pop("HAMKOR_KEY", None)
 os.environ.pop("COLUMNS", None)  # xdist says 80 in its workers, though nothing here writes to a terminal
 settings.register_profile("default", deadline=None, suppress_health_check=[HealthCheck.too_slow], print_blob=True)

@@ -5,10 +5,10 @@ from dataclasses import dataclass, field
 
 from keys.entropy import system_entropy
 from keys.signing import PublicKey, SigningKey
-from ledger.compartments.held import Held, hold
+from ledger.compartments.catalogue import Catalogue, hold
+from ledger.compartments.encryption import prepare
 from ledger.compartments.people import people
 from ledger.compartments.ring import Ring
-from ledger.compartments.writing import prepare
 from ledger.entries.checkpoint_store import latest, survey
 from ledger.entries.ledger import Ledger, create
 from protocol.acts import Act, Approve, Certify, Change, Propose, Revoke, encode_act
@@ -19,7 +19,7 @@ from protocol.codec import pack, unpack_row
 from protocol.compartment import Definition
 from protocol.entry import EntryId, Place, open_row, sign_row
 from protocol.frame import Run
-from protocol.sealed import Content
+from protocol.sealed_body import Content
 from sim.disk import MemoryStorage
 from sim.founding import found, key_of
 
@@ -108,7 +108,7 @@ class World:
         """A step on a record that saw its creation and `refs`."""
         return self.write(signer, [("step", encode_step(record, step, fields), sorted({record, *refs}))])[0]
 
-    def held(self) -> Held:
+    def held(self) -> Catalogue:
         """What is held of compartments."""
         who = people(self.ledger.authority, self.ledger.acts)
         return hold(self.ledger.network_id, who).with_rows(self.ledger.kept(0, 1 << 20)[0])

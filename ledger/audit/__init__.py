@@ -10,7 +10,7 @@ its own small rules for the rest. The checks, in the order in which they are mad
                    fork is itself a fault: of its author, not of who kept it. Once a cutoff of the key has settled what
                    counts, it is a note
  5. `format`       each row's shape, bounds and canonical form; of a store, that its blocks of rows can be read: one
-                   fault for each that cannot, with the entries that are lost (`ledger/storage/undamaged.py`)
+                   fault for each that cannot, with the entries that are lost (`ledger/storage/damage.py`)
  6. `gap`          each log starts at 0 and leaves nothing out
  7. `link`         each run starts from the id of the entry before it
  8. `hash`         a stored row gives the id it is stored under: header, signature and body are the ones it had
@@ -27,11 +27,12 @@ its own small rules for the rest. The checks, in the order in which they are mad
     `unknown-act`  an act that this program does not know, by a key that may write some: what counts may be another
 13. `checkpoint`, `checkpoint-note`, `held-back`, `parts`, `differs`, `alarm`: what nodes attest is what is here
                    (`ledger/audit/checkpoint.py`)
-14. `index`        stores only: every other table says what the rows say (`ledger/audit/index.py`), and the entries on
+14. `index`        stores only: every other table says what the rows say (`store_tables.py`), and the entries on
                    other branches, kept beside their logs, hash and chain as well
 15. `since`        what an earlier audit covered, by the checkpoint that it is named by, is still what it was
 16. `sealed`, `boxes`, `given`   with a reader's key: what is sealed opens, and its keys are for readers alone
-                   (`ledger/audit/opened.py`). Without one `ledger/audit/sealed.py` counts it, and says for whom it is
+                   (`ledger/audit/decryption.py`). Without one `ledger/audit/sealed_inventory.py` counts it, and says
+                   for whom it is
 
 Who has standing, and where a log is cut, `ledger/audit/authority.py` says, from the acts that are authentic; what
 counts of each log and the ledger root follow (SPEC.md 4.4.4). Notes are no faults: bodies that were erased or
@@ -54,8 +55,8 @@ Cost: one signature check an entry, 56 us, and about 7 us beside it, on all core
 
 from typing import BinaryIO, Final
 
+from ledger.audit.earlier_audit import find_mark
 from ledger.audit.finding import Report
-from ledger.audit.since import find_mark
 from ledger.audit.source import BundleSource, StoreSource
 from ledger.audit.state import Audit, Audited, Options
 from ledger.storage import Storage

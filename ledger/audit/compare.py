@@ -15,16 +15,16 @@ from dataclasses import dataclass
 from typing import TypeAlias
 
 from keys.signing import PublicKey
-from keys.told import told
+from keys.translatable import told
 from ledger.audit.finding import Finding, Findings, short
-from ledger.audit.state import Audited, Held
+from ledger.audit.state import Audited, VerifiedLog
 from protocol.acts import Cutoff
 from protocol.entry import EntryId
 
 Places: TypeAlias = set[tuple[PublicKey, int]]
 IdsAt: TypeAlias = Callable[[Places], dict[tuple[PublicKey, int], EntryId]]
 
-_NOTHING = Held(0, None, None, None)
+_NOTHING = VerifiedLog(0, None, None, None)
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,7 +90,7 @@ def _by_longest(sources: Sequence[Compared]) -> dict[int, tuple[Compared, list[t
     return found
 
 
-def _held(source: Compared, key: PublicKey) -> Held:
+def _held(source: Compared, key: PublicKey) -> VerifiedLog:
     return source.audited.held.get(key, _NOTHING)
 
 

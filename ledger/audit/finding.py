@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from typing import Final, TypeAlias
 
-from keys.told import Told, told
+from keys.translatable import Told, told
 
 LISTED_MAX: Final = 10_000  # faults, and notes, that are listed; more are counted
 

@@ -21,7 +21,7 @@ from typing import Final, NamedTuple, TypeAlias
 
 from keys.errors import FormatError
 from keys.signing import SIGNATURE_BYTES, PublicKey, all_hold
-from keys.told import told
+from keys.translatable import told
 from ledger.audit.facts import SEALING
 from ledger.storage.layout import INDEXED_KINDS
 from protocol.acts import is_unknown

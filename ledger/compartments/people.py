@@ -12,10 +12,10 @@ from dataclasses import dataclass, field, replace
 from keys.signing import PublicKey
 from ledger.authority import Authority, Standing
 from ledger.authority.council import ActEntry, Council
-from ledger.compartments.leaving import Leaving
+from ledger.compartments.departures import Leaving
 from ledger.entries.causal_past import read
 from protocol.acts import Rekey
-from protocol.compartment import Reader
+from protocol.compartment import Grantee
 from protocol.sealed_keys import Known
 
 
@@ -25,19 +25,19 @@ class People:
 
     authority: Authority
     roots: Mapping[PublicKey, PublicKey]  # every root key that ever was -> the first one of its agency
-    readers: Mapping[Reader, frozenset[PublicKey]]  # every circle and person -> the keys that write today
-    left: Mapping[Reader, frozenset[Known]]  # by what keys that were certified for it are in it no longer
+    readers: Mapping[Grantee, frozenset[PublicKey]]  # every circle and person -> the keys that write today
+    left: Mapping[Grantee, frozenset[Known]]  # by what keys that were certified for it are in it no longer
     stopped: Mapping[PublicKey, frozenset[Known]]  # by what others certify for an agency no longer
     leaving: Leaving
     last: Mapping[PublicKey, int]  # the seq of the last act that is held of each log
     forks: Mapping[PublicKey, int]  # the logs that are forked, and at which seq
     teams: Mapping[str, frozenset[PublicKey]] = field(default_factory=dict)  # by the word of whoever asks: `teams.py`
 
-    def of(self, reader: Reader) -> frozenset[PublicKey]:
+    def of(self, reader: Grantee) -> frozenset[PublicKey]:
         """The keys by which a circle or a person reads now."""
         return self.readers.get(reader, frozenset())
 
-    def left_of(self, reader: Reader) -> frozenset[Known]:
+    def left_of(self, reader: Grantee) -> frozenset[Known]:
         """Of what whoever makes a key for a reader must know: who has left, and who cannot bring anybody in any more.
 
         Whoever has not heard of the latter takes those for newcomers whom they certify yet.
@@ -54,7 +54,7 @@ class People:
         member = self.authority.council.members.get(code)
         return None if member is None else self.roots[member.key]
 
-    def circles(self, key: PublicKey) -> list[Reader]:
+    def circles(self, key: PublicKey) -> list[Grantee]:
         """The circles that a key is in: its unit's, where it has one, and then its agency's."""
         standing, agency = self.authority.of(key), self.agency(key)
         if standing is None or agency is None:
@@ -76,7 +76,7 @@ def people(authority: Authority, acts: Iterable[ActEntry], forks: Mapping[Public
     roots, forked, held = _first_roots(authority.council), forks or {}, list(acts)
     leaving = Leaving(authority, ((entry, read(entry)) for entry in held), forked)
     found = People(authority, roots, {}, {}, {}, leaving, {}, forked)
-    readers: dict[Reader, set[PublicKey]] = defaultdict(set)
+    readers: dict[Grantee, set[PublicKey]] = defaultdict(set)
     for key, standing in authority.standings.items():
         agency = found.agency(key)
         if agency is not None and standing.ended is None and key not in forked:
@@ -85,7 +85,7 @@ def people(authority: Authority, acts: Iterable[ActEntry], forks: Mapping[Public
     last: dict[PublicKey, int] = {}
     for entry in held:
         last[entry.key] = max(entry.seq, last.get(entry.key, 0))
-    left: dict[Reader, set[Known]] = defaultdict(set)
+    left: dict[Grantee, set[Known]] = defaultdict(set)
     stopped: dict[PublicKey, set[Known]] = defaultdict(set)
     for key in authority.council.roots:
         stopped[roots[key]].update(leaving.why(key))
@@ -98,7 +98,9 @@ def people(authority: Authority, acts: Iterable[ActEntry], forks: Mapping[Public
             if act.subject not in readers.get(reader, ()):
                 left[reader].update(leaving.why(act.subject))
         now = authority.of(act.subject)
-        if act.rank == "admin" and not (act.subject in readers.get(Reader(agency), ()) and now and now.rank == "admin"):
+        if act.rank == "admin" and not (
+            act.subject in readers.get(Grantee(agency), ()) and now and now.rank == "admin"
+        ):
             stopped[agency].update(leaving.why(act.subject))
     return replace(
         found, readers={reader: frozenset(keys) for reader, keys in readers.items()},
@@ -107,16 +109,16 @@ def people(authority: Authority, acts: Iterable[ActEntry], forks: Mapping[Public
     )  # fmt: skip
 
 
-def _readers(agency: PublicKey, standing: Standing) -> list[Reader]:
+def _readers(agency: PublicKey, standing: Standing) -> list[Grantee]:
     """The circles and the person that a key with this standing is."""
     if standing.rank == "agency":
         return []  # a root key is kept away from daily work
-    found = [Reader(agency, standing.unit)] if standing.unit else []
+    found = [Grantee(agency, standing.unit)] if standing.unit else []
     if standing.rank != "node":
-        return [*found, Reader(agency), Reader(agency, name=standing.name)]
+        return [*found, Grantee(agency), Grantee(agency, name=standing.name)]
     where = standing.unit or standing.name
     own = where == standing.agency or where.startswith(f"{standing.agency}-")
-    return [*found, Reader(agency)] if own else found
+    return [*found, Grantee(agency)] if own else found
 
 
 def _first_roots(council: Council) -> dict[PublicKey, PublicKey]:

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from keys.sealing import SealingPair, SealingPublic, Secret, carry, seal_secret, sealing_public
 from keys.signing import PublicKey, SigningKey
-from ledger.compartments.held import Held, Sealing
+from ledger.compartments.catalogue import Catalogue, KeyOffer
 from protocol.compartment import Space
 from protocol.entry import EntryId
 from protocol.sealed_keys import EPOCH_BYTES, Keys, circle_pair, epoch_name, proof_of
@@ -21,10 +21,10 @@ class Ring:
         self._pairs: dict[SealingPublic, SealingPair] = {}  # of circles
         self._right: dict[EntryId, set[bytes]] = {}  # for whom an entry has right boxes
         self._tried: set[tuple[EntryId, bytes]] = set()  # boxes and carried keys: each costs its try once
-        self._held: Held | None = None
+        self._held: Catalogue | None = None
         self._looked: set[Space] = set()
 
-    def secrets(self, held: Held, space: Space) -> Mapping[bytes, Secret]:
+    def secrets(self, held: Catalogue, space: Space) -> Mapping[bytes, Secret]:
         """The secrets of a circle or compartment that can be opened, by the names of its keys.
 
         Cost: once for what is held, 200 us for each box of this key or its circles.
@@ -52,13 +52,13 @@ class Ring:
             known[name] = secret
             self._pairs[pair.public] = pair
 
-    def take(self, held: Held, other: "Ring") -> None:
+    def take(self, held: Catalogue, other: "Ring") -> None:
         """Keep all that another ring opens, such as that of the same person's former key."""
         for space in held.circles.keys() | held.epochs.keys():
             for name, secret in other.secrets(held, space).items():
                 self.add(space, name, secret)
 
-    def true(self, space: Space, said: Iterable[Sealing]) -> list[Sealing]:
+    def true(self, space: Space, said: Iterable[KeyOffer]) -> list[KeyOffer]:
         """Those entries about keys that are open here whose authors had the key, too. Cost: 1 us each."""
         known = self._secrets.get(space, {})
         return [
@@ -66,7 +66,7 @@ class Ring:
             if (secret := known.get(one.keys.key)) is not None and proof_of(secret, one.author) == one.keys.proof
         ]  # fmt: skip
 
-    def carried(self, space: Space, said: Iterable[Sealing]) -> dict[bytes, set[bytes]]:
+    def carried(self, space: Space, said: Iterable[KeyOffer]) -> dict[bytes, set[bytes]]:
         """For each key that is open here, those that lie under it by what true entries say, without wrong ones."""
         known = self._secrets.get(space, {})
         found: dict[bytes, set[bytes]] = {name: set() for name in known}
@@ -78,7 +78,7 @@ class Ring:
             )  # fmt: skip
         return found
 
-    def have(self, space: Space, said: Iterable[Sealing]) -> set[bytes]:
+    def have(self, space: Space, said: Iterable[KeyOffer]) -> set[bytes]:
         """The people and circles for whom there is a right box in true entries. Cost: 100 us for each box, once."""
         known, found = self._secrets.get(space, {}), set[bytes]()
         for one in said:
@@ -92,10 +92,10 @@ class Ring:
             found |= right
         return found
 
-    def _open(self, space: Space, said: Sequence[Sealing]) -> None:
+    def _open(self, space: Space, said: Sequence[KeyOffer]) -> None:
         """Open what can be: boxes first, then what lies under the keys in them. Nothing is tried twice."""
         known = self._secrets.setdefault(space, {})
-        under: dict[bytes, list[Sealing]] = defaultdict(list)
+        under: dict[bytes, list[KeyOffer]] = defaultdict(list)
         for one in said:
             if one.keys.carries:
                 under[one.keys.key].append(one)

@@ -10,8 +10,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from keys.signing import PublicKey
-from ledger.compartments.held import Held
-from protocol.compartment import Addition, Definition, Reader, Removal, Space, circle_space
+from ledger.compartments.catalogue import Catalogue
+from protocol.compartment import Addition, Definition, Grantee, Removal, Space, circle_space
 from protocol.entry import EntryId
 from protocol.sealed_keys import Known
 
@@ -27,14 +27,14 @@ class Scope:
     circles: tuple["Scope", ...] | None  # to which a compartment's keys are sealed; None: this is a circle itself
 
 
-def circle(held: Held, reader: Reader) -> Scope:
+def circle(held: Catalogue, reader: Grantee) -> Scope:
     """The scope of a circle's own keys."""
     found = held.people.of(reader)
     space = circle_space(held.network_id, reader.agency, reader.unit)
     return Scope(space, found, held.people.left_of(reader), found, None)
 
 
-def compartment(held: Held, definition: Definition) -> Scope:
+def compartment(held: Catalogue, definition: Definition) -> Scope:
     """The scope of a compartment's keys."""
     space = definition.space(held.network_id)
     readers, removals = readers_of(held, definition)
@@ -42,19 +42,19 @@ def compartment(held: Held, definition: Definition) -> Scope:
     persons = frozenset(key for one in readers if one.name for key in held.people.of(one))
     left = removals.union(*(held.people.left_of(one) for one in readers))
     if definition.owner is not None:
-        left |= held.people.left_of(Reader(definition.owner))  # who could add readers
+        left |= held.people.left_of(Grantee(definition.owner))  # who could add readers
     return Scope(space, persons.union(*(one.people for one in circles)), left, persons, circles)
 
 
-def readers_of(held: Held, definition: Definition) -> tuple[Sequence[Reader], frozenset[Known]]:
+def readers_of(held: Catalogue, definition: Definition) -> tuple[Sequence[Grantee], frozenset[Known]]:
     """The readers of a compartment now, ascending, and where the removals stand that hold.
 
     Cost: O(readers named in all that was said of it).
     """
     if definition.owner is None:
         return definition.readers, frozenset()
-    granted: dict[Reader, list[frozenset[EntryId]]] = {reader: [frozenset()] for reader in definition.readers}
-    removals: dict[Reader, dict[EntryId, Known]] = defaultdict(dict)
+    granted: dict[Grantee, list[frozenset[EntryId]]] = {reader: [frozenset()] for reader in definition.readers}
+    removals: dict[Grantee, dict[EntryId, Known]] = defaultdict(dict)
     for one in held.changes.get(definition.space(held.network_id), ()):
         owners = _is_owners(held, definition, one.author)
         if isinstance(one.change, Addition) and owners:
@@ -72,7 +72,7 @@ def readers_of(held: Held, definition: Definition) -> tuple[Sequence[Reader], fr
     return sorted(found), frozenset(place for reader in granted for place in removals.get(reader, {}).values())
 
 
-def why_not_write(held: Held, definition: Definition, scope: Scope, key: PublicKey) -> str | None:
+def why_not_write(held: Catalogue, definition: Definition, scope: Scope, key: PublicKey) -> str | None:
     """Why `key` cannot write in a compartment, in one word, or None: `removed-owner`, `no-reader`."""
     members = held.people.authority.council.members.values()
     if definition.owner is not None and definition.owner not in {held.people.roots[one.key] for one in members}:
@@ -80,7 +80,7 @@ def why_not_write(held: Held, definition: Definition, scope: Scope, key: PublicK
     return None if key in scope.people else "no-reader"
 
 
-def _is_owners(held: Held, definition: Definition, author: PublicKey) -> bool:
+def _is_owners(held: Catalogue, definition: Definition, author: PublicKey) -> bool:
     """Whether an entry's author is or was an officer, an admin or a root key of the owner.
 
     What somebody said whose key has ended since, and which counts, still holds.
@@ -89,7 +89,7 @@ def _is_owners(held: Held, definition: Definition, author: PublicKey) -> bool:
     return standing is not None and standing.rank != "node" and held.people.agency(author) == definition.owner
 
 
-def _leaves(held: Held, author: PublicKey, reader: Reader) -> bool:
+def _leaves(held: Catalogue, author: PublicKey, reader: Grantee) -> bool:
     """Whether somebody who is not of the owner may take a reader out: the person, or an admin of that agency."""
     standing = held.people.authority.of(author)
     if standing is None or held.people.agency(author) != reader.agency:

@@ -10,7 +10,7 @@ from typing import Final
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
-from keys.told import told
+from keys.translatable import told
 from protocol.acts import (
     Act,
     Admit,

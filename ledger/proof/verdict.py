@@ -29,10 +29,10 @@ from typing import Final, TypeVar
 
 from keys.errors import FormatError
 from keys.signing import verify
-from keys.told import told
-from ledger.authority.erasing import KEYS_MIN
+from keys.translatable import told
+from ledger.authority.erasure_orders import KEYS_MIN
 from ledger.proof.acts import ProofActs
-from ledger.proof.sealed import in_plain
+from ledger.proof.sealed_entries import in_plain
 from protocol.body import parse_record, parse_step
 from protocol.charter import Charter
 from protocol.checkpoint import Checkpoint, note_holds, parse_checkpoint

@@ -25,7 +25,7 @@ from typing import Final, NamedTuple
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
-from ledger.entries.checkpoint_store import KIND, Ranges, stated
+from ledger.entries.checkpoint_store import KIND, PastRoots, stated
 from ledger.entries.ledger import Ledger
 from ledger.entries.rows import held_id, log_of, said_at, seqs_of
 from ledger.search.checkpoint_tables import state_of_node
@@ -94,7 +94,7 @@ class CheckpointComparison:
 
     def __init__(self, search: IndexFile) -> None:
         self._search = search
-        self._ranges = Ranges()
+        self._ranges = PastRoots()
         self._leaves: dict[tuple[PublicKey, int, EntryId], bytes] = {}
         self._seen: dict[bytes, int] = {}  # when checkpoints were first seen that are taken again
 

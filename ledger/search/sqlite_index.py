@@ -17,12 +17,12 @@ from ledger.records.document import Document
 from ledger.search.checkpoint_tables import CheckpointTables
 from ledger.search.conditions import Condition, matching, seizure_conditions
 from ledger.search.docs_table import doc_of, state_of
-from ledger.search.events import counted_record, group_events, read_links
 from ledger.search.folding import fold, words_of
 from ledger.search.index import MATCHED_MAX, STEPS_MAX, Due, Hit, Imported, Listed, Total
 from ledger.search.operations import step_operations
 from ledger.search.query import Query
 from ledger.search.reviews import Term, Terms
+from ledger.search.same_event import counted_record, group_events, read_links
 from protocol.entry import Entry, EntryId
 
 _IMPORTED: Final = (

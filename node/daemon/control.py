@@ -2,7 +2,7 @@
 
 A message is a u32 length (big-endian) and a canonical map. A request is {"op": name, ...}; the answers are
 {"item": value} any number of times, then {"ok": value} or {"error": {"kind", "message"}}, with a "reason" where an
-entry was not admitted. Beside "ok" stands "behind" where not all that is held was searched (`behind.py`). Who is
+entry was not admitted. Beside "ok" stands "behind" if the search index lags (`requests/index_lag.py`). Who is
 served, `accounts.py` says.
 """
 
@@ -21,7 +21,7 @@ from node.errors import error_value
 from node.home import SOCKET_PATH_BYTES_MAX as SOCKET_PATH_BYTES_MAX  # which was here in 0.1
 from node.home import socket_address
 from node.machine import account_name
-from node.requests.behind import Partial
+from node.requests.index_lag import Partial
 from node.requests.table import OPERATING
 from protocol.codec import Value, decode, encode
 

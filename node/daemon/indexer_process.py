@@ -1,7 +1,7 @@
 """The indexer as the daemon sees it: a process of its own that is told when entries have arrived, and says what it did.
 
 It is never a reason to refuse an entry: where it ends, another begins, after a pause that grows. Meanwhile `failure`
-says why, and answers say how much of the ledger they are not of (`behind.py`).
+says why, and answers say how much of the ledger they are not of (`requests/index_lag.py`).
 """
 
 import logging
@@ -17,15 +17,15 @@ import trio
 
 from keys.errors import BusyError, StorageError
 from keys.signing import SigningKey
-from keys.told import told
+from keys.translatable import told
 from ledger.entries.ledger import Ledger
 from ledger.search.projection import Projection
-from node.again import SIGNALS, begin_again
 from node.children import python
 from node.clock import retry_wait_s
 from node.daemon.bell import Bell
-from node.daemon.questions import SILENT, Asking
+from node.daemon.indexer_questions import SILENT, Asking
 from node.i18n import noted
+from node.restart import SIGNALS, begin_again
 from protocol.codec import Value
 from protocol.entry import EntryId
 
@@ -177,7 +177,7 @@ class Indexing:
         return cast("list[EntryId]", (await self.ask({"op": "receipts"}))["due"])
 
     async def ask(self, question: Mapping[str, Value]) -> dict[str, Value]:
-        """What the indexer answers about what is sealed (`questions.py`). Raises BusyError where it does not."""
+        """Ask the indexer about sealed entries (`indexer_questions.py`). Raises BusyError if it does not answer."""
         if self._asking is None:
             raise BusyError(self.failure or SILENT)
         return await self._asking.ask(question)

@@ -16,7 +16,7 @@ from keys.errors import HamkorError, IndexDamagedError, StorageError
 from keys.mark import Mark
 from keys.signing import PublicKey, SigningKey
 from ledger.entries.causal_past import acts_to_name
-from ledger.entries.clocks import doubt
+from ledger.entries.clock_check import doubt
 from ledger.entries.ingest import Outcome
 from ledger.entries.ledger import CommitResult, Ledger
 from ledger.entries.versions import versions
@@ -28,8 +28,8 @@ from node.engine.events import Event, Submitted
 from node.engine.peer import Peer
 from node.home import Home
 from node.requests.checkpoint_writer import draft_alarms, draft_checkpoint, is_due, last_ms
+from node.requests.clock_doubts import told
 from node.requests.desk import alone
-from node.requests.doubts import told
 from node.requests.reading_journal import KIND as CONSULTATION
 from node.requests.reading_journal import SEARCH, ReadingJournal
 from node.requests.workflows import RECEIPTED, receipts_due
@@ -38,7 +38,7 @@ from protocol.body import encode_address, encode_consultation, encode_search, en
 from protocol.codec import Value
 from protocol.entry import EntryId, Place
 from protocol.frame import Draft, Run, dated
-from protocol.reading import encode_reading
+from protocol.reading_signature import encode_reading
 from protocol.version import THIS, encode_version
 
 log = logging.getLogger("hamkor")

@@ -1,6 +1,6 @@
 """Files that were attached by sealed steps go when these are erased, where the node could read them.
 
-Only what opens for the node names them, so the indexer is asked (`node/index/answering.py`) once it has followed.
+Only what opens for the node names them, so the indexer is asked (`node/index/sealed_answers.py`) once it has followed.
 Without their steps nobody has their keys; but who has kept an old bundle has these, and shall not find the rest here.
 """
 
@@ -12,7 +12,7 @@ from typing import Any, Final
 import trio
 
 from keys.errors import HamkorError
-from ledger.entries.erased import Text
+from ledger.entries.eraser import ErasedText
 from node.daemon.bell import Bell
 from protocol.codec import Value
 
@@ -28,10 +28,10 @@ class SealedFiles:
     ) -> None:  # fmt: skip
         self._ask = ask
         self._drop = drop
-        self._texts: deque[Text] = deque()
+        self._texts: deque[ErasedText] = deque()
         self._more = Bell()
 
-    def went(self, texts: Iterable[Text]) -> None:
+    def went(self, texts: Iterable[ErasedText]) -> None:
         """These texts were erased."""
         self._texts.extend(text for text in texts if text.space is not None)
         self._more.ring()

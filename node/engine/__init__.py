@@ -4,7 +4,7 @@ Imports `ledger`, `protocol`, `keys`. Begin with `events.py` (all it can be told
 
 | to change                                          | open           |
 |----------------------------------------------------|----------------|
-| how a peer is chosen, for whatever                 | `choosing.py`  |
+| how a peer is chosen, for whatever                 | `peer_choice.py`  |
 | who is told what, and whether pushed or announced  | `gossip.py`    |
 | what is asked for, and when another is asked       | `sync.py`      |
 | a time, a bound, a peer's budget                   | `settings.py`  |

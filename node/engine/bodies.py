@@ -15,8 +15,8 @@ from typing import Final
 
 from keys.signing import PublicKey
 from ledger.entries.ingest import Outcome
+from ledger.entries.late_bodies import wanted
 from ledger.entries.ledger import Ledger
-from ledger.entries.wanted import wanted
 from node.engine.settings import MS, EngineSettings
 from protocol.message import Want
 

@@ -8,7 +8,7 @@ it to end, and this one leaves that to the daemon. It may be killed at any momen
     python -P -m node.index.indexer HOME [plain] [ask=N]
 
 plain: with the priority that it has, where the system ends whoever changes that. ask: the descriptor by which the
-daemon asks about what is sealed for its node; that is opened here, in memory (`questions.py`).
+daemon asks about what is sealed for its node; that is opened here, in memory (`daemon/indexer_questions.py`).
 """
 
 import gc
@@ -21,14 +21,14 @@ from select import select
 from typing import Final
 
 from keys.errors import DamagedError, FormatError, HamkorError, IndexDamagedError
-from keys.guarded import close_to_others
-from ledger.entries.following import Follower
+from keys.locked_memory import close_to_others
+from ledger.entries.follower import Follower
 from ledger.search import IndexWriter
 from ledger.search.projection import Projection
 from node.clock import wall_ms
 from node.home import open_home
 from node.i18n import noted
-from node.index.answering import Answering
+from node.index.sealed_answers import Answering
 from node.requests.health import has_passphrase
 
 _NO_MEMORY: Final = noted("there is not enough memory for the process that keeps the search index")

@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping
 from typing import Any, Final
 
 from ledger.records.handling import handling_level
-from node.changed import change_lines
+from node.change_text import change_lines
 from node.i18n import noted
 from node.pages.page import escaped, marked_words, section, table, when_of, whole_page, zone_of
 from node.values import gist, label, page_lines, type_label, value_text

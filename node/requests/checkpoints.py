@@ -12,9 +12,9 @@ from keys.errors import FormatError, UsageError
 from keys.signing import PublicKey
 from ledger.authority import Standing
 from ledger.entries.checkpoint_store import KIND, checkpoints_in, latest
+from ledger.entries.count_mismatch import counted_otherwise, held_then
 from ledger.entries.ledger import Ledger
-from ledger.entries.otherwise import counted_otherwise, held_then
-from ledger.entries.released import counts_as_released
+from ledger.entries.old_rules import counts_as_released
 from ledger.entries.rows import held_id, log_of, said_at, seqs_back
 from ledger.entries.what_counts import may_count
 from ledger.records.view import author_view, short_id

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from statistics import median_low
 
 from keys.signing import PublicKey
-from ledger.entries.clocks import doubt
+from ledger.entries.clock_check import doubt
 from ledger.entries.ledger import Ledger
 from protocol.codec import Value
 from protocol.limits import CLOCK_OFF_MS

@@ -19,10 +19,10 @@ from keys.errors import (
     UsageError,
 )  # fmt: skip
 from keys.signing import PublicKey, Signature
-from keys.told import either, told
+from keys.translatable import either, told
 from ledger.authority import Authority, Standing
 from ledger.entries.causal_past import acts_to_name, read
-from ledger.entries.clocks import doubt
+from ledger.entries.clock_check import doubt
 from ledger.entries.ledger import Ledger
 from ledger.entries.versions import cannot_read, lacking, versions
 from ledger.entries.what_if import not_for_all
@@ -38,13 +38,14 @@ from ledger.records.view import (
     summary,
 )  # fmt: skip
 from ledger.search import HISTORY_MAX, Hit, Imported, Index, operation, step_operations, wanted_authors
-from ledger.search.marked import late_marks, record_marks
+from ledger.search.marked_records import late_marks, record_marks
 from ledger.search.moments import span
 from ledger.search.query import Query, parse_query
 from node.clock import wall_ms
 from node.i18n import noted
 from node.requests.checkpoints import CheckpointRequests, Held
 from node.requests.erasures import check_there, erasure_view, gone, gone_view, void_view
+from node.requests.marked_search import Searched
 from node.requests.masking import content_rows, drop_links, hide, record_id_of
 from node.requests.named_keys import one_standing, standings_named
 from node.requests.news import News
@@ -52,7 +53,6 @@ from node.requests.one_event import same_view
 from node.requests.reading_journal import SEARCH, Noted
 from node.requests.reviews import Reviews, ended
 from node.requests.sealed_rows import acts_page, sealed_page
-from node.requests.searched import Searched
 from node.requests.signed_reading import check_purpose
 from node.requests.table import REQUESTS, UNKNOWN
 from node.requests.teams import teams_view, units_view
@@ -71,7 +71,7 @@ from protocol.codec import Value
 from protocol.entry import Entry, EntryId, entry_id
 from protocol.kinds import KINDS
 from protocol.limits import SEQ_MAX
-from protocol.reading import is_signed, parse_reading
+from protocol.reading_signature import is_signed, parse_reading
 
 LIMIT_MAX: Final = 1000
 _AWAITED: Final = noted(

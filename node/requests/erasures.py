@@ -6,8 +6,8 @@ from typing import Final, NamedTuple
 
 from keys.errors import FormatError, UsageError
 from keys.signing import PublicKey
-from ledger.authority.erasing import KEYS_MIN, Word, agencies_of, agreed, may_erase
-from ledger.entries.erased import goes_with, is_erased, text_state, void_texts, words_on
+from ledger.authority.erasure_orders import KEYS_MIN, ErasureOrder, agencies_of, agreed, may_erase
+from ledger.entries.eraser import goes_with, is_erased, text_state, void_texts, words_on
 from ledger.entries.ledger import Ledger
 from ledger.entries.versions import versions
 from ledger.records.view import author_view, short_id
@@ -170,12 +170,16 @@ class _Said(NamedTuple):
     """The words by which a text went."""
 
     agencies: Collection[str]  # that answer for it
-    words: list[Word]
+    words: list[ErasureOrder]
 
 
-def _said(ledger: Ledger, words: list[tuple[PublicKey, int, EntryId]]) -> list[Word]:
+def _said(ledger: Ledger, words: list[tuple[PublicKey, int, EntryId]]) -> list[ErasureOrder]:
     found = [(key, seq, ledger.entry(known)) for key, seq, known in words]
-    return [Word(key, seq, said) for key, seq, one in found if one is not None and (said := _erasure(one)) is not None]
+    return [
+        ErasureOrder(key, seq, said)
+        for key, seq, one in found
+        if one is not None and (said := _erasure(one)) is not None
+    ]
 
 
 def _nodes(ledger: Ledger, search: Index, said: _Said, me: PublicKey | None, *, erased: bool) -> Iterator[Value]:

@@ -12,8 +12,8 @@ from keys.errors import KeyFileError, MarkError
 from keys.keyfile import COSTS, read_cost
 from keys.mark import Mark
 from keys.signing import PublicKey
-from keys.swapped import is_swapped
-from keys.told import parted, told
+from keys.swap import is_swapped
+from keys.translatable import parted, told
 from ledger.entries.ledger import Ledger
 from node.home import Home
 from node.i18n import noted

@@ -2,7 +2,7 @@
 
 Rows of answers say in "marked" what a record's handling names, empty where nothing does. A row that is hidden says
 "masked": true. Which rows there are may not depend on what is hidden: searches and statistics leave marked records out,
-and say how many there are (`searched.py`). Every request is in `table.py`.
+and say how many there are (`marked_search.py`). Every request is in `table.py`.
 """
 
 from collections.abc import Mapping

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 
 from keys.errors import UsageError
 from keys.signing import PublicKey
-from keys.told import told
+from keys.translatable import told
 from ledger.authority import Authority, Standing
 
 

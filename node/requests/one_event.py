@@ -10,7 +10,7 @@ from typing import cast
 
 from ledger.entries.ledger import Ledger
 from ledger.search import Index
-from ledger.search.marked import record_marks
+from ledger.search.marked_records import record_marks
 from node.errors import not_understood
 from protocol.codec import Value
 

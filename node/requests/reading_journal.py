@@ -39,7 +39,7 @@ from protocol.body import SALT_BYTES, Consultation, Reading
 from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.limits import CONSULTED_MAX
-from protocol.reading import is_signed
+from protocol.reading_signature import is_signed
 
 if TYPE_CHECKING:
     from ledger.entries.ledger import Ledger

@@ -21,7 +21,7 @@ from protocol.body import SALT_BYTES, Consultation, Reading
 from protocol.codec import Value
 from protocol.entry import EntryId, NetworkId
 from protocol.merkle import inclusion_proofs, tree_root
-from protocol.reading import read_leaf, statement
+from protocol.reading_signature import read_leaf, statement
 
 _WORD: Final = re.compile(r"[^\W\d_]{3}")  # of any alphabet
 

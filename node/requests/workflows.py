@@ -15,7 +15,7 @@ from ledger.records.handling import document_mark
 from ledger.records.view import author_view, plain, short_id, summary
 from ledger.records.workflow import Area, area, asked_units, custody, in_name_of, names, told_units
 from ledger.search import Index, step_operations
-from ledger.search.marked import record_marks
+from ledger.search.marked_records import record_marks
 from node.clock import wall_ms
 from node.requests.reviews import ended
 from protocol.codec import Value

@@ -14,9 +14,9 @@ from keys.errors import FormatError, HamkorError, HomeError, KeyFileError, Local
 from keys.files import create_file, replace_file
 from keys.keyfile import COSTS, KdfCost, KeyOwner, create_key_file, load_key_file, read_cost, read_owner
 from keys.mark import mark_path
-from keys.opened import opened
 from keys.signing import SigningKey
-from keys.told import either, told
+from keys.translatable import either, told
+from keys.unlocked_key import opened
 from node.clock import CLOCK_FILE, wall_ms
 from node.home import Home, account_folder, is_closed, open_home
 from node.i18n import _, spoken

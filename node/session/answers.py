@@ -9,7 +9,7 @@ from node.client import Node, open_node
 from node.errors import not_understood
 from node.i18n import _
 from node.render import last_heard, note, print_json
-from node.requests.behind import is_partial
+from node.requests.index_lag import is_partial
 from node.session import home_of
 from node.session.purpose import ask, follow, reader
 from protocol.codec import Value

@@ -9,7 +9,7 @@ from select import select
 from typing import Final
 
 from keys.errors import FormatError, HomeError, LocalError, UsageError
-from keys.told import told
+from keys.translatable import told
 from node.home import read_bounded
 from node.i18n import _
 from node.render import note

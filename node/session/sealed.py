@@ -1,4 +1,4 @@
-"""Reading what is sealed: with the officer's own key, in the memory of this command (`node/client/sealed.py`)."""
+"""Reading sealed entries with the officer's own key, in this process (`node/client/sealed_access.py`)."""
 
 import argparse
 import os
@@ -10,20 +10,20 @@ from typing import cast
 
 from keys.entropy import system_entropy
 from keys.errors import HamkorError, LocalError, UsageError
-from keys.guarded import close_to_others
 from keys.keyfile import load_key_file, read_owner
-from ledger.compartments.mending import help_out, lacks_now
-from ledger.compartments.writing import NoWriterError, prepare
+from keys.locked_memory import close_to_others
+from ledger.compartments.encryption import NoWriterError, prepare
+from ledger.compartments.key_repair import help_out, lacks_now
 from node.client import Node, write
-from node.client.sealed import Mine, Sealed, fetch
+from node.client.sealed_access import Mine, Sealed, fetch
 from node.i18n import _, spoken
 from node.render import note
-from node.requests.joined import joined, question
+from node.requests.join import joined, question
 from node.requests.masking import content_rows, hide, record_id_of
 from node.requests.one_event import InPlain, read_same
-from node.requests.opened import Opened
-from node.requests.readers import names_of, reader_text
+from node.requests.reader_names import names_of, reader_text
 from node.requests.reading_journal import account_name
+from node.requests.sealed_index import Opened
 from node.requests.signed_reading import check_purpose
 from node.session import at_hand, home_of, misuse, own_key, passphrase, signer_of
 from node.session.purpose import ask
@@ -33,7 +33,7 @@ from protocol.compartment import Definition, Space
 from protocol.entry import EntryId
 from protocol.frame import Draft
 from protocol.limits import CONSULTED_MAX
-from protocol.sealed import contents
+from protocol.sealed_body import contents
 
 
 def open_mine(args: argparse.Namespace, sealed: Sealed, only: EntryId | None = None) -> Mine | None:

@@ -8,14 +8,14 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any, cast
 
 from keys.signing import SigningKey
-from ledger.compartments.opened import open_all
+from ledger.compartments.plain_entries import open_all
 from ledger.compartments.ring import Ring
 from ledger.entries.in_memory import InMemory
 from node.client import Node
-from node.client.sealed import Mine, fetch
+from node.client.sealed_access import Mine, fetch
 from node.requests.desk import LIMIT_MAX
-from node.requests.joined import joined
-from node.requests.opened import Opened
+from node.requests.join import joined
+from node.requests.sealed_index import Opened
 from node.session import home_of
 from node.session.sealed import note_or_hide
 from protocol.codec import Value

@@ -18,7 +18,7 @@ from protocol.checkpoint import (
 from protocol.codec import decode, encode
 from protocol.entry import EntryId
 from protocol.merkle import EMPTY_ROOT, consistency_proof, inclusion_proof, tree_root
-from protocol.reading import encode_reading
+from protocol.reading_signature import encode_reading
 from protocol.vectors.ledger_vectors import signer
 from protocol.vectors.reading_vectors import signed_reading
 from protocol.vectors.vector_cast import NETWORK, Case, bad, filler, plain

@@ -13,9 +13,9 @@ from keys.sealing import (
 )
 from protocol.body import encode_record
 from protocol.codec import decode, encode
-from protocol.compartment import Addition, Definition, Reader, Removal, circle_space, definition, encode_readers
+from protocol.compartment import Addition, Definition, Grantee, Removal, circle_space, definition, encode_readers
 from protocol.entry import EntryId
-from protocol.sealed import COMMITMENT, Content, body_key, contents, context_of, padded_size, seal_content
+from protocol.sealed_body import COMMITMENT, Content, body_key, contents, context_of, padded_size, seal_content
 from protocol.sealed_keys import FORKED, Keys, Known, circle_pair, encode_keys, epoch_name, proof_of
 from protocol.team import encode_team, team
 from protocol.vectors.ledger_vectors import signer
@@ -23,8 +23,8 @@ from protocol.vectors.vector_cast import FIELDS, NETWORK, ROOTS, Case, bad, fill
 
 MIA, SCC = ROOTS["mia"].public, ROOTS["scc"].public
 GIVER, READER = signer("officer one").public, signer("officer two")
-READERS = definition([Reader(SCC), Reader(MIA, "imt-4"), Reader(MIA, name="Karimov A.")])
-OWNED = definition([Reader(SCC)], owner=MIA, nonce=filler("nonce", 16))
+READERS = definition([Grantee(SCC), Grantee(MIA, "imt-4"), Grantee(MIA, name="Karimov A.")])
+OWNED = definition([Grantee(SCC)], owner=MIA, nonce=filler("nonce", 16))
 SPACE, CIRCLE = READERS.space(NETWORK), circle_space(NETWORK, MIA, "imt-4")
 OLD, EPOCH, PAIR = (Secret(filler(f"secret {name}")) for name in ("old", "new", "of a circle"))
 CONTEXT = context_of(NETWORK, GIVER, SPACE)

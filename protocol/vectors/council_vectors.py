@@ -6,6 +6,7 @@ them. What is expected is written down by hand, as in `protocol/vectors/ledger_v
 
 from collections.abc import Iterator
 
+from keys.moved import keep_moved_names
 from protocol.acts import Admit, Approve, Certify, Change, Propose, Rekey, Remove, Threshold, encode_act
 from protocol.card import consent_bytes
 from protocol.charter import Agency
@@ -14,7 +15,7 @@ from protocol.vectors.ledger_vectors import Script, ledgers, signer
 from protocol.vectors.vector_cast import Case, filler
 
 
-class Council(Script):
+class CouncilTown(Script):
     """A network of more agencies than three: mia and scc admit them, and all agree on the threshold."""
 
     def __init__(self, *names: str, threshold: int = 2) -> None:
@@ -52,7 +53,7 @@ class Council(Script):
 
 def _disowned() -> Iterator[Case]:
     """Who said yes beside a stolen key, and later that it was stolen."""
-    one = Council("sss")
+    one = CouncilTown("sss")
     one.staff("sss", "officer two", "sss")
     removal = one.propose("ncdc", Remove("sss", ()))
     kept = len(one.entries["mia"])
@@ -65,7 +66,7 @@ def _disowned() -> Iterator[Case]:
         {"sss": "agency", "mia anew": "agency", "officer two": "officer", "officer three": "officer"},
     )  # fmt: skip
 
-    one = Council("sss", "mod", threshold=3)
+    one = CouncilTown("sss", "mod", threshold=3)
     one.staff("sss", "officer two", "sss")
     removal = one.propose("ncdc", Remove("sss", ()))
     kept = len(one.entries["mia"])
@@ -80,7 +81,7 @@ def _disowned() -> Iterator[Case]:
     )  # fmt: skip
 
     for swapped in (False, True):
-        one = Council("sss", threshold=3)
+        one = CouncilTown("sss", threshold=3)
         one.staff("mia", "officer one", "mia")
         one.staff("ncdc", "officer two", "ncdc")
         kept = len(one.entries["mia"])
@@ -103,7 +104,7 @@ def _disowned() -> Iterator[Case]:
 
 def _rekeyed() -> Iterator[Case]:
     """New root keys that race votes, removals, and their own cutoffs."""
-    one = Council("sss")
+    one = CouncilTown("sss")
     one.staff("sss", "officer two", "sss")
     removal = one.propose("ncdc", Remove("sss", ()))
     kept = len(one.entries["mia"])
@@ -118,7 +119,7 @@ def _rekeyed() -> Iterator[Case]:
          "officer three": "officer"},
     )  # fmt: skip
 
-    one = Council("sss")
+    one = CouncilTown("sss")
     admission = one.propose("sss", Admit(Agency("mod", "Agency MOD", signer("mod").public)))
     one.pass_(Remove("sss", (one.cutoff("sss", 1),)), "mia", "ncdc")
     one.approve("mia", admission)
@@ -127,7 +128,7 @@ def _rekeyed() -> Iterator[Case]:
         "the yes of an agency that has left is none", {"mod": 0, "officer one": 0}, {"sss": "agency"}
     )  # fmt: skip
 
-    one = Council("sss")
+    one = CouncilTown("sss")
     one.staff("sss", "officer two", "sss")
     cuts = tuple(sorted((one.cutoff("sss", 0), one.cutoff("officer two", 1)), key=lambda cut: cut.key))
     removal = one.propose("mia", Remove("sss", cuts))
@@ -140,7 +141,7 @@ def _rekeyed() -> Iterator[Case]:
         {"sss": "agency", "sss anew": "agency", "officer two": "officer"},
     )  # fmt: skip
 
-    one = Council()
+    one = CouncilTown()
     one.staff("scc", "officer one", "scc")
     own = one.propose("scc", one.rekey("scc", 1))
     one.approve("ncdc", own, one.approve("mia", own))
@@ -155,7 +156,7 @@ def _rekeyed() -> Iterator[Case]:
         {"scc anew": "agency", "officer one": "officer", "officer two": "officer"},
     )  # fmt: skip
 
-    one = Council("sss")
+    one = CouncilTown("sss")
     one.staff("scc", "officer one", "scc")
     one.staff("ncdc", "officer two", "ncdc")
     ends = {"scc": len(one.entries["scc"]), "ncdc": len(one.entries["ncdc"])}
@@ -211,3 +212,6 @@ def ledgers_and_councils() -> tuple[str, list[Case], list[Case]]:
     """SPEC.md 4.4: whole ledgers of the network in charter.json."""
     about, plain, _ = ledgers()
     return about, [*plain, *_disowned(), *_rekeyed(), *_consents()], []
+
+
+keep_moved_names(__name__)

@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 from hashlib import sha256
 from typing import Final
 
+from keys.moved import keep_moved_names
 from keys.signing import Signature
 from protocol.body import encode_record
 from protocol.checkpoint import Attested, draft
@@ -21,7 +22,7 @@ NO_SIGNATURE: Final = Signature(bytes(64))
 
 
 @dataclass
-class Ledger(Script):
+class ProofScript(Script):
     """A script whose nodes attest, and of whose records proofs are made."""
 
     states: dict[EntryId, dict[str, int]] = field(default_factory=dict)  # checkpoint -> sizes, by whose log
@@ -96,7 +97,7 @@ def item(entry: Entry, rest: Sequence[Entry] = ()) -> Item:
     return Item(entry.header, entry.signature, entry.body, tuple((one.header, one.signature) for one in rest))
 
 
-class Town(Ledger):
+class Town(ProofScript):
     """mia and scc with a node and an officer each, scc's officer certified by an admin; `record` is that one's."""
 
     def __init__(self) -> None:
@@ -118,3 +119,6 @@ class Town(Ledger):
     def sound(self, *more: EntryId) -> Proof:
         """Of the record, attested by both."""
         return self.proof([*self.acts, *more], [self.record], *self.both())
+
+
+keep_moved_names(__name__)

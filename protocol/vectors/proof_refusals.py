@@ -14,7 +14,7 @@ from protocol.limits import PROOF_BYTES_MAX
 from protocol.proof import BEGIN, END, Attestation, Item, Proof, encode_payload, write_proof
 from protocol.vectors.erased_proofs import refused_erased
 from protocol.vectors.ledger_vectors import signer
-from protocol.vectors.proof_cast import NO_SIGNATURE, PAGE, RECORD, Ledger, Town, item
+from protocol.vectors.proof_cast import NO_SIGNATURE, PAGE, RECORD, ProofScript, Town, item
 from protocol.vectors.sealed_proofs import SealedTown, refused_sealed
 from protocol.vectors.vector_cast import T0, Case, filler
 
@@ -135,7 +135,7 @@ def _unordered() -> list[object]:
 
 def _file_cases() -> list[Case]:
     """Files of another form, other pages, other networks."""
-    alone = Ledger()
+    alone = ProofScript()
     record = alone.write("ncdc", "record", RECORD)
     proof = alone.proof([], [record])
     payload = encode_payload(replace(proof, page=sha256(PAGE.encode()).digest()))

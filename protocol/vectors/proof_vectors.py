@@ -9,7 +9,7 @@ from protocol.codec import unpack_row
 from protocol.proof import Item, Proof, write_proof
 from protocol.vectors.erased_proofs import sound_erased
 from protocol.vectors.ledger_vectors import signer
-from protocol.vectors.proof_cast import PAGE, RECORD, Ledger, Town, item
+from protocol.vectors.proof_cast import PAGE, RECORD, ProofScript, Town, item
 from protocol.vectors.proof_refusals import file_case, refused_proofs
 from protocol.vectors.sealed_proofs import sound_sealed
 from protocol.vectors.vector_cast import NETWORK, Case
@@ -56,7 +56,7 @@ def _key_of(one: Item) -> bytes:
 
 def _plain_cases() -> list[Case]:
     cases = []
-    alone = Ledger()
+    alone = ProofScript()
     record = alone.write("ncdc", "record", RECORD)
     cases.append(_held("by a root key, attested by nobody", alone.proof([], [record]), ("ncdc", "")))
     town = Town()

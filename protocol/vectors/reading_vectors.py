@@ -7,7 +7,7 @@ from typing import Final
 from protocol.body import Consultation, Reading, encode_consultation, encode_search
 from protocol.entry import EntryId
 from protocol.merkle import inclusion_proofs
-from protocol.reading import encode_reading, read_leaf, statement
+from protocol.reading_signature import encode_reading, read_leaf, statement
 from protocol.vectors.ledger_vectors import signer
 from protocol.vectors.vector_cast import NETWORK, Case, filler
 

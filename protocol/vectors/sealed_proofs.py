@@ -8,19 +8,19 @@ from typing import Any, Final
 from keys.sealing import NONCE_BYTES, Secret, derived, encrypt
 from protocol.body import encode_step
 from protocol.codec import encode
-from protocol.compartment import Reader, Space, definition
+from protocol.compartment import Grantee, Space, definition
 from protocol.entry import Entry, EntryId, NetworkId
 from protocol.proof import Proof, Seal
-from protocol.sealed import COMMITMENT, body_key, context_of, padded_size
+from protocol.sealed_body import COMMITMENT, body_key, context_of, padded_size
 from protocol.sealed_keys import epoch_name
 from protocol.vectors.ledger_vectors import signer
 from protocol.vectors.proof_cast import RECORD, Town
 from protocol.vectors.vector_cast import NETWORK, ROOTS, filler
 
 SCC, MIA = ROOTS["scc"].public, ROOTS["mia"].public
-READERS: Final = definition([Reader(SCC), Reader(MIA, "imt-4"), Reader(MIA, name="Karimov A.")])
-OTHERS: Final = definition([Reader(SCC)])
-OWNED: Final = definition([Reader(SCC)], owner=SCC, nonce=filler("nonce", 16))
+READERS: Final = definition([Grantee(SCC), Grantee(MIA, "imt-4"), Grantee(MIA, name="Karimov A.")])
+OTHERS: Final = definition([Grantee(SCC)])
+OWNED: Final = definition([Grantee(SCC)], owner=SCC, nonce=filler("nonce", 16))
 EPOCH: Final = Secret(filler("epoch"))
 
 

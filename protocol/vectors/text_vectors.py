@@ -3,10 +3,10 @@
 from typing import Final
 
 from protocol.card import encode_card_file
-from protocol.said_aloud import to_words
+from protocol.spoken_words import to_words
 from protocol.text_form import to_text
 from protocol.vectors.vector_cast import CARDS, ROOTS, Case, bad, filler
-from protocol.visit import Answer, Question, seal_answer, seal_question
+from protocol.visit import Answer, GuestQuestion, seal_answer, seal_question
 
 _MARK: Final = "CARD\n"
 
@@ -20,7 +20,7 @@ def visits() -> tuple[str, list[Case], list[Case]]:
         ("looking", None, Answer("open", b"invitation", CARDS[0].key)),
         ("a card", card, Answer("waits")),
     ):
-        question = seal_question(secret, Question(guest, file), nonce)
+        question = seal_question(secret, GuestQuestion(guest, file), nonce)
         valid.append({
             "name": name, "secret": secret.hex(), "words": to_words(secret), "question": question.hex(),
             "guest": guest.hex(), "file": file.hex() if file is not None else None,

@@ -194,12 +194,12 @@ def play_case(args: argparse.Namespace) -> int:
 
 def start_case(args: argparse.Namespace) -> int:
     """`exercise start`: until it is ended; exit as `exercise play`."""
-    from sim.exercise.away import PORT, expecting, pack
     from sim.exercise.conduct import Conductor
     from sim.exercise.debrief import debrief
     from sim.exercise.file import read_case
     from sim.exercise.lead import Lead
     from sim.exercise.network import CASE_FILE, found, opened
+    from sim.exercise.remote_teams import PORT, expecting, pack
     from sim.exercise.screen import conduct
 
     spoken, begun = language(), (Path(args.case) / CASE_FILE).exists()
@@ -266,15 +266,15 @@ def _away(args: argparse.Namespace, case: "Case") -> list[str]:
 
 def join_case(args: argparse.Namespace) -> int:
     """`exercise join`: until Ctrl-C."""
-    from sim.exercise.away import called, join, unpack
-    from sim.exercise.network import Network, Node
+    from sim.exercise.network import ExerciseNode, Network
+    from sim.exercise.remote_teams import called, join, unpack
 
     folder = Path(args.team[0])
     if len(args.team) == 1 and folder.is_dir():
         homes = sorted(path.parent for path in folder.glob("*/hamkor.toml"))
         if len(homes) != 1:
             raise LocalError("{folder} holds no exercise", folder=folder)
-        network = Network(folder, {homes[0].name: Node(homes[0].name, homes[0])})
+        network = Network(folder, {homes[0].name: ExerciseNode(homes[0].name, homes[0])})
     else:
         network = unpack(folder if len(args.team) == 1 else called(args.team), args.keep)
     join(network, say)

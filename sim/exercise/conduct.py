@@ -13,11 +13,11 @@ from keys.errors import BusyError
 from node.home import open_home
 from node.i18n import _
 from protocol.charter import CONTROL
-from sim.exercise.away import CLOCK
 from sim.exercise.board import board_of
 from sim.exercise.case import Case, Inject, Move, Text, When, spoken_in, with_ids
 from sim.exercise.course import Course
 from sim.exercise.network import Network, until
+from sim.exercise.remote_teams import CLOCK
 from sim.exercise.score import Came, came_of
 
 BY_HAND: Final = "by-hand-"  # with a number, the name of what the instructor lets happen

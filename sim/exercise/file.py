@@ -16,7 +16,7 @@ from typing import Any, Final, NoReturn
 from keys.errors import FormatError, HamkorError, LocalError, UsageError
 from keys.keyfile import KeyOwner
 from keys.signing import PublicKey
-from keys.told import told
+from keys.translatable import told
 from ledger.search.query import parse_query
 from node.commands.records.fit_to_type import fill_record, fill_step
 from protocol.charter import CONTROL
@@ -25,11 +25,11 @@ from sim.exercise.case import (  # fmt: skip
     ACTS,
     MOVES,
     Case,
+    ExerciseTeam,
     Expected,
     Fact,
     Inject,
     Move,
-    Team,
     When,
     spoken_in,
     with_ids,
@@ -79,7 +79,7 @@ class _Reader:
     def __init__(self, values: Mapping[str, Any], file: str, lines: Lines) -> None:
         self._top = Part(values, file, lines, "")
         self._agencies: dict[str, str] = {}
-        self._teams: dict[str, Team] = {}
+        self._teams: dict[str, ExerciseTeam] = {}
         self._begins_ms = 0
         self._names: dict[str, tuple[str, Part]] = {}  # of injects, expectations and moves: what it is, where
         self._types: dict[str, str] = {}  # of the records that moves write
@@ -141,7 +141,9 @@ class _Reader:
             for region in regions:
                 if _REGION.fullmatch(region) is None:
                     part.refuse("regions", told("{region} is no code of a region, such as UZ-SU", region=region))
-            self._teams[unit] = Team(unit, agency, part.word("title", unit), tuple(sorted(regions)), officers, admins)
+            self._teams[unit] = ExerciseTeam(
+                unit, agency, part.word("title", unit), tuple(sorted(regions)), officers, admins
+            )
             part.done()
         if not 1 < len(self._teams) <= TEAMS_MAX:
             self._top.refuse("", told("an exercise has 2 to {most} teams: [teams.imt-1] and so on", most=TEAMS_MAX))

@@ -9,7 +9,7 @@ from node.render import span
 from node.values import in_words
 from protocol.zone import local
 from sim.exercise.case import Text
-from sim.exercise.debrief import Debrief, Happened, Knew, Word
+from sim.exercise.debrief import Debrief, FactSpread, Happened, Knew
 from sim.exercise.score import Came
 
 _WIDTH_PX, _NAME_PX, _LANE_PX, _TOP_PX = 940, 90, 34, 20
@@ -119,7 +119,7 @@ def _scores(found: Debrief, language: str) -> str:
 # -- who knew -----------------------------------------------------------------------------------------
 
 
-def stopped(word: Word, knew: Knew) -> str:
+def stopped(word: FactSpread, knew: Knew) -> str:
     """Where the word stopped on its way to one team; empty: it did not."""
     if word.deed is None:
         return _("nobody wrote it down")
@@ -130,7 +130,7 @@ def stopped(word: Word, knew: Knew) -> str:
     return ""
 
 
-def _word(found: Debrief, word: Word, language: str) -> str:
+def _word(found: Debrief, word: FactSpread, language: str) -> str:
     said = f"<h3>{escaped(word.fact.say.in_(language))}</h3>"
     if word.deed is None:
         return f'{said}\n<p class="late">{escaped(_("nobody wrote it down"))}</p>'
@@ -151,7 +151,7 @@ def _word(found: Debrief, word: Word, language: str) -> str:
     )
 
 
-def _lanes(found: Debrief, word: Word) -> str:
+def _lanes(found: Debrief, word: FactSpread) -> str:
     """A lane for each team, from the writing of it to the last that happened, with its three times."""
     assert word.deed is not None
     start_ms, last = word.deed.time_ms, [one.time_ms for one in found.happened]  # it may be ended before its time

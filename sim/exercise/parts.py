@@ -6,7 +6,7 @@ from difflib import get_close_matches
 from typing import Any, Final, NoReturn
 
 from keys.errors import FormatError
-from keys.told import Told, told
+from keys.translatable import Told, told
 from sim.exercise.case import LANGUAGES, Text
 
 EVENTS_MAX: Final = 1000

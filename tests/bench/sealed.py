@@ -8,18 +8,18 @@ from pathlib import Path
 from keys.entropy import system_entropy
 from keys.mark import Mark, mark_path
 from keys.signing import SigningKey
-from ledger.compartments.held import hold
+from ledger.compartments.catalogue import hold
+from ledger.compartments.encryption import Pen, prepare
 from ledger.compartments.people import people
 from ledger.compartments.ring import Ring
-from ledger.compartments.writing import Pen, prepare
 from ledger.entries.ledger import Ledger, load
 from ledger.search.projection import Projection
 from ledger.storage.lmdb_store import open_lmdb
 from node.client import open_node, write
-from node.requests.reader import Reader
+from node.requests.sealed_reader import SealedReader
 from protocol.compartment import definition
 from protocol.frame import Draft, sign_run
-from protocol.sealed import contents
+from protocol.sealed_body import contents
 from tests.bench.local import BATCH, HAMKOR, Bench, whole
 from tests.bench.pair import WAIT_S, Pair, holding, number
 from tests.bench.table import Row, rounds, timed
@@ -100,7 +100,7 @@ class _World:
                     continue
 
             plain = timed(lambda: follow(lambda: projection.catch_up(ledger)))
-            reader = Reader(self.first.key, projection)
+            reader = SealedReader(self.first.key, projection)
             return self._size / (timed(lambda: follow(lambda: reader.follow(ledger))) if self._pen else plain)
 
 

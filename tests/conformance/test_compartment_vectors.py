@@ -11,7 +11,7 @@ from keys.sealing import SealingPair, SealingPublic, Secret, carry, seal_secret,
 from keys.signing import PublicKey, SigningKey
 from protocol.compartment import Definition, Space, circle_space, encode_readers, parse_readers
 from protocol.entry import NetworkId
-from protocol.sealed import Content, body_key, context_of, epoch_of, open_content
+from protocol.sealed_body import Content, body_key, context_of, epoch_of, open_content
 from protocol.sealed_keys import circle_pair, encode_keys, epoch_name, parse_keys, proof_of
 from protocol.team import encode_team, parse_team
 from protocol.vectors import make_vectors

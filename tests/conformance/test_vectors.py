@@ -28,7 +28,7 @@ from protocol.limits import FRAME_BYTES_MAX, MESSAGE_BYTES_MAX
 from protocol.merkle import append, is_consistent, is_included, root, tree_root
 from protocol.message import Message, decode_message, encode_message
 from protocol.message import read_message as read_later_message
-from protocol.reading import is_signed, parse_reading
+from protocol.reading_signature import is_signed, parse_reading
 from protocol.reconcile import Head, HeadIndex, cut
 from protocol.vectors import make_vectors
 from protocol.vectors.vector_cast import NETWORK, OFFICER, ROOTS, T0, founded

@@ -8,7 +8,7 @@ from typing import Any, Final
 
 from keys.keyfile import KdfCost, KeyOwner, create_key_file
 from keys.mark import Mark
-from ledger.audit.journal import Journal
+from ledger.audit.resume_file import Journal
 from node.submit import run_request
 from protocol.codec import encode
 from protocol.container import pack_file

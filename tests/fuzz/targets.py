@@ -28,7 +28,7 @@ from keys.mark import MAGIC as MARK_MAGIC
 from keys.mark import Mark
 from keys.sealing import NONCE_BYTES, Secret, derived, encrypt
 from keys.signing import PublicKey
-from ledger.audit.journal import read_journal
+from ledger.audit.resume_file import read_journal
 from ledger.entries.ledger import Ledger, create
 from ledger.search.projection import Projection
 from node.commands.running.bundles import HEADS_BYTES_MAX, read_heads
@@ -60,7 +60,7 @@ from protocol.limits import (
 )
 from protocol.message import Fork, Frame, Ranges, decode_message, encode_message, read_message
 from protocol.reconcile import Head, HeadIndex, reply
-from protocol.sealed import COMMITMENT, open_content, padded_size
+from protocol.sealed_body import COMMITMENT, open_content, padded_size
 from protocol.sealed_keys import encode_keys, parse_keys
 from protocol.text_form import TEXT_KINDS, from_text, is_over, to_text
 from protocol.vectors.vector_cast import NETWORK

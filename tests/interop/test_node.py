@@ -22,7 +22,7 @@ from keys.errors import FormatError
 from keys.signing import PublicKey, SigningKey, verify
 from ledger.audit import audit_bundle
 from ledger.audit.authority import HeldAct, judge
-from ledger.entries.erased import without_body
+from ledger.entries.eraser import without_body
 from protocol.acts import Propose, Rekey, Revoke, encode_act, parse_act
 from protocol.bundle import BundleWriter
 from protocol.charter import Charter, SignedCharter, encode_charter_file, sign_charter

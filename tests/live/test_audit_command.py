@@ -16,7 +16,7 @@ import pytest
 
 from keys.errors import LocalError
 from ledger.audit import audit_bundle, audit_storage
-from ledger.audit.journal import Journal
+from ledger.audit.resume_file import Journal
 from ledger.audit.state import Options
 from ledger.audit.stretch import Checker, Result, Stretch, Task
 from ledger.storage import TABLES

@@ -16,13 +16,13 @@ from keys.errors import BusyError, HamkorError, HomeError, IndexBehindError, Loc
 from keys.mark import Mark
 from ledger.entries.ledger import load
 from ledger.search.projection import Projection
+from ledger.storage.damage import Undamaged
 from ledger.storage.lmdb_store import open_lmdb
-from ledger.storage.undamaged import Undamaged
-from node.again import mark_unreadable
 from node.cli import main
 from node.home import Home, write_settings
-from node.mending import mend
-from node.renewed import renew
+from node.lost_store import renew
+from node.restart import mark_unreadable
+from node.store_repair import mend
 from tests.cluster import Cluster, Node, seizure, until
 
 pytestmark = pytest.mark.live

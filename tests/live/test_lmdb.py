@@ -14,13 +14,13 @@ from random import Random
 import pytest
 from hypothesis import HealthCheck, settings
 
-import ledger.storage.gathered as gathered
+import ledger.storage.buffered_table as gathered
 import ledger.storage.lmdb_store as module
 import ledger.storage.tiers as tiers
 from keys.errors import HomeError, StorageError
 from ledger.storage.lmdb_store import LmdbStorage, open_lmdb
-from node.again import mark_unreadable
-from node.mending import mend
+from node.restart import mark_unreadable
+from node.store_repair import mend
 from tests.storage_suite import StorageMachine, StorageSuite, enter, fill, keys
 
 pytestmark = pytest.mark.live

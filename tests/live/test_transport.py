@@ -12,7 +12,7 @@ from libp2p.stream_muxer.exceptions import MuxedStreamError
 
 from keys.errors import BusyError, LocalError, UsageError
 from keys.signing import PublicKey, SigningKey
-from node.client.visiting import visit
+from node.client.visits import visit
 from node.transport import DialError, Down, Event, Got, Refused, Transport, TransportLimits, Up, open_transport
 from node.transport.fixes import Identity, LostError, RawStream, Stream, parse_target, peer_name
 from node.transport.wire import Wire

@@ -9,7 +9,7 @@ from typing import Any
 
 from keys.sealing import encrypt
 from protocol.codec import decode, encode
-from protocol.sealed import padded_size
+from protocol.sealed_body import padded_size
 from tests.proofs.damage import damages, flip
 from tests.proofs.world import Draft, Item, Person, Row, World
 

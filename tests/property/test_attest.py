@@ -4,7 +4,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from keys.signing import SigningKey
-from ledger.entries.checkpoint_store import FULL_EVERY, Ranges, full_is_due, has_news, latest, stated, survey
+from ledger.entries.checkpoint_store import FULL_EVERY, PastRoots, full_is_due, has_news, latest, stated, survey
 from ledger.entries.ledger import Ledger, create
 from protocol.acts import Certify, Revoke, encode_act
 from protocol.body import encode_record
@@ -76,7 +76,7 @@ def test_each_state_attested_has_its_root_for_ever(steps: list[str]) -> None:
             write(ledger, ROOT, ("act", encode_act(Revoke(OTHER.public, seq, known, "lost"))))
         elif step == "officer" or not cut:
             write(ledger, OFFICER if step == "officer" or cut else OTHER, record(number))
-    ranges = Ranges()
+    ranges = PastRoots()
     with ledger.storage.read() as view:
         seen = [(one.whole.root, dict(one.state)) for one in stated(view, NODE.public)]
         assert seen == list(zip(roots, states, strict=True))
@@ -135,7 +135,7 @@ def test_a_state_that_is_not_held_has_no_root() -> None:
     with ledger.storage.read() as view, behind.storage.read() as other:
         mine = latest(view, NODE.public)
         assert mine is not None
-        assert Ranges().ledger_root(other, mine.state) is None
+        assert PastRoots().ledger_root(other, mine.state) is None
         assert latest(other, NODE.public) is None
         assert list(stated(other, OFFICER.public)) == []
 

@@ -4,10 +4,10 @@ import pytest
 
 from keys.signing import PublicKey
 from ledger.authority import Standing
-from ledger.compartments.good import good
-from ledger.compartments.held import hold
+from ledger.compartments.catalogue import hold
 from ledger.compartments.scope import compartment, readers_of
-from protocol.compartment import Addition, Definition, Reader, Removal, definition, parse_readers
+from ledger.compartments.usable_keys import good
+from protocol.compartment import Addition, Definition, Grantee, Removal, definition, parse_readers
 from protocol.vectors.vector_cast import NETWORK, ROOTS
 from tests.compartment_world import World, counts, person
 
@@ -18,10 +18,10 @@ CAST = [  # agency, rank, name, unit
     ("scc", "officer", "Aliyev", "imt-4"), ("scc", "officer", "Saidova", ""), ("ncdc", "officer", "Nazarov", "imt-4"),
 ]  # fmt: skip
 SPACES = [
-    definition([Reader(MIA)]), definition([Reader(MIA, "imt-4"), Reader(SCC, "imt-4")]),
-    definition([Reader(MIA, "imt-4"), Reader(SCC)]),
-    definition([Reader(SCC, name="Aliyev"), Reader(MIA, name="Karimov")]),
-    definition([Reader(MIA, "imt-4"), Reader(SCC)], owner=SCC, nonce=bytes(16)),
+    definition([Grantee(MIA)]), definition([Grantee(MIA, "imt-4"), Grantee(SCC, "imt-4")]),
+    definition([Grantee(MIA, "imt-4"), Grantee(SCC)]),
+    definition([Grantee(SCC, name="Aliyev"), Grantee(MIA, name="Karimov")]),
+    definition([Grantee(MIA, "imt-4"), Grantee(SCC)], owner=SCC, nonce=bytes(16)),
 ]  # fmt: skip
 
 
@@ -49,7 +49,7 @@ def play(seed: int, steps: int = 30) -> World:
             case 5 | 6:
                 world.help(who)
             case 7:
-                reader = random.choice([*SPACES[-1].readers, Reader(MIA, name="Tosheva")])
+                reader = random.choice([*SPACES[-1].readers, Grantee(MIA, name="Tosheva")])
                 world.change(who, SPACES[-1], reader, add=random.random() < 0.5)
             case 8:
                 world.offer(who, where, wrong=random.sample(sorted(world.names), 2))
@@ -88,7 +88,7 @@ def plain_readers(world: World, definition_: Definition) -> set[PublicKey]:
     authority, rows = world.view(None).people.authority, list(world.rows(None))
     code = {root.public: name for name, root in ROOTS.items()}
 
-    def is_(standing: Standing, reader: Reader) -> bool:
+    def is_(standing: Standing, reader: Grantee) -> bool:
         if standing.agency != code[reader.agency] or standing.ended or standing.rank == "agency":
             return False
         if reader.unit:

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
 
 from keys.errors import AdmissionError, FormatError, StorageError
-from ledger.entries.following import Follower
+from ledger.entries.follower import Follower
 from ledger.entries.ingest import Outcome
 from ledger.entries.ledger import Ledger, create, load
 from protocol.acts import Certify, encode_act

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from keys.errors import DamagedError
 from ledger.storage import Writer
-from ledger.storage.packed import ROWS, PackedReader, PackedWriter, Shape, Zstd
+from ledger.storage.packed_table import ROWS, PackedReader, PackedWriter, Shape, Zstd
 from protocol.codec import unpack_row
 from sim.disk import MemoryStorage
 

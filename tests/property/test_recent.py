@@ -6,8 +6,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from keys.signing import PublicKey
-from ledger.entries import recent
-from ledger.entries.recent import RecentRows
+from ledger.entries import recent_rows
+from ledger.entries.recent_rows import RecentRows
 from protocol.entry import Chain, EntryId, Place
 from protocol.frame import Run
 
@@ -70,4 +70,4 @@ def test_what_is_remembered_is_bounded_and_the_oldest_goes_first() -> None:
         kept.add(Chain(Place(key, 0, None), [bytes(60_000)], [EntryId(key)], ["record"], [0]))
     here = [key for key in keys if kept.run(key, 0, 1, 100_000, 100) is not None]
     assert here == keys[-len(here) :]
-    assert recent._BYTES_MAX // 60_000 - 3 < len(here) <= recent._BYTES_MAX // 60_000
+    assert recent_rows._BYTES_MAX // 60_000 - 3 < len(here) <= recent_rows._BYTES_MAX // 60_000

@@ -19,7 +19,7 @@ from node.engine.sync import Sync
 from sim import parallel, scenario
 from sim.command import summary
 from sim.parallel import Done, many
-from sim.scenario import BIG_ENTRIES, WEATHER, Case, Outcome, draw, kind, run_case, settings_for, with_set
+from sim.scenario import BIG_ENTRIES, WEATHER, RunResult, Scenario, draw, kind, run_case, settings_for, with_set
 from sim.shrink import shrink
 from sim.stage import FAULTS, MINUTE, Stage, Weather
 from sim.world import World
@@ -55,18 +55,18 @@ def test_many_seeds_give_the_same_with_any_number_of_jobs_and_alone(capsys: pyte
     assert found["done"] == 3
 
 
-def dies_at_2(case: Case) -> Outcome:
+def dies_at_2(case: Scenario) -> RunResult:
     if case.seed == 2:
         os.kill(os.getpid(), signal.SIGKILL)
     if case.seed == 3:
         raise ValueError("not this one")
-    return Outcome(case.seed, case.nodes, case.minutes)
+    return RunResult(case.seed, case.nodes, case.minutes)
 
 
-def hangs_at_2(case: Case) -> Outcome:
+def hangs_at_2(case: Scenario) -> RunResult:
     while case.seed == 2:
         signal.pause()
-    return Outcome(case.seed, case.nodes, case.minutes)
+    return RunResult(case.seed, case.nodes, case.minutes)
 
 
 def test_process_that_dies_or_raises_is_a_failure_that_names_its_seed() -> None:
@@ -94,8 +94,8 @@ def test_leaving_early_ends_the_processes() -> None:
 def test_interrupt_tells_what_there_is_so_far(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    def interrupted(cases: list[Case], *_: object) -> Iterator[Done]:
-        yield Done(cases[0], Outcome(cases[0].seed, 3, 3, entries=17), 1.0)
+    def interrupted(cases: list[Scenario], *_: object) -> Iterator[Done]:
+        yield Done(cases[0], RunResult(cases[0].seed, 3, 3, entries=17), 1.0)
         raise KeyboardInterrupt
 
     monkeypatch.setattr(parallel, "many", interrupted)
@@ -106,8 +106,8 @@ def test_interrupt_tells_what_there_is_so_far(
 def test_summary_names_failing_seeds_and_faults_that_never_happened() -> None:
     good, bad = draw(1, 3, 3), draw(2, 3, 3)
     results = [
-        Done(good, Outcome(1, 3, 3, entries=5, converged=True, settled_s=9, faults={"crash": 2, "cut": 0}), 1.0),
-        Done(bad, Outcome(2, 3, 3, violations=["invariant 0: no"], faults={"crash": 1, "cut": 0}), 1.0),
+        Done(good, RunResult(1, 3, 3, entries=5, converged=True, settled_s=9, faults={"crash": 2, "cut": 0}), 1.0),
+        Done(bad, RunResult(2, 3, 3, violations=["invariant 0: no"], faults={"crash": 1, "cut": 0}), 1.0),
     ]
     found = summary(results, 3, 2.0)
     assert (found["done"], found["asked"], found["seeds_per_s"]) == (2, 3, 1.0)
@@ -120,7 +120,7 @@ def test_summary_names_failing_seeds_and_faults_that_never_happened() -> None:
 def test_failing_seeds_make_the_command_fail(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    def broken(cases: list[Case], *_: object) -> list[Done]:
+    def broken(cases: list[Scenario], *_: object) -> list[Done]:
         return [Done(case, None, 1.0, "it broke" if case.seed == 8 else "") for case in cases]
 
     monkeypatch.setattr(parallel, "many", broken)
@@ -207,7 +207,7 @@ def test_notes_are_kept_up_to_a_bound_and_say_when_and_where() -> None:
 def test_shrinking_gives_a_smaller_case_that_fails_in_the_same_way(monkeypatch: pytest.MonkeyPatch) -> None:
     deaf(monkeypatch)
 
-    def play(case: Case) -> tuple[list[str], int]:
+    def play(case: Scenario) -> tuple[list[str], int]:
         outcome = run_case(case)
         return outcome.violations, outcome.broken_minute
 
@@ -219,11 +219,11 @@ def test_shrinking_gives_a_smaller_case_that_fails_in_the_same_way(monkeypatch: 
     assert kind(play(small)[0][0]) == kind(play(case)[0][0])
 
 
-def rough(case: Case) -> int:
+def rough(case: Scenario) -> int:
     return sum(getattr(case.weather, name) != getattr(Weather(), name) for name in WEATHER)
 
 
-def needs(case: Case) -> tuple[list[str], int]:
+def needs(case: Scenario) -> tuple[list[str], int]:
     """Fails only with enough nodes and time, and while machines crash; below that, in another way."""
     if case.nodes >= 5 and case.minutes >= 7 and case.weather.crash_every_s:
         return [f"invariant 1: {case.nodes} differ"], 0
@@ -241,9 +241,9 @@ def test_shrinking_leaves_what_is_needed_and_drops_the_rest() -> None:
 def test_shrink_option_prints_the_smallest_replay_line(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    def play(case: Case, *_: object) -> Outcome:
+    def play(case: Scenario, *_: object) -> RunResult:
         violations, minute = needs(case)
-        return Outcome(case.seed, case.nodes, case.minutes, violations=violations, broken_minute=minute)
+        return RunResult(case.seed, case.nodes, case.minutes, violations=violations, broken_minute=minute)
 
     monkeypatch.setattr(scenario, "run_case", play)
     assert main(["sim", "--seed", "1", "--set", "crash_every_s=300", "--shrink"]) == 1

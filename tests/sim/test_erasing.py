@@ -5,7 +5,7 @@ from typing import Final
 
 import pytest
 
-from ledger.entries.erased import Erasing
+from ledger.entries.eraser import Eraser
 from protocol.entry import EntryId
 from sim.scenario import play
 from sim.stage import Weather
@@ -30,9 +30,9 @@ def test_no_disk_holds_what_was_erased_and_all_roots_are_equal() -> None:
 
 
 def test_node_that_takes_an_erased_text_in_again_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
-    def forgetful(_self: Erasing, _ids: Iterable[EntryId], *_rest: object) -> set[int]:
+    def forgetful(_self: Eraser, _ids: Iterable[EntryId], *_rest: object) -> set[int]:
         return set()
 
-    monkeypatch.setattr(Erasing, "gone", forgetful)
+    monkeypatch.setattr(Eraser, "gone", forgetful)
     worlds = (play(seed, 5, 0, weather=ERASED, minutes=5) for seed in range(1, 31))
     assert any("invariant 10" in violation for world in worlds for violation in world.violations)

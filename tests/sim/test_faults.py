@@ -42,8 +42,8 @@ from protocol.merkle import log_leaf, root, tree_root
 from protocol.message import Frame
 from protocol.reconcile import Head, HeadIndex
 from sim import model
-from sim.anything import act_in
 from sim.invariants import look
+from sim.random_acts import act_in
 from sim.scenario import play
 from sim.stage import MINUTE, Weather
 from sim.world import World

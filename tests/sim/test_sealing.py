@@ -6,20 +6,20 @@ from typing import Final
 
 import pytest
 
-import ledger.compartments.good as goods
+import ledger.compartments.usable_keys as goods
 from keys.sealing import Secret
 from keys.signing import PublicKey
 from ledger.authority import Standing
-from ledger.compartments import mending, people
-from ledger.compartments.held import Held
+from ledger.compartments import key_repair, people
+from ledger.compartments.catalogue import Catalogue
 from ledger.compartments.ring import Ring, seal_to
 from ledger.compartments.scope import Scope
 from ledger.entries.rows import Kept
-from protocol.compartment import Reader
+from protocol.compartment import Grantee
 from protocol.vectors.vector_cast import ROOTS
 from sim.founding import AGENCIES, key_of
 from sim.scenario import draw, play, run_case, with_set
-from sim.sealing import Heard
+from sim.sealed_writers import Heard
 from sim.stage import Weather
 from tests.compartment_world import World, person
 
@@ -70,12 +70,12 @@ def test_who_has_heard_less_than_a_writer_brings_nobody_back() -> None:
 
 
 def test_outsiders_key_that_is_used_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
-    honest = mending._plan
+    honest = key_repair._plan
 
-    def from_anybody(held: Held, ring: Ring, scope: Scope) -> object:
+    def from_anybody(held: Catalogue, ring: Ring, scope: Scope) -> object:
         return honest(held, ring, replace(scope, people=frozenset(held.people.authority.standings)))
 
-    monkeypatch.setattr(mending, "_plan", from_anybody)
+    monkeypatch.setattr(key_repair, "_plan", from_anybody)
     found = violations(range(1, 9), replace(SEALED, revoke_every_s=0))
     assert "who was none of its readers" in found
 
@@ -84,16 +84,16 @@ def test_boxes_that_are_wrong_are_found(monkeypatch: pytest.MonkeyPatch) -> None
     def careless(secret: Secret, giver: PublicKey, key: PublicKey) -> bytes | None:
         return bytes(80) if key[0] < 64 else seal_to(secret, giver, key)
 
-    monkeypatch.setattr(mending, "seal_to", careless)
+    monkeypatch.setattr(key_repair, "seal_to", careless)
     assert "invariant 9" in violations(range(1, 9))
 
 
 def test_unit_that_is_open_to_other_agencies_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
     own = people._readers
 
-    def everywhere(agency: PublicKey, standing: Standing) -> list[Reader]:
+    def everywhere(agency: PublicKey, standing: Standing) -> list[Grantee]:
         roots = [key_of(f"world {seed}", name).public for seed in SEEDS for name in AGENCIES]
-        more = [Reader(one, standing.unit) for one in roots if standing.unit and one != agency]
+        more = [Grantee(one, standing.unit) for one in roots if standing.unit and one != agency]
         return [*own(agency, standing), *more]
 
     monkeypatch.setattr(people, "_readers", everywhere)
@@ -101,18 +101,18 @@ def test_unit_that_is_open_to_other_agencies_is_found(monkeypatch: pytest.Monkey
 
 
 def test_void_removals_that_count_are_found(monkeypatch: pytest.MonkeyPatch) -> None:
-    honest = Held.with_rows
+    honest = Catalogue.with_rows
 
-    def careless(self: Held, rows: Iterable[Kept]) -> Held:
+    def careless(self: Catalogue, rows: Iterable[Kept]) -> Catalogue:
         return honest(self, [row._replace(disputed=row.disputed and row.kind != "readers") for row in rows])
 
-    monkeypatch.setattr(Held, "with_rows", careless)
+    monkeypatch.setattr(Catalogue, "with_rows", careless)
     assert "invariant 9" in violations(range(14, 50))
 
 
 def test_keys_that_are_passed_on_by_who_has_not_heard_are_found(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(goods, "is_known", lambda held, made: True)
-    monkeypatch.setattr(mending, "is_known", lambda held, made: True)
+    monkeypatch.setattr(key_repair, "is_known", lambda held, made: True)
     monkeypatch.setattr(goods, "_knew", lambda made, left: True)
     apart = replace(SEALED, cut_every_s=20, cut_for_s=40)  # about one seed in eight shows it
     assert "who was none of its readers" in violations(range(29, 90), apart)

@@ -13,7 +13,7 @@ from ledger.audit import audit_bundle, audit_source, audit_storage
 from ledger.audit import checkpoint as audit_checkpoint
 from ledger.audit.compare import Compared, Comparison, compare
 from ledger.audit.finding import Report
-from ledger.audit.journal import Journal, read_journal
+from ledger.audit.resume_file import Journal, read_journal
 from ledger.audit.source import BundleSource, StoreSource
 from ledger.audit.state import Options
 from ledger.audit.stretch import Checker, Result, Task, one_by_one

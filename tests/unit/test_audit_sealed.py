@@ -13,18 +13,18 @@ from keys.signing import PublicKey, SigningKey
 from ledger.audit import audit_bundle, audit_storage
 from ledger.audit.authority import HeldAct, judge
 from ledger.audit.finding import Report
-from ledger.audit.readers import People
+from ledger.audit.readership import Readership
 from ledger.audit.state import Options
+from ledger.compartments.encryption import prepare
 from ledger.compartments.ring import Ring, seal_to
 from ledger.compartments.scope import compartment
-from ledger.compartments.writing import prepare
 from node.session.store import write_bundle
 from protocol.acts import Certify, Rekey, Remove
 from protocol.body import encode_record
-from protocol.compartment import Addition, Definition, Reader, Removal, definition, encode_readers
+from protocol.compartment import Addition, Definition, Grantee, Removal, definition, encode_readers
 from protocol.entry import EntryId
 from protocol.erasure import Erasure, encode_erasure
-from protocol.sealed import contents, context_of, seal_content
+from protocol.sealed_body import contents, context_of, seal_content
 from protocol.sealed_keys import Keys, encode_keys, epoch_name, proof_of
 from tests.ledgers import World
 
@@ -44,7 +44,7 @@ class Case(World):
             for agency, name in (("mia", "Karimov"), ("scc", "Saidova"), ("ncdc", "Nazarov"))
         )
         self.where = definition(
-            [Reader(self.key("mia").public), Reader(self.key("scc").public, name="officer scc Saidova")]
+            [Grantee(self.key("mia").public), Grantee(self.key("scc").public, name="officer scc Saidova")]
         )
         self.space = self.where.space(self.ledger.network_id)
         self.report_of(self.where)
@@ -104,7 +104,7 @@ def test_a_ledger_in_which_nothing_is_sealed_says_nothing_of_it() -> None:
 
 
 def test_a_readers_key_opens_all_of_it_and_a_strangers_nothing(case: Case) -> None:
-    case.report_of(definition([Reader(case.key("scc").public)]), case.saidova)
+    case.report_of(definition([Grantee(case.key("scc").public)]), case.saidova)
     for key, opened in ((case.writer, [1, 0]), (case.saidova, [1, 1]), (case.stranger, [0, 0])):
         report = case.audit(key)
         assert (report.sound, report.notes, [row["opened"] for row in rows(report)]) == (True, (), opened)
@@ -164,12 +164,12 @@ def test_what_a_reader_seals_under_an_outsiders_key_is_noted(case: Case) -> None
 
 def test_lists_with_an_owner_are_read_as_nodes_read_them(case: Case) -> None:
     mia, scc = case.key("mia").public, case.key("scc").public
-    where = definition([Reader(mia), Reader(scc)], owner=mia, nonce=bytes(16))
-    space, ncdc = where.space(case.ledger.network_id), Reader(case.key("ncdc").public)
+    where = definition([Grantee(mia), Grantee(scc)], owner=mia, nonce=bytes(16))
+    space, ncdc = where.space(case.ledger.network_id), Grantee(case.key("ncdc").public)
     case.report_of(where)
     changes = [
-        (case.writer, Removal(space, (Reader(scc),))), (case.writer, Addition(space, (ncdc,), ())),
-        (case.stranger, Removal(space, (Reader(mia),))), (case.saidova, Addition(space, (Reader(scc),), ())),
+        (case.writer, Removal(space, (Grantee(scc),))), (case.writer, Addition(space, (ncdc,), ())),
+        (case.stranger, Removal(space, (Grantee(mia),))), (case.saidova, Addition(space, (Grantee(scc),), ())),
     ]  # fmt: skip
     for who, change in changes:
         case.draft(who, "readers", None, encode_readers(change))
@@ -242,7 +242,7 @@ def test_circles_and_persons_are_the_same_people_as_for_nodes(case: Case) -> Non
     case.revoke(case.key("ncdc"), case.stranger.public, None)
     case.decide(Remove("scc", ()), "ncdc", "sss", "mod")
     acts = [HeldAct(one.key, one.seq, one.id, tuple(one.refs), one.body or b"") for one in case.ledger.acts]
-    mine, theirs = People(case.charter, judge(case.charter, acts), acts, ()), case.held().people
+    mine, theirs = Readership(case.charter, judge(case.charter, acts), acts, ()), case.held().people
     assert mine.roots == theirs.roots
     assert len(theirs.readers) > 5
     for reader, keys in theirs.readers.items():

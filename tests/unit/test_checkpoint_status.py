@@ -10,7 +10,7 @@ import pytest
 
 from keys.signing import PublicKey
 from ledger.entries.checkpoint_store import latest, survey
-from ledger.entries.otherwise import counted_otherwise
+from ledger.entries.count_mismatch import counted_otherwise
 from ledger.storage.layout import decode_log
 from node.clock import wall_ms
 from node.commands.checking.checkpoints import BEHIND_MS, HELD_BACK_MS, status_rows

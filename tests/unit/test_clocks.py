@@ -7,14 +7,14 @@ import pytest
 
 from keys.errors import ClockError, FormatError
 from keys.signing import SigningKey
-from ledger.entries.clocks import Doubt, doubt
+from ledger.entries.clock_check import Doubt, doubt
 from ledger.entries.ledger import Ledger, create, load
 from ledger.records.workflow import HOUR_MS
 from ledger.search.projection import Projection
 from ledger.storage.lmdb_store import open_lmdb
+from node.requests.clock_doubts import clock_rows, hold, hold_founding
 from node.requests.clocks import clock_view
 from node.requests.desk import Desk
-from node.requests.doubts import clock_rows, hold, hold_founding
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_record, encode_step, parse_record, parse_step, time_of, with_time, written_ms
 from protocol.codec import decode, encode

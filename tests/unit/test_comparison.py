@@ -6,7 +6,7 @@ from random import Random
 
 import pytest
 
-from ledger.entries.checkpoint_store import Ranges
+from ledger.entries.checkpoint_store import PastRoots
 from ledger.search.comparison import _PASS
 from protocol.acts import Revoke, encode_act
 from protocol.checkpoint import Attested, Checkpoint, encode_checkpoint, parse_checkpoint
@@ -204,7 +204,7 @@ def test_state_reaches_over_full_checkpoints(here: Witness, other: Witness) -> N
 def test_log_roots_are_right_at_sizes_in_any_order(here: Witness) -> None:
     here.write(OFFICERS[0], [("record", record(str(number))) for number in range(70)])
     ids, key, rng = here.written, OFFICERS[0].public, Random(1)
-    ranges = Ranges()
+    ranges = PastRoots()
     with here.ledger.storage.read() as view:
         for _ in range(500):
             size = rng.randint(1, len(ids))

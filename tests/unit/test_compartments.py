@@ -6,34 +6,34 @@ from random import Random
 
 import pytest
 
-import ledger.compartments.good as goods
+import ledger.compartments.usable_keys as goods
 from keys.entropy import system_entropy
 from keys.sealing import Secret, seal_secret
 from keys.signing import PublicKey
 from ledger.authority import Standing, evaluate
 from ledger.authority.council import ActEntry
-from ledger.compartments import mending, people, ring, scope
-from ledger.compartments.carrying import layers, reach
-from ledger.compartments.held import Held, hold
+from ledger.compartments import key_repair, people, ring, scope
+from ledger.compartments.catalogue import Catalogue, hold
+from ledger.compartments.encryption import NoWriterError, Unread, prepare, read_sealed
+from ledger.compartments.key_graph import layers, reach
 from ledger.compartments.ring import Ring, seal_to
 from ledger.compartments.scope import Scope, circle, compartment
-from ledger.compartments.writing import NoWriterError, Unread, prepare, read_sealed
 from protocol.acts import Admit, Approve, Propose, Rekey
 from protocol.body import encode_record
 from protocol.charter import Agency
-from protocol.compartment import Definition, Reader, Removal, definition, encode_readers
+from protocol.compartment import Definition, Grantee, Removal, definition, encode_readers
 from protocol.entry import EntryId, open_row, sign_row
 from protocol.frame import Run
-from protocol.sealed import contents, epoch_of
+from protocol.sealed_body import contents, epoch_of
 from protocol.sealed_keys import Keys, Known, circle_pair, encode_keys, parse_keys, proof_of
 from protocol.vectors.vector_cast import NETWORK, ROOTS
 from tests.compartment_world import CHARTER, Note, World, person
 from tests.ledgers import World as Ledgers
 
 MIA, SCC = ROOTS["mia"].public, ROOTS["scc"].public
-TEAM = definition([Reader(MIA, "imt-4"), Reader(SCC)])
-OWNED = definition([Reader(MIA, "imt-4"), Reader(SCC)], owner=SCC, nonce=bytes(16))
-PERSONS = definition([Reader(MIA, name="Karimov"), Reader(SCC, name="Saidova"), Reader(MIA, name="Umarov")])
+TEAM = definition([Grantee(MIA, "imt-4"), Grantee(SCC)])
+OWNED = definition([Grantee(MIA, "imt-4"), Grantee(SCC)], owner=SCC, nonce=bytes(16))
+PERSONS = definition([Grantee(MIA, name="Karimov"), Grantee(SCC, name="Saidova"), Grantee(MIA, name="Umarov")])
 
 
 class Story(World):
@@ -101,7 +101,7 @@ def other_agencies_people_in_a_unit_do_not_read() -> None:
 
 def void_removals_are_void() -> None:
     story = Story()
-    story.change(story["Saidova"], OWNED, Reader(MIA, "imt-4"), add=False)
+    story.change(story["Saidova"], OWNED, Grantee(MIA, "imt-4"), add=False)
     story.revoke("scc", story["Saidova"], 0)
     story.sync_all()
     assert story["Karimov"] in compartment(story.view(None), OWNED).people
@@ -269,7 +269,7 @@ def whom_a_revoked_admin_certifies_later_reads_nothing() -> None:
     story.sync_all()
     story.revoke("mia", admin, 0)
     story.sync(MIA, story["Saidova"])
-    late = story.note("Saidova", definition([Reader(MIA, "imt-4"), Reader(SCC, name="Saidova")]))
+    late = story.note("Saidova", definition([Grantee(MIA, "imt-4"), Grantee(SCC, name="Saidova")]))
     story.certify("mia", story.join(person("accomplice"), "accomplice"), "officer", "accomplice", "imt-4", by=admin)
     story.has[story["imt-4"]] = {key: len(log) for key, log in story.logs.items() if key != MIA}
     story.has[story["imt-4"]][MIA] = len(story.logs[MIA]) - 1
@@ -284,7 +284,7 @@ def whom_a_revoked_owner_adds_later_reads_nothing() -> None:
     story.revoke("scc", story["Saidova"], 0)
     story.sync(SCC, story["Karimov"])
     late = story.note("Karimov", OWNED)
-    story.change(story["Saidova"], OWNED, Reader(ROOTS["ncdc"].public, name="Nazarov"), add=True)
+    story.change(story["Saidova"], OWNED, Grantee(ROOTS["ncdc"].public, name="Nazarov"), add=True)
     story.has[story["imt-4"]] = {key: len(log) for key, log in story.logs.items() if key != SCC}
     story.has[story["imt-4"]][SCC] = len(story.logs[SCC]) - 1
     story.help(story["imt-4"])
@@ -364,12 +364,12 @@ def whoever_left_by_an_act_that_became_void_reads_again() -> None:
 
 
 def anybody_makes_keys(patch: pytest.MonkeyPatch) -> None:
-    honest = mending._plan
+    honest = key_repair._plan
 
-    def from_anybody(held: Held, ring: Ring, scope: Scope) -> object:
+    def from_anybody(held: Catalogue, ring: Ring, scope: Scope) -> object:
         return honest(held, ring, replace(scope, people=frozenset(held.people.authority.standings)))
 
-    patch.setattr(mending, "_plan", from_anybody)
+    patch.setattr(key_repair, "_plan", from_anybody)
 
 
 def boxes_are_believed(patch: pytest.MonkeyPatch) -> None:
@@ -379,21 +379,21 @@ def boxes_are_believed(patch: pytest.MonkeyPatch) -> None:
 def units_are_open_to_all_agencies(patch: pytest.MonkeyPatch) -> None:
     own = people._readers
 
-    def of_all(agency: PublicKey, standing: Standing) -> list[Reader]:
-        more = [Reader(one, standing.unit) for one in (MIA, SCC)] if standing.unit else []
+    def of_all(agency: PublicKey, standing: Standing) -> list[Grantee]:
+        more = [Grantee(one, standing.unit) for one in (MIA, SCC)] if standing.unit else []
         return list(dict.fromkeys([*own(agency, standing), *more]))
 
     patch.setattr(people, "_readers", of_all)
 
 
 def void_removals_count(patch: pytest.MonkeyPatch) -> None:
-    own = Held.with_rows
-    patch.setattr(Held, "with_rows", lambda self, rows: own(self, [row._replace(disputed=False) for row in rows]))
+    own = Catalogue.with_rows
+    patch.setattr(Catalogue, "with_rows", lambda self, rows: own(self, [row._replace(disputed=False) for row in rows]))
 
 
 def nobody_asks_what_the_maker_knew(patch: pytest.MonkeyPatch) -> None:
     patch.setattr(goods, "is_known", lambda held, made: True)
-    patch.setattr(mending, "is_known", lambda held, made: True)
+    patch.setattr(key_repair, "is_known", lambda held, made: True)
     patch.setattr(goods, "_knew", lambda made, left: True)
 
 
@@ -425,14 +425,14 @@ def test_record_is_sealed_signed_admitted_and_read() -> None:
     stranger = world.certify(world.key("ncdc"), "officer", "ncdc", "Nazarov")
     ledger = world.ledger
 
-    def held() -> Held:
+    def held() -> Catalogue:
         return hold(ledger.network_id, people.people(ledger.authority, ledger.acts)).with_rows(ledger.kept(0, 1000)[0])
 
     who = held().people
     mia, scc = who.member("mia"), who.member("scc")
     assert mia is not None
     assert scc is not None
-    pen = prepare(held(), Ring(officer), definition([Reader(mia), Reader(scc, "unit-scc")]), system_entropy)
+    pen = prepare(held(), Ring(officer), definition([Grantee(mia), Grantee(scc, "unit-scc")]), system_entropy)
     assert "secret" not in repr(pen)
     assert "seed" not in repr(Ring(officer))
     content = contents("record", (), encode_record("intel", {"text": "maxfiy"}))
@@ -456,13 +456,13 @@ def test_record_is_sealed_signed_admitted_and_read() -> None:
     assert read_sealed(held(), Ring(node), last) == content
     assert read_sealed(held(), Ring(stranger), last) is Unread.NO_KEY
     with pytest.raises(NoWriterError) as caught:
-        prepare(held(), Ring(stranger), definition([Reader(mia)]), system_entropy)
+        prepare(held(), Ring(stranger), definition([Grantee(mia)]), system_entropy)
     assert caught.value.reason == "no-reader"
 
 
 def test_boxes_for_a_large_agency_take_two_entries() -> None:
     people = {PublicKey(number.to_bytes(32, "big")): bytes(80) for number in range(3000)}
-    entries = list(mending._entries(Keys(bytes(32)), people, {}, {bytes(31) + b"1": bytes(32)}))
+    entries = list(key_repair._entries(Keys(bytes(32)), people, {}, {bytes(31) + b"1": bytes(32)}))
     assert [len(one.people) for one in entries] == [2200, 800]
     assert sum(len(encode_keys(one)) for one in entries) < 340_000
     assert {key: box for one in entries for key, box in one.people.items()} == people
@@ -509,7 +509,7 @@ def test_strangers_boxes_cost_others_nothing(monkeypatch: pytest.MonkeyPatch) ->
     story.write(stranger, "keys", encode_keys(claim), TEAM.space(NETWORK))
     story.sync_all()
     made = []
-    for module in (ring, mending):
+    for module in (ring, key_repair):
         monkeypatch.setattr(module, "seal_secret", lambda *given: made.append(given) or seal_secret(*given))
     assert story.readers(story.note("Saidova")) == {"imt-4", "Karimov", "Umarov", "scc-hq", "Saidova"}
     assert len(made) < 20
@@ -519,7 +519,7 @@ def test_one_member_cannot_fill_others_entries_with_boxes() -> None:
     """Who makes a hundred keys for a circle gets one box in each epoch, as anybody."""
     story = Story()
     held = story.view(None)
-    mine = circle(held, Reader(MIA, "imt-4"))
+    mine = circle(held, Grantee(MIA, "imt-4"))
     for _ in range(100):
         secret = Secret(story.entropy(32))
         made = Keys(circle_pair(secret, mine.space).public, {story["Umarov"]: bytes(80)}, made=())
@@ -535,7 +535,7 @@ def test_strangers_removals_are_read_once(monkeypatch: pytest.MonkeyPatch) -> No
     story = Story()
     stranger = story.come("ncdc", "officer", "Nazarov", "")
     for _ in range(50):
-        story.write(stranger, "readers", encode_readers(Removal(OWNED.space(NETWORK), (Reader(SCC),))))
+        story.write(stranger, "readers", encode_readers(Removal(OWNED.space(NETWORK), (Grantee(SCC),))))
     looked = []
     monkeypatch.setattr(scope, "_leaves", lambda *given: looked.append(given))
     assert story["Saidova"] in compartment(story.view(None), OWNED).people

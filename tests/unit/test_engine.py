@@ -11,9 +11,9 @@ from hypothesis import strategies as st
 
 from keys.errors import StorageError
 from keys.signing import SigningKey
+from ledger.entries.disk_quota import DiskQuota
 from ledger.entries.ingest import Offered, Outcome
 from ledger.entries.ledger import Ledger, create
-from ledger.entries.room import Room
 from node.engine.engine import Engine
 from node.engine.events import (
     Alive,
@@ -32,7 +32,7 @@ from node.engine.events import (
     Submitted,
     TimerFired,
 )  # fmt: skip
-from node.engine.pace import Pace
+from node.engine.pace import RateLimit
 from node.engine.peer import KNOWN_LOGS_MAX
 from node.engine.settings import MS, EngineSettings
 from node.engine.sync import UNCERTIFIED_MAX
@@ -404,7 +404,7 @@ def test_a_crowded_node_goes_on_with_others_and_disagrees_with_nobody() -> None:
     first = records(wire.ledgers[0], OFFICERS[0], 1)
     for ledger in wire.ledgers:
         put(ledger, (first,))
-    wire.ledgers[0].room = Room(Small())
+    wire.ledgers[0].room = DiskQuota(Small())
     for number in range(2):
         wire.engines[number].peers.clear()
         wire.feed(number, PeerUp(NODES[1 - number].public, inbound=number == 1, version=2))
@@ -968,7 +968,7 @@ def test_equivocation_met_by_two_nodes_that_never_met_is_known_to_all_within_one
 
 @given(gaps=st.lists(st.integers(0, 300), min_size=1, max_size=60), burst=st.integers(1, 5))
 def test_a_pace_lets_a_burst_go_and_then_one_in_a_while(gaps: list[int], burst: int) -> None:
-    pace, now, taken = Pace(100, burst), 0, list[int]()
+    pace, now, taken = RateLimit(100, burst), 0, list[int]()
     for gap in gaps:
         now += gap
         if pace.due_ns() <= now:
@@ -1093,7 +1093,7 @@ def test_what_is_announced_and_comes_by_another_link_is_not_wanted() -> None:
 
 
 def test_what_happens_before_it_is_due_makes_nobody_wait_longer() -> None:
-    pace = Pace(100, 8)
+    pace = RateLimit(100, 8)
     for _ in range(50):
         pace.take(1000)
     assert pace.due_ns() == 1100

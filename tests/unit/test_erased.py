@@ -8,9 +8,9 @@ import pytest
 
 from keys.errors import LocalError
 from keys.signing import SigningKey
-from ledger.entries.erased import is_erased, void_texts
+from ledger.entries.eraser import is_erased, void_texts
+from ledger.entries.late_bodies import wanted
 from ledger.entries.ledger import Ledger, create, load
-from ledger.entries.wanted import wanted
 from ledger.proof import build_erased
 from ledger.proof.verdict import verify_proof
 from ledger.search.comparison import CheckpointComparison

@@ -3,7 +3,7 @@
 import pytest
 
 from keys.signing import SigningKey
-from ledger.authority.erasing import KEYS_MIN, Word, agreed
+from ledger.authority.erasure_orders import KEYS_MIN, ErasureOrder, agreed
 from protocol.acts import Certify
 from protocol.entry import EntryId
 from protocol.erasure import Erasure
@@ -26,8 +26,8 @@ def world() -> World:
     return world
 
 
-def word(key: SigningKey, seq: int = 0, ground: str | None = "court") -> Word:
-    return Word(key.public, seq, Erasure((TEXT,), ground, "as ordered"))
+def word(key: SigningKey, seq: int = 0, ground: str | None = "court") -> ErasureOrder:
+    return ErasureOrder(key.public, seq, Erasure((TEXT,), ground, "as ordered"))
 
 
 def test_only_those_of_the_authors_agency_who_answer_for_it_have_a_say(world: World) -> None:

@@ -13,7 +13,6 @@ from keys.errors import FormatError
 from node import clock
 from node.clock import Pace, set_clock
 from protocol.charter import exercise_name
-from sim.exercise.away import unpack
 from sim.exercise.board import Deed
 from sim.exercise.case import LANGUAGES, Case, Text, spoken_in
 from sim.exercise.cexf import draft
@@ -21,10 +20,11 @@ from sim.exercise.command import case_of, shipped
 from sim.exercise.course import Course
 from sim.exercise.file import parse_case
 from sim.exercise.lead import Lead
-from sim.exercise.network import Network, Node
+from sim.exercise.network import ExerciseNode, Network
+from sim.exercise.remote_teams import unpack
 from sim.exercise.schedule import planned
 from sim.exercise.score import Came, came_of
-from sim.exercise.simulated import scenario
+from sim.exercise.simulation import scenario
 from sim.scenario import draw, run_case
 
 SMALL = """\
@@ -230,7 +230,7 @@ def test_mistake_in_an_act_is_named(old: str, new: str, said: str) -> None:
 def test_everybody_who_plays_has_a_file_for_the_shell(tmp_path: Path) -> None:
     text = ADMIN.replace('admins = ["scc"]', 'admins = ["scc"]\nofficers = ["scc", "mia"]', 1)
     case = parse_case(text.replace('scc = "Customs"', 'scc = "Customs"\nmia = "Ministry"').encode(), "small.toml")
-    network = Network(tmp_path, {"imt-4": Node("imt-4", tmp_path / "imt-4")})  # the other team is elsewhere
+    network = Network(tmp_path, {"imt-4": ExerciseNode("imt-4", tmp_path / "imt-4")})  # the other team is elsewhere
     seats = {path.name: path.read_text() for path in network.seats(case)}
     assert list(seats) == ["imt-4.sh", "mia@imt-4.sh", "scc-admin@imt-4.sh"]
     assert f"HAMKOR_KEY={tmp_path}/keys/scc@imt-4.key" in seats["imt-4.sh"]

@@ -7,9 +7,9 @@ import pytest
 
 from keys.errors import BusyError, FormatError, LocalError, RemoteError
 from ledger.entries.ledger import create
-from node import importing
+from node import bundle_import
+from node.bundle_import import Import, MadeWayError, open_file
 from node.engine.events import Now
-from node.importing import Import, MadeWayError, open_file
 from protocol.body import encode_record
 from protocol.bundle import BundleWriter
 from protocol.codec import pack
@@ -55,7 +55,7 @@ def test_an_import_makes_way_and_comes_to_an_end(
         mono_ns[0] += 100_000_000
         return Now(mono_ns[0], 0)
 
-    monkeypatch.setattr(importing, "now", later)
+    monkeypatch.setattr(bundle_import, "now", later)
     fresh = create(MemoryStorage(), world.ledger.charter_file)
     taken = Import(str(path), waits=lambda: True)
     tries = 0

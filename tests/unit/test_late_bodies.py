@@ -7,9 +7,9 @@ from typing import cast
 import pytest
 
 from ledger.entries.ingest import LogSpan, Outcome
+from ledger.entries.late_bodies import wanted
 from ledger.entries.ledger import Ledger, load
-from ledger.entries.missing import BARE, LATE, WANTED
-from ledger.entries.wanted import wanted
+from ledger.entries.missing_bodies import BARE, LATE, WANTED
 from node.engine.bodies import Bodies
 from node.engine.settings import EngineSettings
 from protocol.entry import Place

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from ledger.entries.ledger import Ledger, create
-from ledger.search import marked
+from ledger.search import marked_records
 from ledger.search.projection import Projection
 from node.requests.desk import Desk
 from protocol.acts import Certify, encode_act
@@ -76,7 +76,7 @@ def test_a_mark_holds_before_the_index_has_it_and_after(office: Office) -> None:
 
 
 def test_nothing_is_shown_where_the_index_is_far_behind(office: Office, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(marked, "_LATE_MAX", 1)
+    monkeypatch.setattr(marked_records, "_LATE_MAX", 1)
     office.mark()
     assert office.found() == {"first": ("AMBER", True), "second": ("", False)}
     office.mark()

@@ -11,11 +11,11 @@ from types import SimpleNamespace
 import pytest
 
 from keys.errors import KeyFileError
-from keys.guarded import Guarded
 from keys.keyfile import KeyOwner, create_key_file
-from keys.opened import SOCKET, OpenedKey, opened, own_folder
+from keys.locked_memory import Guarded
 from keys.sealing import SealingPair, Secret, seal_secret, sealing_public
 from keys.signing import PublicKey, SigningKey
+from keys.unlocked_key import SOCKET, OpenedKey, opened, own_folder
 from node.cli import main
 from node.commands.membership.unlock import opened_rows, opened_view
 from tests.cluster import CHEAP
@@ -29,7 +29,7 @@ def account(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     for name, folder in (("XDG_RUNTIME_DIR", "run"), ("HOME", "me"), ("HAMKOR_HOME", "node")):
         (tmp_path / folder).mkdir()
         monkeypatch.setenv(name, str(tmp_path / folder))
-    monkeypatch.setattr("keys.opened.gettempdir", lambda: str(tmp_path))
+    monkeypatch.setattr("keys.unlocked_key.gettempdir", lambda: str(tmp_path))
     monkeypatch.setattr(
         "node.commands.membership.unlock.close_to_others", lambda: ""
     )  # it would hold for all other tests
@@ -182,7 +182,7 @@ def test_key_goes_when_its_socket_does(account: Path, monkeypatch: pytest.Monkey
 
 def test_system_that_swaps_is_told(monkeypatch: pytest.MonkeyPatch) -> None:
     assert Guarded().why == ""
-    monkeypatch.setattr("keys.guarded.lib", SimpleNamespace(sodium_mlock=lambda *_: -1))
+    monkeypatch.setattr("keys.locked_memory.lib", SimpleNamespace(sodium_mlock=lambda *_: -1))
     why = Guarded().why
     assert "swap" in why
     held = SimpleNamespace(owner=KeyOwner(PublicKey(b"a" * 32), "officer", "t", "mia", ""), path=Path(), left_s=1)

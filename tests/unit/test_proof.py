@@ -9,8 +9,8 @@ from keys.errors import LocalError
 from keys.signing import Signature, SigningKey
 from ledger.entries.checkpoint_store import survey
 from ledger.proof import build_proof
+from ledger.proof.summary import proof_view
 from ledger.proof.verdict import PROVEN, REFUSED, UNPROVEN, Verdict, verify_file, verify_proof
-from ledger.proof.view import proof_view
 from protocol.acts import Admit, Cutoff, Rekey, Remove, Threshold
 from protocol.body import encode_record, encode_step
 from protocol.charter import Agency

@@ -8,7 +8,7 @@ from ledger.authority.council import ActEntry
 from ledger.compartments.people import People, people
 from node.commands.access.seal import readers_named
 from protocol.acts import Certify, encode_act
-from protocol.compartment import Reader
+from protocol.compartment import Grantee
 from protocol.entry import Place, open_row, sign_row
 from protocol.vectors.vector_cast import NETWORK, ROOTS, founded, seeded
 
@@ -30,8 +30,8 @@ def certified(*ones: tuple[str, str, str, str]) -> People:
 
 def test_headquarters_are_the_agency_where_its_people_have_no_unit() -> None:
     who = certified(("scc", "node", "scc-hq", ""), ("scc", "officer", "Saidova", ""), ("mia", "node", "scc-post", ""))
-    assert readers_named(who, "scc-hq") == readers_named(who, "unit scc-hq") == [Reader(SCC)]
-    assert seeded("scc node scc-hq").public in who.of(Reader(SCC))
+    assert readers_named(who, "scc-hq") == readers_named(who, "unit scc-hq") == [Grantee(SCC)]
+    assert seeded("scc node scc-hq").public in who.of(Grantee(SCC))
     for unknown in ("scc-hw", "scc-post"):  # a slip; and a name that another agency gave to its own node
         with pytest.raises(UsageError, match="scc-hq"):
             readers_named(who, unknown)
@@ -39,12 +39,12 @@ def test_headquarters_are_the_agency_where_its_people_have_no_unit() -> None:
 
 def test_headquarters_with_people_of_their_own_are_those() -> None:
     who = certified(("scc", "node", "scc-hq", "scc-hq"), ("scc", "officer", "Saidova", "scc-hq"))
-    assert readers_named(who, "scc-hq") == [Reader(SCC, "scc-hq")]
+    assert readers_named(who, "scc-hq") == [Grantee(SCC, "scc-hq")]
 
 
 def test_nobody_puts_their_own_people_among_the_readers_of_another_agencys_unit() -> None:
     stranger = ("mia", "officer", "Begona", "scc-hq")
     who = certified(("scc", "node", "scc-hq", ""), ("scc", "officer", "Tosheva", "scc-hq"), stranger)
-    assert readers_named(who, "scc-hq") == [Reader(SCC, "scc-hq")]
+    assert readers_named(who, "scc-hq") == [Grantee(SCC, "scc-hq")]
     alone = certified(("scc", "node", "scc-hq", ""), ("scc", "officer", "Tosheva", ""), stranger)
-    assert readers_named(alone, "scc-hq") == [Reader(SCC)]
+    assert readers_named(alone, "scc-hq") == [Grantee(SCC)]

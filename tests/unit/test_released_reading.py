@@ -3,7 +3,7 @@
 import pytest
 
 from keys.signing import PublicKey
-from ledger.entries.released import counts_as_released, reads_as_released
+from ledger.entries.old_rules import counts_as_released, reads_as_released
 from protocol.acts import Certify, encode_act
 from protocol.card import consent_bytes
 from protocol.reconcile import HeadIndex

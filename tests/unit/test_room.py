@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from keys.signing import SigningKey
+from ledger.entries.disk_quota import RESERVE_BYTES, DiskQuota
 from ledger.entries.ledger import create
-from ledger.entries.room import RESERVE_BYTES, Room
 from ledger.storage.lmdb_store import open_lmdb
 from protocol.body import encode_record
 from protocol.entry import Place
@@ -51,7 +51,7 @@ class Flooded:
         self.flood, self.mate = (self.world.certify(root("mia"), "officer", "mia", n) for n in (1, 2))
         self.other = self.world.certify(root("scc"), "officer", "scc")
         self.disk = Disk(self.world, 8 * MIB)
-        self.world.ledger.room = self.room = Room(self.disk)
+        self.world.ledger.room = self.room = DiskQuota(self.disk)
 
     def write(self, signer: SigningKey, *, here: bool = False) -> str:
         """ "" where it is taken in, else why not."""

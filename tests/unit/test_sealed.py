@@ -13,7 +13,7 @@ from keys.sealing import NONCE_BYTES, SealingPublic, Secret, decrypt, derived, e
 from keys.signing import PublicKey
 from protocol.compartment import Space
 from protocol.limits import BODY_BYTES_MAX, PADDED_BYTES_MAX
-from protocol.sealed import (
+from protocol.sealed_body import (
     COMMITMENT,
     body_key,
     contents,

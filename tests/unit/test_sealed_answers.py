@@ -13,27 +13,26 @@ import trio
 
 from keys.errors import BusyError, StorageError, UsageError
 from keys.signing import SigningKey
-from ledger.compartments.held import hold
+from ledger.compartments.catalogue import hold
+from ledger.compartments.encryption import prepare
 from ledger.compartments.people import people
 from ledger.compartments.ring import Ring
-from ledger.compartments.writing import prepare
-from ledger.entries.following import Follower
+from ledger.entries.follower import Follower
 from ledger.search.projection import Projection
 from ledger.storage.layout import PLACE
-from node.daemon.questions import Asking
-from node.index.answering import Answering
+from node.daemon.indexer_questions import Asking
+from node.index.sealed_answers import Answering
 from node.requests.desk import Desk
-from node.requests.joined import joined, joined_status, question
-from node.requests.reader import Reader
+from node.requests.join import joined, joined_status, question
+from node.requests.sealed_reader import SealedReader
 from protocol.acts import Certify, Revoke
 from protocol.body import encode_record, encode_step
-from protocol.compartment import Reader as Named
-from protocol.compartment import Space, definition
+from protocol.compartment import Grantee, Space, definition
 from protocol.entry import EntryId
 from protocol.erasure import Erasure, encode_erasure
 from protocol.frame import sign_run
 from protocol.schema import type_schema
-from protocol.sealed import contents
+from protocol.sealed_body import contents
 from tests.ledgers import World
 from tests.property.test_agreement import stripped
 
@@ -69,7 +68,7 @@ class Office(World):
         ledger = self.ledger
         who = people(ledger.authority, ledger.acts)
         held = hold(ledger.network_id, who).with_rows(ledger.kept(0, 10_000)[0])
-        where = definition([Named(self.key(name).public) for name in to])
+        where = definition([Grantee(self.key(name).public) for name in to])
         pen = prepare(held, Ring(signer), where, self.entropy)
         drafts = [*pen.drafts, pen.seal(contents(kind, refs, body))]
         return self.sign(signer, [(one.kind, one.space, one.body) for one in drafts])[-1]
@@ -83,7 +82,7 @@ class Office(World):
         self.admit(run)
         return ids
 
-    def follow(self, reader: Reader) -> None:
+    def follow(self, reader: SealedReader) -> None:
         while self.projection.catch_up(self.ledger):
             continue
         while reader.follow(self.ledger):
@@ -95,7 +94,7 @@ class Asked:
 
     def __init__(self, office: Office, key: SigningKey) -> None:
         self.office = office
-        self.reader = Reader(key, office.projection)
+        self.reader = SealedReader(key, office.projection)
         self.desk = Desk(office.ledger, office.projection, key.public)
 
     def __call__(self, op: str, **fields: object) -> dict:
@@ -182,7 +181,7 @@ def test_a_node_that_serves_elsewhere_writes_down_who_reads_for_its_own_people(
     office.act(office.key("mia"), Certify(node.public, "node", "node mia", "mia", "team", ()))
     assert mine.found(WORD) == [sealed.hex()], "what could be read stays readable"
     *_, after = mine.reader.seal(there, "consultation", b"\x80", office.entropy)
-    own = definition([Named(office.key("mia").public, "team")])
+    own = definition([Grantee(office.key("mia").public, "team")])
     assert after.space == own.space(office.ledger.network_id)
     *_, again = mine.reader.seal(Space(b""), "search", b"\x80", office.entropy)
     assert again.space == after.space
@@ -428,7 +427,7 @@ def test_an_erased_text_leaves_the_memory_of_its_readers(office: Office, at: Cal
 def test_what_cannot_be_read_for_a_moment_is_opened_afterwards(
     office: Office, monkeypatch: pytest.MonkeyPatch, place: str
 ) -> None:
-    writer, reader = office.key("officer", "mia"), Reader(office.key("node", "mia"), office.projection)
+    writer, reader = office.key("officer", "mia"), SealedReader(office.key("node", "mia"), office.projection)
     sealed, again = list[EntryId](), list[int]()
     for fails_at in range(4):
         sealed.append(office.seal(writer, "record", encode_record("intel", {"narrative": f"{WORD} {fails_at}"})))

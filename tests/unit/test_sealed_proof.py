@@ -6,19 +6,19 @@ from typing import Any
 import pytest
 
 from keys.errors import FormatError, LocalError
+from ledger.compartments.disclosure import seal_of
+from ledger.compartments.encryption import read_sealed
 from ledger.compartments.ring import Ring
-from ledger.compartments.showing import seal_of
-from ledger.compartments.writing import read_sealed
 from ledger.proof import build_proof
+from ledger.proof.summary import proof_view
 from ledger.proof.verdict import verify_file, verify_proof
-from ledger.proof.view import proof_view
 from node.pages.proof_page import render_proof
 from protocol import verify_proof as single_file
 from protocol.body import encode_record, encode_step
-from protocol.compartment import Definition, Reader, definition
+from protocol.compartment import Definition, Grantee, definition
 from protocol.entry import Entry, EntryId
 from protocol.proof import Proof, Seal, encode_payload, write_proof
-from protocol.sealed import contents, context_of, open_content
+from protocol.sealed_body import contents, context_of, open_content
 from sim.founding import found
 from tests.ledgers import World
 from tests.unit.test_report import Page
@@ -33,7 +33,7 @@ class Court(World):
         super().__post_init__()
         self.nodes = [self.certify(self.key(name), "node", name) for name in ("mia", "ncdc", "scc")]
         self.officer = self.certify(self.key("mia"), "officer", "mia", "Karimov")
-        self.where = definition([Reader(self.key("mia").public), Reader(self.key("scc").public, name="Saidova")])
+        self.where = definition([Grantee(self.key("mia").public), Grantee(self.key("scc").public, name="Saidova")])
         self.record, self.other = self.seal(
             self.officer, self.where, *(contents("record", (), encode_record("intel", {"narrative": text}))
                                         for text in (WORD, OTHER))
@@ -128,7 +128,7 @@ def test_no_other_text_can_be_shown_as_that_record(court: Court) -> None:
     [item] = proof.entries
     seal = court.seal_of(court.record)
     for wrong in (
-        other, replace(seal, definition=definition([Reader(court.key("scc").public)]).raw),
+        other, replace(seal, definition=definition([Grantee(court.key("scc").public)]).raw),
         replace(seal, key=bytes([seal.key[0] ^ 1]) + seal.key[1:]),
     ):  # fmt: skip
         assert verify_proof(replace(proof, entries=(replace(item, seal=wrong),)), court.charter).reason == "sealed"
@@ -142,7 +142,7 @@ def test_without_a_key_there_is_no_proof_of_it(court: Court) -> None:
 
 def test_lists_with_an_owner_say_that_they_can_change(court: Court) -> None:
     mine = court.key("mia").public
-    where: Definition = definition([Reader(mine), Reader(mine, "imt-4")], owner=mine, nonce=bytes(16))
+    where: Definition = definition([Grantee(mine), Grantee(mine, "imt-4")], owner=mine, nonce=bytes(16))
     [known] = court.seal(court.officer, where, contents("record", (), encode_record("intel", {"narrative": WORD})))
     proof = build_proof(court.ledger, known, (), {known: court.seal_of(known)})
     text = " ".join(Page(page_of(court, proof)).words)

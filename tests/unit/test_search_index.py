@@ -6,7 +6,7 @@ import pytest
 
 import tests.search_suite as suite
 from ledger.search import IndexWriter
-from ledger.search.projection import InMemory, Projection
+from ledger.search.projection import MemoryIndex, Projection
 from tests.search_suite import SearchSuite
 
 
@@ -19,7 +19,7 @@ class TestIndexOnDisk(SearchSuite):
 class TestIndexInMemory(SearchSuite):
     @pytest.fixture
     def index(self) -> IndexWriter:
-        return InMemory()
+        return MemoryIndex()
 
 
 def test_the_suite_asks_all_that_the_contract_has() -> None:

@@ -17,7 +17,7 @@ from protocol.acts import Certify, encode_act
 from protocol.body import encode_consultation, encode_record, encode_search
 from protocol.codec import Value
 from protocol.entry import EntryId, Place
-from protocol.reading import encode_reading
+from protocol.reading_signature import encode_reading
 from sim.disk import MemoryStorage
 from sim.founding import found, key_of, sign_run
 from tests.ledgers import ids_of

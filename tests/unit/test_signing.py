@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
+from keys.edge_signatures import check_verifier
 from keys.errors import LocalError
-from keys.pinned import check_verifier
 from keys.signing import SigningKey, all_hold, verify
 
 VECTORS = Path(__file__).parents[3] / "shared" / "vectors" / "ed25519-cctv.json"

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from keys.swapped import is_swapped
+from keys.swap import is_swapped
 from node.commands.running.status import unwell_rows
 
 HEAD = "Filename\t\t\t\tType\t\tSize\t\tUsed\t\tPriority\n"

@@ -3,7 +3,7 @@
 import pytest
 
 from keys.errors import UsageError
-from node.changed import change_lines, dropped
+from node.change_text import change_lines, dropped
 from node.commands.records.fix import changes
 from node.commands.records.record_page import history_lines
 from node.values import value_text

@@ -14,7 +14,7 @@ from keys.errors import FormatError, LocalError, UsageError
 from node.session import received as handed
 from protocol.card import encode_card_file
 from protocol.limits import CARD_BYTES_MAX
-from protocol.said_aloud import from_words, to_words
+from protocol.spoken_words import from_words, to_words
 from protocol.text_form import from_text, to_text
 from protocol.vectors import make_vectors
 from protocol.vectors.vector_cast import CARDS, ROOTS

@@ -8,7 +8,7 @@ import pytest
 
 from keys.errors import AdmissionError, DamagedError, HamkorError, HomeError, LocalError, StorageError
 from keys.signing import PublicKey
-from keys.told import parted, told
+from keys.translatable import parted, told
 from node.commands.running.status import unwell_rows
 from node.errors import error_value, raised
 from node.i18n import spoken, use

@@ -9,7 +9,7 @@ from keys.errors import AdmissionError
 from keys.signing import SigningKey
 from ledger.audit import audit_storage
 from ledger.entries.ledger import load
-from ledger.entries.upgraded import measure_anew
+from ledger.entries.recount import measure_anew
 from ledger.search.projection import Projection
 from ledger.storage.layout import MEASURED
 from node.commands.running.status import needs_somebody, troubles

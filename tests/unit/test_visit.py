@@ -10,17 +10,17 @@ import pytest
 
 from keys.errors import BusyError, FormatError, LocalError, UsageError
 from keys.signing import PublicKey
-from node.client.visiting import OPENING, hosting, split_address, visit
+from node.client.visits import OPENING, hosting, split_address, visit
 from node.daemon.visitors import Visitors
 from node.meeting import Meeting
-from protocol.said_aloud import from_words
+from protocol.spoken_words import from_words
 from protocol.vectors import make_vectors
 from protocol.visit import (
     GUEST_BYTES,
     QUESTION_BYTES_MAX,
     SECRET_BYTES,
     Answer,
-    Question,
+    GuestQuestion,
     open_answer,
     open_question,
     seal_answer,
@@ -34,7 +34,7 @@ NONCE = bytes(24)
 
 
 def asked(guest: bytes = GUEST, file: bytes | None = None, secret: bytes = SECRET) -> bytes:
-    return seal_question(secret, Question(guest, file), NONCE)
+    return seal_question(secret, GuestQuestion(guest, file), NONCE)
 
 
 def told(meeting: Meeting, question: bytes) -> Answer | None:
@@ -44,7 +44,7 @@ def told(meeting: Meeting, question: bytes) -> Answer | None:
 
 def test_question_and_answer_open_for_the_secret_only() -> None:
     question = asked(file=b"card")
-    assert open_question(SECRET, question) == Question(GUEST, b"card")
+    assert open_question(SECRET, question) == GuestQuestion(GUEST, b"card")
     assert open_question(OTHER, question) is None
     answer = seal_answer(SECRET, Answer("open", b"invitation"), NONCE, question)
     assert open_answer(SECRET, answer, question) == Answer("open", b"invitation")
@@ -127,7 +127,7 @@ def test_vectors_open(case: dict[str, Any]) -> None:
     secret, question = bytes.fromhex(case["secret"]), bytes.fromhex(case["question"])
     file, given = (case[name] and bytes.fromhex(case[name]) for name in ("file", "given"))
     assert from_words(case["words"]) == secret
-    assert open_question(secret, question) == Question(bytes.fromhex(case["guest"]), file)
+    assert open_question(secret, question) == GuestQuestion(bytes.fromhex(case["guest"]), file)
     answer = open_answer(secret, bytes.fromhex(case["answer"]), question)
     assert (answer.state, answer.file) == (case["state"], given)
 

@@ -7,8 +7,8 @@ from typing import Any, cast
 
 from keys.errors import UsageError
 from keys.keyfile import KeyOwner
-from keys.opened import OpenedKey
 from keys.signing import SigningKey
+from keys.unlocked_key import OpenedKey
 from node.client import Node, open_node, write
 from node.i18n import _, spoken
 from node.render import entry_head, note, print_json, say, say_row, when, who_of

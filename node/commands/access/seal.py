@@ -17,17 +17,17 @@ from ledger.compartments.people import People
 from ledger.compartments.scope import compartment
 from ledger.compartments.teams import agencies
 from node.client import Node, open_node
-from node.client.sealed import Sealed, fetch, team_words
+from node.client.sealed_access import Sealed, fetch, team_words
 from node.commands.access.plain_text_rules import never_plain
 from node.i18n import _
 from node.render import note
-from node.requests.readers import reader_text
+from node.requests.reader_names import reader_text
 from node.session import home_of, own_key, signer_of
 from node.session.answers import answer_rows
 from node.session.prompt import confirmed
 from node.session.sealed import seal, told_readers
 from protocol.codec import Value
-from protocol.compartment import Definition, Reader, definition
+from protocol.compartment import Definition, Grantee, definition
 from protocol.entry import EntryId
 from protocol.frame import Draft
 
@@ -77,7 +77,7 @@ def _readers_for(
     circles = who.circles(key)
     if standing is None or agency is None or not circles:
         raise LocalError(_("your key has no certificate here that counts, so nothing can be sealed for you"))
-    tlp, me = never_plain(fields), Reader(agency, name=standing.name)
+    tlp, me = never_plain(fields), Grantee(agency, name=standing.name)
     named = [word for one in given for word in _words(who, one) or [one]]
     if not named and type_name in _TOLD:
         raise UsageError(
@@ -85,7 +85,7 @@ def _readers_for(
               " or rfi new --sealed; or mark it AMBER").format(tlp=tlp, type=type_name)
         )  # fmt: skip
     if not named and tlp == "AMBER+STRICT":
-        return definition([Reader(agency)])
+        return definition([Grantee(agency)])
     if not named:
         handling = fields["handling"]
         recipients = handling.get("recipients") if isinstance(handling, dict) else None
@@ -100,7 +100,7 @@ def _words(who: People, given: str) -> list[str]:
     return [whole] if _named(who, whole) else [part.strip() for part in whole.split(",") if part.strip()]
 
 
-def readers_named(who: People, word: str) -> list[Reader]:
+def readers_named(who: People, word: str) -> list[Grantee]:
     """The circles of a unit or agency, or the person of that name. Raises UsageError with the nearest names.
 
     A unit stands for the people there of those agencies that the writer's own has named (`hamkor team`); where it has
@@ -128,11 +128,11 @@ def readers_named(who: People, word: str) -> list[Reader]:
     )  # fmt: skip
 
 
-def _named(who: People, word: str) -> dict[str, list[Reader]]:
+def _named(who: People, word: str) -> dict[str, list[Grantee]]:
     """What a name may mean: how to write it so that it can mean nothing else -> its readers."""
     wanted = word.casefold()
-    found: dict[str, list[Reader]] = {}
-    agencies = {Reader(agency) for code in who.authority.council.members if (agency := who.member(code)) is not None}
+    found: dict[str, list[Grantee]] = {}
+    agencies = {Grantee(agency) for code in who.authority.council.members if (agency := who.member(code)) is not None}
     for reader in sorted(agencies | who.readers.keys()):
         owner = owner_of(reader.unit, who.authority.agencies)
         if owner is not None and who.member(owner) != reader.agency:
@@ -145,11 +145,11 @@ def _named(who: People, word: str) -> dict[str, list[Reader]]:
             found[text] = [reader]
     for unit, named in who.teams.items():
         if wanted in (unit, f"unit {unit}"):
-            found[f"unit {unit}"] = [Reader(agency, unit) for agency in sorted(named)]
+            found[f"unit {unit}"] = [Grantee(agency, unit) for agency in sorted(named)]
     return found or _headquarters(who, wanted.removeprefix("unit "))
 
 
-def _headquarters(who: People, unit: str) -> dict[str, list[Reader]]:
+def _headquarters(who: People, unit: str) -> dict[str, list[Grantee]]:
     """An agency's own unit for which nobody is certified: its people have none, and the agency as a whole reads there.
 
     Its node is one without a unit, which bears its name; or the agency has said what the unit is called.
@@ -159,7 +159,7 @@ def _headquarters(who: People, unit: str) -> dict[str, list[Reader]]:
     served = (key for key, one in who.authority.standings.items() if one.serves == unit and one.ended is None)
     if agency is None or not (unit in who.authority.units or any(who.authority.unit_of(key) for key in served)):
         return {}
-    return {f"unit {unit}": [Reader(agency)]}
+    return {f"unit {unit}": [Grantee(agency)]}
 
 
 def _tell_who_cannot(node: Node, sealed: Sealed, found: Definition) -> None:

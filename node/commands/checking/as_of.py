@@ -18,7 +18,7 @@ from keys.files import owned_folder
 from ledger.authority import Standing
 from ledger.entries.as_of import Lacking, checkpoint_at, lacking, replay
 from ledger.entries.checkpoint_store import Stated, latest, survey
-from ledger.entries.erased import emptied, tell_copy
+from ledger.entries.eraser import emptied, tell_copy
 from ledger.entries.ledger import Ledger, create
 from ledger.records.view import author_view, short_id
 from ledger.search.moments import span

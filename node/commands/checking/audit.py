@@ -14,23 +14,23 @@ from keys.errors import FormatError, HamkorError, KeyFileError, LocalError, Stor
 from keys.files import replace_file
 from keys.keyfile import load_key_file, read_owner
 from keys.signing import SigningKey
-from keys.told import told
+from keys.translatable import told
 from ledger.audit import audit_source
 from ledger.audit.compare import Compared, Comparison, compare
+from ledger.audit.earlier_audit import CheckpointName
 from ledger.audit.finding import Finding
-from ledger.audit.journal import JOURNAL_BYTES_MAX, Journal, read_journal
-from ledger.audit.journal import MAGIC as JOURNAL_MAGIC
-from ledger.audit.since import CheckpointName
+from ledger.audit.resume_file import JOURNAL_BYTES_MAX, Journal, read_journal
+from ledger.audit.resume_file import MAGIC as JOURNAL_MAGIC
 from ledger.audit.source import BundleSource, StoreSource
 from ledger.audit.state import Options
 from ledger.entries.ledger import other_layout
 from ledger.storage.layout import FORMAT, FORMAT_ERASED
 from ledger.storage.lmdb_store import open_lmdb, was_copied_open
+from node.bundle_import import DAMAGED
 from node.children import python
 from node.commands.checking.worker_processes import on_all_cores
 from node.home import SETTINGS, Home
 from node.i18n import _, noted, spoken
-from node.importing import DAMAGED
 from node.pages.audit_page import audit_csv, audit_page, print_audit
 from node.render import fit, note, print_json, room
 from node.session import read_file, unlock, write_new
@@ -203,7 +203,7 @@ def _store(path: Path) -> Path:
 
 
 def _can_be_read(store: Path) -> bool:
-    command, environment = python("ledger.storage.readable", str(store))
+    command, environment = python("ledger.storage.read_check", str(store))
     done = subprocess.run(command, env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False)
     return done.returncode == 0
 

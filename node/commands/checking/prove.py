@@ -7,13 +7,13 @@ from typing import Any, Final
 
 from keys.errors import FormatError, HamkorError, LocalError, UsageError
 from keys.files import replace_file
-from ledger.entries.erased import Closed, is_erased
+from ledger.entries.eraser import Closed, is_erased
 from ledger.entries.ledger import Ledger
 from ledger.proof import build_erased, build_proof
+from ledger.proof.summary import proof_view
 from ledger.proof.verdict import PROVEN, REFUSED, Verdict, verify_file, verify_proof
-from ledger.proof.view import proof_view
 from ledger.search import HISTORY_MAX
-from ledger.search.marked import record_marks
+from ledger.search.marked_records import record_marks
 from node.client.direct import up_to_date
 from node.commands.checking.sealed_proof import Shown, shown_by_key
 from node.commands.import_export.report import check_target_free

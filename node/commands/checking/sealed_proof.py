@@ -5,9 +5,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from keys.errors import FormatError
-from ledger.compartments.showing import seal_of
+from ledger.compartments.disclosure import seal_of
 from node.client import open_node
-from node.client.sealed import fetch
+from node.client.sealed_access import fetch
 from node.session import home_of
 from node.session.sealed import closed, open_mine
 from protocol.body import parse_step

@@ -7,7 +7,7 @@ from keys.entropy import system_entropy
 from keys.errors import AdmissionError, KeyFileError
 from keys.keyfile import COSTS, MAGIC, load_key_file, read_owner
 from keys.signing import SEED_BYTES, SigningKey
-from keys.told import told
+from keys.translatable import told
 from node.client import open_node, write
 from node.clock import wall_ms
 from node.commands.membership.certify import certify as certify
@@ -15,7 +15,7 @@ from node.commands.membership.certify import roles_of
 from node.commands.membership.invite import invite as invite
 from node.i18n import _, spoken
 from node.render import print_json, say, table, when
-from node.requests.doubts import hold_founding
+from node.requests.clock_doubts import hold_founding
 from node.session import (
     card_path,
     home_of,
@@ -43,7 +43,7 @@ from protocol.charter import (
     verify_charter,
 )  # fmt: skip
 from protocol.limits import INVITATION_BYTES_MAX
-from protocol.said_aloud import WORDS_BYTES, to_words
+from protocol.spoken_words import WORDS_BYTES, to_words
 from protocol.text_form import to_text
 
 

@@ -9,7 +9,7 @@ from keys.errors import LocalError, UsageError
 from keys.keyfile import read_owner
 from keys.signing import PublicKey
 from ledger.authority import Authority
-from ledger.authority.council import Proposal
+from ledger.authority.council import Motion
 from ledger.entries.ledger import Ledger
 from ledger.entries.what_if import (
     Moved,
@@ -119,14 +119,14 @@ def show(args: argparse.Namespace) -> int:
     return 0
 
 
-def _proposal(ledger: Ledger, prefix: str) -> Proposal | None:
+def _proposal(ledger: Ledger, prefix: str) -> Motion | None:
     found = [item for item in ledger.authority.council.proposals if item.id.hex().startswith(prefix.lower())]
     if len(found) > 1:
         raise UsageError(_("{digits} is the beginning of several proposals; give more digits").format(digits=prefix))
     return found[0] if found else None
 
 
-def _proposal_view(ledger: Ledger, proposal: Proposal) -> dict[str, Any]:
+def _proposal_view(ledger: Ledger, proposal: Motion) -> dict[str, Any]:
     authority = ledger.authority
     able = voters(authority, proposal.change)
     yes = [name for name in proposal.yes if name in able]

@@ -22,7 +22,7 @@ from keys.errors import FormatError, LocalError, NetworkMismatchError, UsageErro
 from keys.keyfile import COSTS, KeyOwner
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
 from node.client import open_node, write
-from node.client.visiting import PORT, hosting
+from node.client.visits import PORT, hosting
 from node.clock import wall_ms
 from node.commands.membership.certify import certificate
 from node.commands.membership.invite import interfaces, invitation_of
@@ -33,7 +33,7 @@ from node.home import Home
 from node.i18n import _, spoken
 from node.meeting import Meeting
 from node.render import note, print_json, say
-from node.requests.doubts import hold_founding
+from node.requests.clock_doubts import hold_founding
 from node.session import card_path, misuse, passphrase, read_card, unlock, write_key
 from node.session.prompt import agreed, can_ask, needed
 from node.session.received import all_handed
@@ -51,7 +51,7 @@ from protocol.charter import (
 )  # fmt: skip
 from protocol.invitation import decode_invitation, encode_invitation
 from protocol.limits import AGENCIES_MAX
-from protocol.said_aloud import to_words
+from protocol.spoken_words import to_words
 from protocol.text_form import to_text
 from protocol.visit import SECRET_BYTES
 

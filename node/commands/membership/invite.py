@@ -19,7 +19,7 @@ from keys.errors import BusyError, HamkorError, UsageError
 from keys.keyfile import KeyOwner
 from keys.signing import SigningKey
 from node.client import Node, open_node, write
-from node.client.visiting import PORT, address_of, split_address
+from node.client.visits import PORT, address_of, split_address
 from node.commands.membership.certify import certificate
 from node.home import Home, dialable, whole_address
 from node.i18n import _
@@ -31,7 +31,7 @@ from protocol.acts import encode_act
 from protocol.card import Card, decode_card_file
 from protocol.invitation import Invitation, encode_invitation
 from protocol.limits import ADDRESSES_MAX
-from protocol.said_aloud import to_words
+from protocol.spoken_words import to_words
 from protocol.text_form import to_text
 
 _LOOK_S: Final = 0.5

@@ -10,10 +10,10 @@ from keys.entropy import system_entropy
 from keys.errors import HomeError, LocalError, NetworkMismatchError, UsageError
 from keys.keyfile import COSTS, KdfCost, read_owner
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
-from keys.told import told
+from keys.translatable import told
 from node.client import open_node
 from node.home import SETTINGS, Home, Settings, create_home, dialable, open_home, write_settings
-from node.renewed import renew
+from node.lost_store import renew
 from node.session import home_path, misuse, passphrase, write_key
 from protocol.card import Card, encode_card_file
 from protocol.charter import decode_charter_file, verify_charter

@@ -14,11 +14,11 @@ from keys.files import sync_folder
 from keys.keyfile import COSTS, load_key_file, read_cost, read_owner
 from keys.mark import Mark, mark_path
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
-from ledger.compartments.mending import help_out, lacks_now
+from ledger.compartments.key_repair import help_out, lacks_now
 from ledger.compartments.ring import Ring
 from ledger.entries.ledger import Ledger, load
 from node.client import open_node, write
-from node.client.sealed import fetch
+from node.client.sealed_access import fetch
 from node.commands.running.node import NO_PASSPHRASE_COST
 from node.home import Home, dialable, is_alive
 from node.i18n import _

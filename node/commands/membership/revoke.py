@@ -15,9 +15,9 @@ from ledger.entries.causal_past import causal_past, known_authority, unknown_act
 from ledger.entries.ledger import Ledger
 from ledger.entries.what_if import if_root_ended, moved, why_not_revoke, with_acts
 from ledger.records.view import entry_view, plain, short_id, standing_view
-from ledger.search.marked import record_marks
+from ledger.search.marked_records import record_marks
 from ledger.search.moments import span
-from ledger.search.stolen import changed_records, entries_of
+from ledger.search.stolen_keys import changed_records, entries_of
 from node.client import open_node, write
 from node.client.direct import up_to_date
 from node.clock import wall_ms

@@ -8,7 +8,7 @@ import argparse
 from pathlib import Path
 
 from keys.errors import LocalError, UsageError
-from node.client.visiting import address_of
+from node.client.visits import address_of
 from node.commands.membership.new_node import make_node, own_key, refuse_home, take_in
 from node.commands.membership.visit import Visit
 from node.home import Home
@@ -19,7 +19,7 @@ from node.session.prompt import agreed, can_ask, choose, line, needed
 from node.session.received import handed
 from protocol.charter import Charter, decode_charter_file, verify_charter
 from protocol.invitation import Invitation, decode_invitation
-from protocol.said_aloud import WORDS_BYTES, to_words
+from protocol.spoken_words import WORDS_BYTES, to_words
 from protocol.text_form import to_text
 
 

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from keys.errors import UsageError
 from ledger.compartments.people import People
 from node.client import open_node, write
-from node.client.sealed import fetch, team_words
+from node.client.sealed_access import fetch, team_words
 from node.i18n import _
 from node.render import print_json, say
 from node.session import home_of, misuse, unlock

@@ -11,10 +11,10 @@ from pathlib import Path
 from typing import Any, Final
 
 from keys.errors import HamkorError, KeyFileError, UsageError
-from keys.guarded import close_to_others
 from keys.keyfile import KeyOwner, load_key_file, read_owner
-from keys.opened import OpenedKey, opened
-from keys.told import told
+from keys.locked_memory import close_to_others
+from keys.translatable import told
+from keys.unlocked_key import OpenedKey, opened
 from node.children import python
 from node.clock import wall_ms
 from node.home import account_folder

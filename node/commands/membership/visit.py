@@ -8,10 +8,10 @@ from keys.entropy import system_entropy
 from keys.errors import BusyError, HamkorError, LocalError, UsageError
 from keys.sealing import NONCE_BYTES
 from keys.signing import PublicKey
-from node.client.visiting import address_of, split_address, visit
+from node.client.visits import address_of, split_address, visit
 from node.home import whole_address
-from protocol.said_aloud import from_words
-from protocol.visit import GUEST_BYTES, SECRET_BYTES, Answer, Question, open_answer, seal_question
+from protocol.spoken_words import from_words
+from protocol.visit import GUEST_BYTES, SECRET_BYTES, Answer, GuestQuestion, open_answer, seal_question
 
 _LOOK_S: Final = 1.0
 _LOOKS_MAX: Final = 600
@@ -34,7 +34,7 @@ class Visit:
 
     def ask(self, file: bytes | None = None) -> Answer:
         """Bring a file, if there is one, and hear what the host says."""
-        question = seal_question(self._secret, Question(self._guest, file), system_entropy(NONCE_BYTES))
+        question = seal_question(self._secret, GuestQuestion(self._guest, file), system_entropy(NONCE_BYTES))
         visited = visit(self.host, self.port, question)
         self.own_host = visited.own_host
         if not visited.answer:

@@ -8,7 +8,7 @@ from typing import Final
 from keys.errors import UsageError
 from ledger.search.folding import fold
 from ledger.search.gazetteer import substance_of
-from node.changed import change_lines
+from node.change_text import change_lines
 from node.clock import wall_ms
 from node.commands.records.fields import amended_fields
 from node.commands.records.fit_to_type import fit

@@ -29,7 +29,7 @@ from node.render import (
     when,
     who_of,
 )
-from node.requests.behind import told_behind
+from node.requests.index_lag import told_behind
 from node.session import digits, home_of
 from node.session.answers import (
     answer_map,

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final
 
-from node.changed import change_lines
+from node.change_text import change_lines
 from node.i18n import _, noted
 from node.render import (
     bold,

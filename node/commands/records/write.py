@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Final, cast
 from keys.errors import FormatError, LocalError, UsageError
 from keys.keyfile import KeyOwner
 from ledger.records.document import FIELD, LINK, RETRACTED, TAG
-from node.changed import dropped
+from node.change_text import dropped
 from node.client import Node, open_node, write
 from node.clock import wall_ms
 from node.commands.access.plain_text_rules import is_sealed, refuse_editor, refuse_mark, tell_plain
@@ -37,7 +37,7 @@ from protocol.limits import REFS_MAX
 from protocol.schema import Problem, record_problems, resolve, step_problems, type_names, type_schema
 
 if TYPE_CHECKING:
-    from node.client.sealed import Mine
+    from node.client.sealed_access import Mine
 
 
 _TABLES: Final = (".csv", ".tsv", ".xlsx", ".xls", ".ods")

@@ -17,7 +17,7 @@ from node.commands.import_export.export_table import export_table
 from node.home import Home, is_alive
 from node.i18n import _, spoken
 from node.render import note, print_json, say
-from node.requests.writable import why_closed
+from node.requests.write_check import why_closed
 from node.session import home_of, read_file, rewrite
 from node.session.purpose import ask, purpose
 from node.session.store import open_reader, told_damage, write_bundle_file

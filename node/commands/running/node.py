@@ -6,9 +6,9 @@ from functools import partial
 
 from keys.errors import HamkorError, LocalError
 from keys.keyfile import load_key_file
-from keys.opened import opened
 from keys.signing import SigningKey
-from keys.told import told
+from keys.translatable import told
+from keys.unlocked_key import opened
 from node.client import open_node
 from node.clock import wall_ms
 from node.commands.membership.new_node import NO_PASSPHRASE_COST as NO_PASSPHRASE_COST
@@ -18,9 +18,9 @@ from node.commands.running.status import details, needs_somebody, notes, sentenc
 from node.errors import not_understood
 from node.home import SETTINGS, Home, is_alive
 from node.i18n import _
+from node.lost_store import renew
 from node.render import moment, print_json, room, say, table, wrapped
-from node.renewed import renew
-from node.requests.writable import is_read_only, why_closed
+from node.requests.write_check import is_read_only, why_closed
 from node.session import check_own, home_of, passphrase
 from node.session.received import handed
 from protocol.codec import Value
@@ -62,9 +62,9 @@ def run(args: argparse.Namespace) -> int:
     signer, secret = _unlock_node(args, home)
     import trio
 
-    from keys.guarded import close_to_others
-    from node.again import begin_again_where_unreadable
+    from keys.locked_memory import close_to_others
     from node.daemon import run as run_daemon
+    from node.restart import begin_again_where_unreadable
 
     if secret:
         close_to_others()  # this process has the key, and answers about what is sealed for it

@@ -3,13 +3,13 @@
 from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
-from keys.told import joined
+from keys.translatable import joined
 from node.commands.checking.checkpoints import is_alarmed, status_rows
 from node.commands.membership.unlock import opened_rows
 from node.commands.membership.who import team_rows
 from node.i18n import _, noted, spoken
 from node.render import last_heard
-from node.requests.doubts import clock_rows
+from node.requests.clock_doubts import clock_rows
 from protocol.codec import Value
 
 _MISSING_SHOWN: Final = 5

@@ -1,0 +1,51 @@
+"""Memory that is neither swapped nor dumped, for a process that keeps a secret for long.
+
+Where the machine does not grant that, `why` says so, for people; the secret is then as safe as the machine's disk.
+"""
+
+import ctypes
+import time
+from mmap import PAGESIZE, mmap
+from typing import Any
+
+from nacl._sodium import ffi, lib
+
+from keys.translatable import told
+
+_PR_SET_DUMPABLE = 4
+_SWAPPED = told("this system does not keep memory from swap, so a copy of the open key may stay on this disk")
+_DUMPED = told("this system lets other programs of this account look into the process that has the open key")
+
+
+def close_to_others() -> str:
+    """Let nobody but root look into this process, and the kernel dump nothing of it; returns why not, or "".
+
+    Holds until the next program is started in it.
+    """
+    try:
+        libc = ctypes.CDLL(None, use_errno=True)
+        return _DUMPED if libc.prctl(_PR_SET_DUMPABLE, 0, 0, 0, 0) else ""
+    except (OSError, AttributeError):  # a C library without it
+        return _DUMPED
+
+
+class Guarded:
+    """One page of memory. libsodium is given its address, so that what stands in it is never copied by Python."""
+
+    def __init__(self) -> None:
+        self._page = mmap(-1, PAGESIZE)  # of its own, not a part of the heap
+        self.address: Any = ffi.from_buffer("unsigned char[]", self._page, require_writable=True)
+        self.why = _SWAPPED if lib.sodium_mlock(self.address, PAGESIZE) else ""
+
+    def view(self, start: int, stop: int) -> memoryview:
+        """A part of it, to read into."""
+        return memoryview(self._page)[start:stop]
+
+    def wipe(self) -> None:
+        """Fill it with zeros."""
+        lib.sodium_memzero(self.address, PAGESIZE)
+
+
+def awake_or_not_s() -> float:
+    """Seconds on a clock that nobody sets, and that goes on while the machine sleeps."""
+    return time.clock_gettime(time.CLOCK_BOOTTIME)

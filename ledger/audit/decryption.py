@@ -1,0 +1,152 @@
+"""What a reader's key opens of what is sealed, and what does not open that should (SPEC.md 13.3, 13.4).
+
+Whoever opens a key can make all its boxes again. So it shows who was given one that does not open, and who was given
+one that never read; and of every body whether it says anything, and the same to all.
+Cost: 100 us for each box, 30 us for each body; the logs with sealed entries are read once more.
+"""
+
+from collections import Counter
+from collections.abc import Iterable, Iterator
+
+from keys.errors import FormatError
+from keys.sealing import SealingPair, Secret, carry, seal_secret, sealing_public
+from keys.signing import PublicKey, SigningKey
+from keys.translatable import told
+from ledger.audit.facts import Hidden
+from ledger.audit.finding import Findings
+from ledger.audit.sealed_inventory import Given, SealedInventory
+from protocol.compartment import Space
+from protocol.sealed_body import body_key, context_of, epoch_of, open_content
+from protocol.sealed_keys import EPOCH_BYTES, Keys, circle_pair, epoch_name, proof_of
+
+
+class Opener:
+    """All keys that one reader's key leads to."""
+
+    def __init__(self, key: SigningKey, sealing: SealedInventory) -> None:
+        self._own = key.public
+        self._sealing = sealing
+        self._pairs: dict[bytes, SealingPair] = {key.public: SealingPair.of(key)}
+        self._secrets: dict[tuple[Space, bytes], Secret] = {}
+        waiting = [(space, given) for space, listed in sealing.given.items() for given in listed]
+        tried, before = set[tuple[bytes, bytes]](), -1
+        while before != len(self._secrets):
+            before = len(self._secrets)
+            for space, given in waiting:
+                self._open(space, given, tried)
+
+    def _open(self, space: Space, given: Given, tried: set[tuple[bytes, bytes]]) -> None:
+        """Open what one entry gives to the keys that are open by now."""
+        (row, keys), name = given, given.keys.key
+        if (space, name) not in self._secrets:
+            boxes: list[tuple[bytes, bytes]] = [*keys.people.items(), *keys.circles.items()]
+            for one, box in boxes:
+                if one in self._pairs and (row.fact.id, one) not in tried:
+                    tried.add((row.fact.id, one))
+                    self._keep(space, name, self._pairs[one].open(box, row.author))
+        if (space, name) in self._secrets:
+            for older, hidden in keys.carries.items():
+                self._keep(space, older, carry(Secret(hidden), self._secrets[space, name], row.author, older))
+
+    def _keep(self, space: Space, name: bytes, secret: Secret | None) -> None:
+        if secret is None or (space, name) in self._secrets:
+            return
+        if len(name) == EPOCH_BYTES:
+            if epoch_name(secret, space) == name:
+                self._secrets[space, name] = secret
+        elif (pair := circle_pair(secret, space)).public == name:
+            self._secrets[space, name] = secret
+            self._pairs[pair.public] = pair
+
+    # -- keys ---------------------------------------------------------------------------------------------------------
+
+    def check_keys(self, findings: Findings) -> None:
+        """Look at every box of every key that is open."""
+        for space in sorted(self._sealing.given):
+            known = self._sealing.keys_of(self._sealing.ever(space))
+            circles = {keys.key for keys in self._sealing.said(space) if len(keys.key) != EPOCH_BYTES}
+            for given in [one for one in self._sealing.given[space] if one.row.counts]:
+                secret = self._secrets.get((space, given.keys.key))
+                if secret is not None:
+                    self._check(space, secret, given, known, circles, findings)
+                elif self._own in given.keys.people and given.row.author in known:
+                    found = told("the box in it for this key does not open")
+                    _fault(
+                        findings, "boxes", given.row, found, told("one that does"), told("who wrote it sealed wrongly")
+                    )
+
+    def _check(
+        self, space: Space, secret: Secret, given: Given, known: frozenset[PublicKey], circles: set[bytes],
+        findings: Findings,
+    ) -> None:  # fmt: skip
+        row, keys = given
+        wrong = [*_wrong(secret, row.author, keys)]
+        wrong += [
+            name for name, hidden in keys.carries.items()
+            if not self._is_open(space, name, carry(Secret(hidden), secret, row.author, name))
+        ]  # fmt: skip
+        right = (keys.people.keys() | keys.circles.keys() | keys.carries.keys()) - set(wrong)
+        if keys.proof != proof_of(secret, row.author):
+            found = told("its author does not have the key that it offers")
+            findings.note("boxes", row.author, row.seq, row.fact.id, found, told("no reader heeds it"))
+            return
+        if wrong:
+            found = told(
+                "{count} of the keys in it do not open, the first for {one}", count=len(wrong), one=wrong[0].hex()[:12]
+            )
+            means = told("who wrote it sealed wrongly; others can give these readers the key")
+            _fault(findings, "boxes", row, found, told("keys that all open"), means)
+        others = (right & keys.people.keys()) - known | (right & keys.circles.keys()) - circles
+        if others and known:
+            found = told("it gives a key to {count} who were never among its readers, the first {one}",
+                         count=len(others), one=min(others).hex()[:12])  # fmt: skip
+            if row.author in self._sealing.ahead:
+                means = told("or their certificates are not here yet: its author knew acts that are not")
+                findings.note("given", row.author, row.seq, row.fact.id, found, means)
+            else:
+                means = told("they can read what is sealed under it")
+                _fault(findings, "given", row, found, told("readers alone"), means)
+
+    def _is_open(self, space: Space, name: bytes, secret: Secret) -> bool:
+        return self._secrets.get((space, name)) == secret
+
+    # -- bodies -------------------------------------------------------------------------------------------------------
+
+    def check_bodies(self, rows: Iterable[Hidden], findings: Findings) -> Counter[Space]:
+        """Open every sealed entry that counts; how many open in each compartment."""
+        opened = Counter[Space]()
+        for row in rows:
+            fact, space = row.fact, Space(row.fact.space or b"")
+            if fact.kind != "sealed" or fact.body is None or not row.counts:
+                continue
+            try:
+                secret = self._secrets.get((space, epoch_of(fact.body)))
+            except FormatError:
+                continue  # noted as malformed
+            if secret is None:
+                continue
+            context = context_of(self._sealing.network_id, row.author, space)
+            try:
+                open_content(fact.body, body_key(fact.body, secret, context), context)
+            except FormatError as error:
+                found = told("it names a key that opens here, and does not open ({error})", error=error)
+                means = told("no reader can read it, or not all would read the same")
+                _fault(findings, "sealed", row, found, told("a text for its readers"), means)
+            else:
+                opened[space] += 1
+        return opened
+
+
+def _wrong(secret: Secret, giver: PublicKey, keys: Keys) -> Iterator[bytes]:
+    """For whom the boxes are that are not the ones which this giver has for them."""
+    for key, box in keys.people.items():
+        public = sealing_public(key)
+        if public is None or seal_secret(secret, giver, public) != box:
+            yield key
+    for circle, box in keys.circles.items():
+        if seal_secret(secret, giver, circle) != box:
+            yield circle
+
+
+def _fault(findings: Findings, kind: str, row: Hidden, found: str, expected: str, means: str) -> None:
+    findings.fault(kind, row.author, row.seq, row.fact.id, found, expected, means)

@@ -1,0 +1,93 @@
+"""Bodies that are not here: erased by two keys of their agency, or missing for no reason (SPEC.md 12, 14).
+
+It is looked for only where such a body is missing: then all entries are read once more, for the erasures among them.
+"""
+
+from collections.abc import Iterable, Mapping
+from typing import NamedTuple, TypeAlias
+
+from keys.errors import FormatError
+from keys.signing import PublicKey
+from keys.translatable import Told, told
+from ledger.audit.authority import AuditedStanding
+from ledger.audit.finding import Findings
+from protocol.codec import unpack_row
+from protocol.entry import EntryId, Facts
+from protocol.erasure import ERASABLE, Erasure, parse_erasure
+
+
+class Hole(NamedTuple):
+    """An entry whose body is not here. sealed: it may travel without, so it is no fault."""
+
+    key: PublicKey
+    seq: int
+    id: EntryId
+    kind: str
+    refs: tuple[EntryId, ...]
+    found: Told
+    sealed: bool = False
+
+
+_Row: TypeAlias = tuple[PublicKey, int, EntryId | None, EntryId, bytes]  # as `Source.rows` gives it
+
+
+def without(fact: Facts) -> Told:
+    """What is said of an entry without its body."""
+    return told("the body ({size} bytes, SHA-256 {hash}) is not here", size=fact.body_size, hash=fact.body_hash.hex())
+
+
+def judge_holes(
+    holes: list[Hole], rows: Iterable[_Row], standing: Mapping[PublicKey, AuditedStanding], findings: Findings
+) -> None:  # fmt: skip
+    """Note those that were erased; the others are faults. An erasure that is void by now explains a hole all the same.
+
+    Memory: 200 bytes for each entry that an erasure names.
+    """
+    if not holes:
+        return
+    said: dict[EntryId, dict[PublicKey, Erasure]] = {}
+    for key, _, _, _, row in rows:
+        if row[1:9] == b"\xa7erasure" and (erasure := _read(row)) is not None and erasure.ground is not None:
+            for known in erasure.entries:
+                said.setdefault(known, {})[key] = erasure
+    erased = {hole.id: found for hole in holes if (found := _agreed(hole, said.get(hole.id, {}), standing))}
+    records = {hole.id for hole in holes if hole.kind == "record" and hole.id in erased}
+    for hole in holes:
+        why = erased.get(hole.id)
+        if why is None and hole.kind == "step":
+            why = next((erased[ref] for ref in hole.refs if ref in records), None)
+        if why is None and hole.sealed:
+            why = told("it was erased or is withheld")
+        if why is not None:
+            findings.note("erased", hole.key, hole.seq, hole.id, hole.found, why)
+            continue
+        expected = told("the body, or erasures by two keys of its author's agency")
+        means = told("it was lost or is kept back; other nodes may have it")
+        findings.fault("missing", hole.key, hole.seq, hole.id, hole.found, expected, means)
+
+
+def _agreed(
+    hole: Hole, said: Mapping[PublicKey, Erasure], standing: Mapping[PublicKey, AuditedStanding]
+) -> Told | None:
+    """By whom and why a text was erased; None: it was not."""
+    author = standing.get(hole.key)
+    if author is None or hole.kind not in ERASABLE:
+        return None
+    able = [key for key in sorted(said) if key in standing and _may(standing[key], author.agency)]
+    if len(able) < 2:
+        return None
+    names = ", ".join(standing[key].name for key in able)
+    return told("erased by {names}: {why}", names=names, why=said[able[0]].reason)
+
+
+def _may(one: AuditedStanding, agency: str) -> bool:
+    answers = one.rank in ("agency", "admin") or (one.rank == "officer" and "coordinator" in one.roles)
+    return one.agency == agency and answers
+
+
+def _read(row: bytes) -> Erasure | None:
+    body = unpack_row(row)[4]
+    try:
+        return parse_erasure(body) if isinstance(body, bytes) else None
+    except FormatError:
+        return None  # it says nothing

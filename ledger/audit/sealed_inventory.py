@@ -1,0 +1,227 @@
+"""What is sealed in a ledger, as anybody can see it: how much, for whom, since when, by whose word (SPEC.md 13).
+
+Nothing is opened here; `ledger/audit/decryption.py` does that with a reader's key. Whoever lacks a key can write of it
+what they like, so of keys only the word of those is heard who read, or once did.
+
+The logs in which something of this kind stands are read once more, when it is known what counts.
+Memory: what `readers` and `keys` entries say; of sealed entries nothing but counts.
+"""
+
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import NamedTuple
+
+from keys.errors import FormatError
+from keys.signing import PublicKey
+from keys.translatable import told
+from ledger.audit.facts import SEALING, Hidden
+from ledger.audit.finding import Findings, Owners
+from ledger.audit.log import Logs
+from ledger.audit.readership import Changed, Readership, readers_ever, readers_now
+from ledger.audit.source_contract import Source
+from protocol.body import parse_step
+from protocol.compartment import Change, Definition, Grantee, Space, circle_space, parse_readers
+from protocol.entry import EntryId, NetworkId, read_row
+from protocol.sealed_body import epoch_of
+from protocol.sealed_keys import Keys, parse_keys
+
+
+class Given(NamedTuple):
+    """What one entry says of a key."""
+
+    row: Hidden
+    keys: Keys
+
+
+@dataclass(slots=True)
+class Used:
+    """How much is sealed in a compartment, of what counts."""
+
+    entries: int = 0
+    first_ms: int = 0
+    epochs: set[bytes] = field(default_factory=set)
+
+
+@dataclass(frozen=True)
+class SealedInventory:
+    """All that entries say about compartments."""
+
+    network_id: NetworkId
+    people: Readership
+    definitions: Mapping[Space, Definition]
+    stated: Mapping[Space, Hidden]  # by which entry it was first said, of those that count
+    changes: Mapping[Space, Sequence[Changed]]
+    given: Mapping[Space, Sequence[Given]]  # keys of circles and compartments, also by entries that do not count
+    used: Mapping[Space, Used]
+    ahead: frozenset[PublicKey]  # authors who knew acts that are not here: of whom they gave keys we may not know
+
+    @cached_property
+    def circles(self) -> dict[Space, Grantee]:
+        """The circles that read any compartment or once did, by what their keys are for."""
+        found = {reader for space in self.definitions for reader in self.ever(space) if not reader.name}
+        return {circle_space(self.network_id, one.agency, one.unit): one for one in found}
+
+    @cached_property
+    def foreign(self) -> frozenset[tuple[Space, bytes]]:
+        """The keys of compartments that somebody says to have made, and nobody who ever read there does."""
+        makers: dict[tuple[Space, bytes], set[PublicKey]] = defaultdict(set)
+        for space in self.definitions:
+            for row, keys in self.given.get(space, ()):
+                if row.counts and keys.made is not None:
+                    makers[space, keys.key].add(row.author)
+        return frozenset(place for place, by in makers.items() if by.isdisjoint(self.keys_of(self.ever(place[0]))))
+
+    def now(self, space: Space) -> list[Grantee]:
+        """Who reads a compartment."""
+        return readers_now(self.people, self.definitions[space], self.changes.get(space, ()))
+
+    def ever(self, space: Space) -> set[Grantee]:
+        """Who reads a compartment or a circle's keys, or once did."""
+        if space in self.definitions:
+            return readers_ever(self.definitions[space], self.changes.get(space, ()))
+        return {self.circles[space]} if space in self.circles else set()
+
+    def keys_of(self, readers: Iterable[Grantee]) -> frozenset[PublicKey]:
+        """Whose keys these readers stand for, or once did."""
+        return frozenset[PublicKey]().union(*(self.people.ever(one) | self.people.now(one) for one in readers))
+
+    def said(self, space: Space) -> list[Keys]:
+        """What those say of a compartment's keys, and of its circles', who read or once did."""
+        ever = self.ever(space)
+        places = [circle_space(self.network_id, one.agency, one.unit) for one in ever if not one.name]
+        known = self.keys_of(ever)
+        found = [one for place in (space, *places) for one in self.given.get(place, ())]
+        return [one.keys for one in found if one.row.counts and one.row.author in known]
+
+    def holders(self, space: Space, epochs: Collection[bytes]) -> frozenset[PublicKey]:
+        """Who can open what is sealed under one of these keys, by what is said: by a box, or through another key."""
+        said, wanted, before = self.said(space), set(epochs), -1
+        while before != len(wanted):  # whatever gives one of these keys gives what is sealed under it
+            before = len(wanted)
+            for keys in said:
+                if not wanted.isdisjoint(keys.carries):
+                    wanted.add(keys.key)
+                if keys.key in wanted:
+                    wanted |= keys.circles.keys()
+        return frozenset[PublicKey]().union(*(keys.people.keys() for keys in said if keys.key in wanted))
+
+
+def hidden_rows(logs: Logs, source: Source, named: dict[PublicKey, set[EntryId]]) -> Iterator[Hidden]:
+    """The entries of these kinds, each once, of the branch that counts. named: is told which acts each author names."""
+    wanted = [key for key in sorted(logs.logs) if logs.logs[key].has_sealing]
+    ends: dict[PublicKey, int] = {}
+    for key, seq, prev, known, row in source.rows(wanted) if wanted else ():
+        log = logs.logs[key]
+        if seq < ends.get(key, 0) or known in log.asides or (log.branch and seq >= log.branch[0].seq):
+            continue
+        ends[key] = seq + 1
+        try:
+            fact = read_row(row, key, seq, prev)
+            acts = parse_step(fact.body or b"").acts if fact.kind == "step" and fact.space is None else ()
+        except FormatError:
+            continue  # reported elsewhere, or a step that cannot be read
+        named.setdefault(key, set()).update(acts)
+        if fact.kind in SEALING:
+            named[key].update(fact.refs)
+            yield Hidden(key, seq, fact, counts=seq < log.size)
+    for key in wanted:
+        for one in logs.logs[key].branch:
+            if isinstance(one.said, Hidden):
+                yield Hidden(key, one.seq, one.said.fact, counts=one.seq < logs.logs[key].size)
+
+
+def read_sealing(
+    network_id: NetworkId, people: Readership, logs: Logs, source: Source, findings: Findings
+) -> SealedInventory:  # fmt: skip
+    """What the ledger says about compartments. What is malformed is noted."""
+    named: dict[PublicKey, set[EntryId]] = {}
+    definitions, stated = dict[Space, Definition](), dict[Space, Hidden]()
+    changes, given = defaultdict[Space, list[Changed]](list), defaultdict[Space, list[Given]](list)
+    used = defaultdict[Space, Used](Used)
+    for row in hidden_rows(logs, source, named):
+        fact, space = row.fact, Space(row.fact.space or b"")
+        if fact.body is None:
+            continue  # noted as erased
+        try:
+            said = _said(row)
+        except FormatError as error:
+            findings.note("malformed", row.author, row.seq, fact.id, error.told, told("it says nothing"))
+            continue
+        if isinstance(said, Definition):
+            place = said.space(network_id)
+            definitions[place] = said
+            if row.counts and (place not in stated or fact.time_ms < stated[place].fact.time_ms):
+                stated[place] = row
+        elif isinstance(said, Keys):
+            given[space].append(Given(row, said))
+        elif not row.counts:
+            continue
+        elif isinstance(said, bytes):
+            one = used[space]
+            one.first_ms = min(one.first_ms, fact.time_ms) if one.entries else fact.time_ms
+            one.entries += 1
+            one.epochs.add(said)
+        else:
+            changes[said.space].append(Changed(fact.id, row.author, said))
+    here = {act.id for act in people.acts}
+    ahead = frozenset(key for key, acts in named.items() if not acts <= here)
+    return SealedInventory(network_id, people, definitions, stated, changes, given, used, ahead)
+
+
+def _said(row: Hidden) -> Definition | Change | Keys | bytes:
+    """What an entry of these kinds says; of a sealed one by which key. Raises FormatError where it says nothing."""
+    fact = row.fact
+    if (fact.space is None) != (fact.kind == "readers"):
+        raise FormatError("an entry of kind {kind} has a space, or lacks one", kind=fact.kind)
+    body = fact.body or b""
+    return (
+        parse_readers(body) if fact.kind == "readers" else parse_keys(body) if fact.kind == "keys" else epoch_of(body)
+    )
+
+
+# -- what the report says ---------------------------------------------------------------------------------------------
+
+
+def note_strangers(sealing: SealedInventory, findings: Findings) -> None:
+    """Note what readers say that they gave to others than readers; whether they did, a reader's key shows."""
+    for space in sorted(sealing.given):
+        known = sealing.keys_of(sealing.ever(space))
+        for row, keys in sealing.given[space] if known else ():
+            others = keys.people.keys() - known
+            if others and row.counts and row.author in known:
+                found = told(
+                    "it says that it gives a key to {count} who were never among its readers", count=len(others)
+                )
+                means = told("audit with a reader's key (--key), which shows whether it does")
+                findings.note("given", row.author, row.seq, row.fact.id, found, means)
+
+
+def sealing_view(sealing: SealedInventory, owners: Owners, opened: Mapping[Space, int] | None) -> dict[str, object]:
+    """How much is sealed, in which compartments, for whom. opened: how much a reader's key opens."""
+    rows: list[dict[str, object]] = []
+    for space, used in sorted(sealing.used.items(), key=lambda item: (item[1].first_ms, item[0])):
+        row: dict[str, object] = {"space": space.hex(), "entries": used.entries, "first_ms": used.first_ms}
+        if space in sealing.definitions:
+            readers, holders = sealing.now(space), sealing.holders(space, used.epochs)
+            now = frozenset[PublicKey]().union(*map(sealing.people.now, readers))
+            stated = sealing.stated.get(space)
+            row |= {
+                "readers": [sealing.people.text(one) for one in readers],
+                "since_ms": None if stated is None else stated.fact.time_ms,
+                "by": None if stated is None else _name(owners, stated.author),
+                "people": _names(owners, now), "once": _names(owners, holders - now),
+                "without_key": _names(owners, now - holders),
+            }  # fmt: skip
+        rows.append(row if opened is None else row | {"opened": opened.get(space, 0)})
+    return {"entries": sum(used.entries for used in sealing.used.values()), "compartments": rows}
+
+
+def _names(owners: Owners, keys: Iterable[PublicKey]) -> list[str]:
+    return sorted(_name(owners, key) for key in keys)
+
+
+def _name(owners: Owners, key: PublicKey) -> str:
+    name, agency = owners(key)
+    return f"{name} ({agency})" if name else key.hex()[:12]

@@ -1,0 +1,135 @@
+"""What is held about compartments: what entries of the kinds `readers`, `keys` and `sealed` say.
+
+    who = people(ledger.authority, ledger.acts)          # again whenever authority changes, and then all that follows
+    held = hold(network_id, who)
+    rows, cursor = ledger.kept(cursor, 1000)             # from 0 on, and then as entries come
+    held = held.with_rows(rows)
+
+Entries that do not count say nothing of who reads, nor of which keys are good. Their boxes are opened all the same:
+what was sealed under a key is still to be read when its maker's entry has become void.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from typing import NamedTuple, TypeVar
+
+from keys.errors import FormatError
+from keys.sealing import SealingPublic
+from keys.signing import PublicKey
+from ledger.compartments.people import People
+from ledger.entries.rows import Kept
+from protocol.compartment import Change, Definition, Space, parse_readers
+from protocol.entry import EntryId, NetworkId
+from protocol.limits import SEQ_MAX
+from protocol.sealed_body import epoch_of
+from protocol.sealed_keys import EPOCH_BYTES, FORKED, Keys, Known, parse_keys
+
+_T = TypeVar("_T")
+
+
+class ReadersChange(NamedTuple):
+    """A change of a compartment's readers, and by whom."""
+
+    id: EntryId
+    author: PublicKey
+    seq: int
+    change: Change
+
+
+class KeyOffer(NamedTuple):
+    """What one entry says of one key. id: empty where it is not signed yet."""
+
+    id: EntryId
+    author: PublicKey
+    seq: int
+    counts: bool
+    keys: Keys
+
+
+@dataclass(frozen=True, slots=True)
+class Catalogue:
+    """What entries say, by what it is about. Nothing of it is believed yet."""
+
+    network_id: NetworkId
+    people: People
+    last: Mapping[PublicKey, int]  # of each log the seq of the last act or change of readers
+    definitions: Mapping[Space, Definition]  # their names prove them, whoever states them
+    stated: frozenset[Space]  # those that an entry states which counts, and which so comes to every node
+    changes: Mapping[Space, Sequence[ReadersChange]]
+    circles: Mapping[Space, Sequence[KeyOffer]]  # circles' keys
+    epochs: Mapping[Space, Sequence[KeyOffer]]  # compartments' keys
+    used: Mapping[Space, frozenset[bytes]]  # the epochs under which something that counts is sealed
+
+    @property
+    def sealed_to(self) -> frozenset[SealingPublic]:
+        """The circles' keys to which something that counts is sealed. Cost: O(boxes)."""
+        return frozenset(
+            public for found in self.epochs.values() for one in found if one.counts for public in one.keys.circles
+        )
+
+    def knows(self, one: Known) -> bool:
+        """Whether something is here of which a key's maker knew, or would be void, so that it need not come."""
+        standing, forked_at = self.people.authority.of(one.log), self.people.forks.get(one.log)
+        if standing is None or not standing.counts(one.seq):
+            return True  # its certificate is known, too, where the maker names it
+        if one.seq == FORKED:
+            return forked_at is not None
+        return self.last.get(one.log, -1) >= one.seq or (forked_at is not None and forked_at <= one.seq)
+
+    def with_rows(self, rows: Iterable[Kept]) -> "Catalogue":
+        """The same with more entries, whether they count or not.
+
+        Entries of other kinds are passed over, and so is what is malformed, withheld, has a `space` where its kind has
+        none, or none where it has one. Cost: 2 us for a sealed entry, and O(compartments).
+        """
+        last = dict(self.last)
+        definitions, stated = dict[Space, Definition](), set[Space]()
+        changes: dict[Space, list[ReadersChange]] = defaultdict(list)
+        circles: dict[Space, list[KeyOffer]] = defaultdict(list)
+        epochs: dict[Space, list[KeyOffer]] = defaultdict(list)
+        used: dict[Space, set[bytes]] = defaultdict(set)
+        for row in rows:
+            if row.body is None or (row.space is None) != (row.kind == "readers"):
+                continue
+            space, counts = Space(row.space or b""), not row.disputed
+            try:
+                if row.kind == "sealed" and counts:
+                    used[space].add(epoch_of(row.body))
+                elif row.kind == "keys":
+                    keys = parse_keys(row.body)
+                    kept = epochs if len(keys.key) == EPOCH_BYTES else circles
+                    kept[space].append(KeyOffer(row.id, row.key, row.seq, counts, keys))
+                elif row.kind == "readers":
+                    said = parse_readers(row.body)
+                    if isinstance(said, Definition):
+                        definitions[said.space(self.network_id)] = said
+                        stated.update([said.space(self.network_id)] if counts else [])
+                    elif counts:
+                        last[row.key] = max(row.seq, last.get(row.key, 0))
+                        changes[said.space].append(ReadersChange(row.id, row.key, row.seq, said))
+            except FormatError:
+                continue  # it stays in its log, and is shown there as malformed
+        more_used = {space: self.used.get(space, frozenset()) | names for space, names in used.items()}
+        return replace(
+            self, last=last, definitions={**self.definitions, **definitions},
+            stated=self.stated | stated,
+            changes=_joined(self.changes, changes), circles=_joined(self.circles, circles),
+            epochs=_joined(self.epochs, epochs), used={**self.used, **more_used},
+        )  # fmt: skip
+
+    def with_keys(self, author: PublicKey, space: Space, said: Iterable[Keys]) -> "Catalogue":
+        """The same with keys that `author` is about to sign."""
+        more = [KeyOffer(EntryId(b""), author, SEQ_MAX, counts=True, keys=keys) for keys in said]
+        circles = {space: [one for one in more if len(one.keys.key) != EPOCH_BYTES]}
+        epochs = {space: [one for one in more if len(one.keys.key) == EPOCH_BYTES]}
+        return replace(self, circles=_joined(self.circles, circles), epochs=_joined(self.epochs, epochs))
+
+
+def hold(network_id: NetworkId, people: People) -> Catalogue:
+    """Nothing held yet but the acts."""
+    return Catalogue(network_id, people, people.last, {}, frozenset(), {}, {}, {}, {})
+
+
+def _joined(known: Mapping[Space, Sequence[_T]], more: Mapping[Space, Sequence[_T]]) -> dict[Space, Sequence[_T]]:
+    return {**known, **{space: (*known.get(space, ()), *found) for space, found in more.items() if found}}

@@ -1,0 +1,112 @@
+"""Sealing an entry for a compartment, and reading one.
+
+    who = people(ledger.authority, ledger.acts)                     # who is who
+    held = hold(ledger.network_id, who).with_rows(rows)             # what entries say; rows: of `ledger.kept`
+    ring = Ring(officer_key)                                        # what this key can open
+
+    pen = prepare(held, ring, definition([Reader(scc), Reader(mia, "imt-4")]), system_entropy)
+    drafts = [*pen.drafts, pen.seal(contents("record", (), body))]  # sign them in this order, in one go
+
+    content = read_sealed(held, ring, row)                          # kind, refs and body, or `Unread`
+
+`prepare` finds out what must be signed first: the definition where nobody has stated it, a new key where somebody has
+left, boxes for newcomers. Mostly that is nothing. Many entries can be sealed with one pen; whoever writes again later
+asks for a new one, since readers may have left meanwhile.
+"""
+
+from dataclasses import dataclass, field
+from enum import Enum
+
+from keys.entropy import Entropy
+from keys.errors import FormatError, LocalError
+from keys.sealing import Secret
+from ledger.compartments.catalogue import Catalogue
+from ledger.compartments.key_repair import Draft, awaits, mend, state, to_sign
+from ledger.compartments.ring import Ring
+from ledger.compartments.scope import circle, compartment, readers_of, why_not_write
+from ledger.entries.rows import Kept
+from protocol.compartment import Definition, Space
+from protocol.entry import Entry
+from protocol.sealed_body import Content, body_key, context_of, epoch_of, open_content, seal_content
+
+
+@dataclass(frozen=True, slots=True)
+class Pen:
+    """Seals for one compartment, for those who read it now."""
+
+    drafts: tuple[Draft, ...]  # to be signed before anything that it seals
+    space: Space
+    _secret: Secret = field(repr=False)
+    _context: bytes = field(repr=False)
+    _entropy: Entropy = field(repr=False)
+
+    def seal(self, content: Content) -> Draft:
+        """The entry with this content. Raises FormatError where it is too large, or of a kind that is never sealed."""
+        body = seal_content(content, self._secret, self.space, self._context, self._entropy)
+        return Draft("sealed", self.space, body)
+
+
+class Unread(Enum):
+    """Why a sealed entry cannot be read here."""
+
+    WITHHELD = "withheld"  # its body is not here
+    NO_KEY = "no-key"  # it is for others, or nobody has sealed its key to this reader yet
+    BROKEN = "broken"  # it was sealed wrongly: no reader can open it
+
+
+class NoWriterError(LocalError):
+    """The key may not write in a compartment. reason: one word, see `why_not_write`."""
+
+    def __init__(self, reason: str, message: str, **values: object) -> None:
+        super().__init__(message, **values)
+        self.reason = reason
+
+
+def prepare(held: Catalogue, ring: Ring, definition: Definition, entropy: Entropy) -> Pen:
+    """A pen for the writer whose ring this is. Raises NoWriterError.
+
+    Cost: mostly under 1 ms; 100 us for each person in the writer's circles at first.
+    """
+    writer = ring.public
+    scope = compartment(held, definition)
+    why = why_not_write(held, definition, scope, writer)
+    if why is not None:
+        raise NoWriterError(
+            why,
+            "key {writer} cannot write in compartment {space}: {why}",
+            writer=writer.hex()[:12],
+            space=scope.space.hex()[:12],
+            why=why,
+        )
+    drafts = state(held, definition)
+    for reader in readers_of(held, definition)[0]:
+        own = circle(held, reader)
+        if reader.name or writer not in own.people or awaits(held, ring, own):
+            continue
+        entries = mend(held, ring, own, entropy).entries
+        held = held.with_keys(writer, own.space, entries)
+        drafts += to_sign(own.space, entries)
+    mended = mend(held, ring, scope, entropy)
+    drafts += to_sign(scope.space, mended.entries)
+    context = context_of(held.network_id, writer, scope.space)
+    return Pen(tuple(drafts), scope.space, mended.secret, context, entropy)
+
+
+def read_sealed(held: Catalogue, ring: Ring, row: Kept | Entry) -> Content | Unread:
+    """What is sealed in an entry of kind `sealed`, or why that cannot be read.
+
+    Whether the entry counts is another question. Cost: about 15 us.
+    """
+    if row.body is None:
+        return Unread.WITHHELD
+    if row.kind != "sealed" or row.space is None:
+        return Unread.BROKEN
+    space = Space(row.space)
+    try:
+        secret = ring.secrets(held, space).get(epoch_of(row.body))
+        if secret is None:
+            return Unread.NO_KEY
+        context = context_of(held.network_id, row.key, space)
+        return open_content(row.body, body_key(row.body, secret, context), context)
+    except FormatError:
+        return Unread.BROKEN

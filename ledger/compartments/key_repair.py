@@ -1,0 +1,273 @@
+"""What must be written so that everybody reads who should: new keys, missing boxes, older keys (SPEC.md 13.5).
+
+`mend` brings the keys of one circle or compartment in order. Afterwards there is a good key, all readers have it, and
+it carries whatever else something was sealed under. A writer does so before sealing. For **newcomers** the nodes that
+read do it unasked, one after another: see `lacks`.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence, Set
+from dataclasses import dataclass, field, replace
+from hashlib import sha256
+from itertools import islice
+from typing import Final, NamedTuple
+
+from keys.entropy import Entropy
+from keys.sealing import SECRET_BYTES, SealingPublic, Secret, carry, seal_secret, sealing_public
+from keys.signing import PublicKey
+from ledger.compartments.catalogue import Catalogue
+from ledger.compartments.key_graph import layers, reach
+from ledger.compartments.ring import Ring, seal_to
+from ledger.compartments.scope import Scope, circle, compartment, readers_of
+from ledger.compartments.usable_keys import good, is_known, known_by, recipients, sealings
+from protocol.compartment import Definition, Space, encode_readers
+from protocol.sealed_keys import Keys, circle_pair, encode_keys, epoch_name, proof_of
+
+WAIT_MS: Final = 60_000  # between one node's turn to help and the next one's
+_ENTRY_ITEMS: Final = 2200  # boxes and carried keys in one entry: at most 112 bytes each, so that they fit in a body
+
+
+class Draft(NamedTuple):
+    """An entry to be signed. Its `refs` may name acts, and nothing else."""
+
+    kind: str
+    space: Space | None
+    body: bytes
+
+
+@dataclass(frozen=True, slots=True)
+class Mended:
+    """The key to write under, and what must be signed before anything is sealed with it."""
+
+    secret: Secret = field(repr=False)
+    entries: tuple[Keys, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Lack:
+    """Somebody cannot read what they should, and this node can help, if after `wait_ms` nobody has."""
+
+    scope: Scope
+    asked: bytes  # who lacks a box, or the space itself: its readers have no good key, or not all older ones
+    wait_ms: int
+
+
+def mend(held: Catalogue, ring: Ring, scope: Scope, entropy: Entropy, only: Set[bytes] | None = None) -> Mended:
+    """Bring the keys of a circle or compartment in order.
+
+    only: where there is a good key, give boxes to these alone. Cost: 100 us for each reader at first.
+    """
+    plan = _plan(held, ring, scope)
+    secrets = ring.secrets(held, scope.space)
+    name, made = plan.name, None
+    if name is None:
+        secret = Secret(entropy(SECRET_BYTES))
+        name = circle_pair(secret, scope.space).public if scope.circles is None else epoch_name(secret, scope.space)
+        ring.add(scope.space, name, secret)
+        made, only = known_by(held, scope.left), None
+    secret, giver = secrets[name], ring.public
+    people = {
+        one: box for one in sorted(plan.people)
+        if (only is None or one in only) and (box := seal_to(secret, giver, one)) is not None
+    }  # fmt: skip
+    circles = {
+        one: box for one in sorted(plan.circles)
+        if (only is None or one in only) and (box := seal_secret(secret, giver, one)) is not None
+    }  # fmt: skip
+    carries = {one: carry(secrets[one], secret, giver, one) for one in plan.carries}
+    first = Keys(name, made=made, proof=proof_of(secret, giver))
+    return Mended(secret, tuple(_entries(first, people, circles, carries)))
+
+
+def awaits(held: Catalogue, ring: Ring, scope: Scope) -> bool:
+    """Whether others have a good key that this ring lacks. They will hand it over; another one would cost much more."""
+    found = good(held, scope)
+    return bool(found) and found.isdisjoint(ring.secrets(held, scope.space))
+
+
+def lacks(held: Catalogue, ring: Ring) -> list[Lack]:
+    """What this node should seal for others, and how long it waits first.
+
+    The nodes among those who read help in the order of SHA-256(asked ‖ node), each a minute after the one before. When
+    the time has come, ask again, and sign what `help_out` gives for what is still lacking. A circle that no compartment
+    names needs no key. Cost: O(boxes held).
+    """
+    lacking = []
+    for scope, asked in _lacking(held, ring):
+        order = _helpers(held, scope, asked)
+        if ring.public in order:
+            rounds = 1 if scope.circles is None and awaits(held, ring, scope) else 0  # all others have their turn first
+            lacking.append(Lack(scope, asked, WAIT_MS * (rounds * len(order) + order.index(ring.public))))
+    return lacking
+
+
+def lacks_now(held: Catalogue, ring: Ring) -> list[Lack]:
+    """What a person who is here anyway can seal for others at once, without waiting for nodes to do it."""
+    return [
+        Lack(scope, asked, 0) for scope, asked in _lacking(held, ring)
+        if scope.circles is not None or not awaits(held, ring, scope)
+    ]  # fmt: skip
+
+
+def wanting(held: Catalogue, ring: Ring) -> list[tuple[PublicKey, list[PublicKey]]]:
+    """Who lacks a key of a circle of this ring's, its own key among them, and the nodes that can give it, in order."""
+    found = {asked: scope for scope, asked in _lacking(held, ring) if asked != scope.space}
+    named = {reader for definition in held.definitions.values() for reader in readers_of(held, definition)[0]}
+    for scope in [circle(held, one) for one in held.people.circles(ring.public) if one in named]:
+        found |= {ring.public: scope} if awaits(held, ring, scope) else {}
+    return [(PublicKey(asked), _helpers(held, scope, asked)) for asked, scope in sorted(found.items())]
+
+
+def _lacking(held: Catalogue, ring: Ring) -> list[tuple[Scope, bytes]]:
+    """Where somebody cannot read what they should, and who: see `Lack`."""
+    found: list[tuple[Scope, bytes]] = []
+    named = {reader for definition in held.definitions.values() for reader in readers_of(held, definition)[0]}
+    for reader in [one for one in held.people.circles(ring.public) if one in named]:
+        scope = circle(held, reader)
+        plan = _plan(held, ring, scope)
+        found += [(scope, one) for one in sorted(plan.people if plan.name is not None else ())]
+        found += [(scope, scope.space)] if plan.name is None or plan.carries else []
+    for space in sorted(held.used.keys() & held.definitions.keys()):
+        scope = compartment(held, held.definitions[space])
+        if ring.public in scope.people and (space not in held.stated or _is_left_out(held, ring, scope)):
+            found.append((scope, space))
+    return found
+
+
+def help_out(held: Catalogue, ring: Ring, due: Iterable[Lack], entropy: Entropy) -> list[Draft]:
+    """The entries to be signed for those of `lacks` whose time has come."""
+    asked: dict[Space, tuple[Scope, set[bytes]]] = {}
+    for lack in due:
+        asked.setdefault(lack.scope.space, (lack.scope, set()))[1].add(lack.asked)
+    drafts = []
+    for space, (scope, ones) in asked.items():
+        drafts += state(held, held.definitions[space]) if scope.circles is not None else []
+        drafts += to_sign(space, mend(held, ring, scope, entropy, None if scope.circles is not None else ones).entries)
+    return drafts
+
+
+def state(held: Catalogue, definition: Definition) -> list[Draft]:
+    """The entry that says what a compartment is, where none that counts does."""
+    stated = definition.space(held.network_id) in held.stated
+    return [] if stated else [Draft("readers", None, encode_readers(definition))]
+
+
+def to_sign(space: Space, entries: Iterable[Keys]) -> list[Draft]:
+    """The `keys` entries that say this."""
+    return [Draft("keys", space, encode_keys(keys)) for keys in entries]
+
+
+# -- what is missing ------------------------------------------------------------------------------
+
+
+class _Plan(NamedTuple):
+    name: bytes | None  # of the key to write under; None: a new one is needed
+    people: frozenset[PublicKey]  # who lack a box of it
+    circles: frozenset[SealingPublic]
+    carries: tuple[bytes, ...]  # older keys that are in use and cannot be had from it
+
+
+def _plan(held: Catalogue, ring: Ring, scope: Scope) -> _Plan:
+    secrets, counting = ring.secrets(held, scope.space), [one for one in sealings(held, scope) if one.counts]
+    true = ring.true(scope.space, counting)
+    carried = ring.carried(scope.space, true)
+    groups = layers(carried)
+    made = {one.keys.key for one in true if one.keys.made is not None and one.author in scope.people}
+    name = _head(good(held, scope) & made, groups, carried)  # a reader may say so of a key that an outsider offers
+    people, circles = recipients(held, scope)
+    mine = [one for one in scope.circles or () if ring.public in one.people]
+    if mine and all(awaits(held, ring, one) for one in mine):
+        people |= {ring.public}  # a newcomer reads what it writes
+    people = frozenset(one for one in people if sealing_public(one) is not None)
+    have = ring.have(scope.space, [one for one in true if one.keys.key == name])
+    used = held.sealed_to if scope.circles is None else held.used.get(scope.space, frozenset())
+    had, carries = reach([] if name is None else [name], carried), []
+    lost = (used & secrets.keys()) - had
+    for one in (one for group in groups for one in sorted(group)) if lost else ():
+        if one in lost - had and one in _to_pass_on(held, ring, scope):
+            carries.append(one)
+            had |= reach([one], carried)
+    return _Plan(name, people - have, circles - have, tuple(carries))
+
+
+def _head(able: Set[bytes], groups: Iterable[Sequence[bytes]], carried: Mapping[bytes, Set[bytes]]) -> bytes | None:
+    """The key to write under: of those that no other of them carries the one with the smallest name."""
+    heads, below = set[bytes](), set[bytes]()
+    for group in groups:
+        if not below.isdisjoint(group):
+            below.update(group)
+        elif found := able & set(group):
+            heads |= found
+        if not below.isdisjoint(group) or not heads.isdisjoint(group):
+            below.update(older for one in group for older in carried[one] if older not in group)
+    return min(heads, default=None)
+
+
+def _to_pass_on(held: Catalogue, ring: Ring, scope: Scope) -> set[bytes]:
+    """The keys of which we know all that their makers knew: nobody has left meanwhile of whom we have not heard.
+
+    Who left may have made a key, but has no say any longer in whether it is passed on.
+    """
+    claims = [
+        (one.keys.key, is_known(held, one.keys.made), one.counts and one.author in scope.people)
+        for one in ring.true(scope.space, sealings(held, scope)) if one.keys.made is not None
+    ]  # fmt: skip
+    return {key for key, known, _ in claims if known} - {key for key, known, reads in claims if reads and not known}
+
+
+def _is_left_out(held: Catalogue, ring: Ring, scope: Scope) -> bool:
+    """Whether somebody who reads cannot open a key in use that can be opened here.
+
+    Where there is no good key, who has which is believed: whoever writes next makes a new one and sees to all.
+    """
+    plan = _plan(held, ring, scope)
+    if plan.name is not None:
+        return bool(plan.people or plan.circles or plan.carries)
+    secrets = ring.secrets(held, scope.space)
+    used = held.used.get(scope.space, frozenset()) & secrets.keys() & _to_pass_on(held, ring, scope)
+    if not used:
+        return False
+    members: dict[bytes, set[PublicKey]] = {}
+    for one in scope.circles or ():
+        members |= _openers([said.keys for said in sealings(held, one) if said.counts], {})
+    openers = _openers([one.keys for one in ring.true(scope.space, sealings(held, scope)) if one.counts], members)
+    can = {one for one in scope.people if sealing_public(one) is not None}
+    return any(not can <= openers.get(name, set()) for name in used)
+
+
+def _openers(said: Sequence[Keys], members: Mapping[bytes, Set[PublicKey]]) -> dict[bytes, set[PublicKey]]:
+    """Who can open each key: by a box, through a circle's key, or through a key that carries it."""
+    found: dict[bytes, set[PublicKey]] = defaultdict(set)
+    carried: dict[bytes, set[bytes]] = defaultdict(set)
+    for keys in said:
+        found[keys.key].update(keys.people, *(members.get(one, ()) for one in keys.circles))
+        carried[keys.key].update(keys.carries)
+    for group in layers(carried):
+        able = set[PublicKey]().union(*(found[one] for one in group))
+        for older in {*group, *(below for one in group for below in carried.get(one, ()))}:
+            found[older] |= able
+    return found
+
+
+def _helpers(held: Catalogue, scope: Scope, asked: bytes) -> list[PublicKey]:
+    """The nodes that help, in order."""
+    nodes = [one for one in scope.people if held.people.authority.is_node(one) and one != asked]
+    return sorted(nodes, key=lambda node: sha256(asked + node).digest())
+
+
+# -- entries --------------------------------------------------------------------------------------
+
+
+def _entries(
+    first: Keys, people: Mapping[PublicKey, bytes], circles: Mapping[SealingPublic, bytes],
+    carries: Mapping[bytes, bytes],
+) -> Iterable[Keys]:  # fmt: skip
+    """As many entries as it takes. first: what all of them say."""
+    rest = iter(people.items()), iter(circles.items()), iter(carries.items())
+    while True:
+        some = dict(islice(rest[0], _ENTRY_ITEMS))
+        groups = dict(islice(rest[1], _ENTRY_ITEMS - len(some)))
+        older = dict(islice(rest[2], _ENTRY_ITEMS - len(some) - len(groups)))
+        if not some and not groups and not older:
+            return
+        yield replace(first, people=some, circles=groups, carries=older)

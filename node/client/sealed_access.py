@@ -1,0 +1,213 @@
+"""What is sealed at a node, opened in this process with an officer's own key (SPEC.md 13).
+
+    sealed = fetch(home, node)                 # what is held, who reads what, by signatures checked here
+    mine = sealed.open(officer_key)            # in memory; the node and its disk learn nothing
+    mine.desk.look_up({"op": "find", "words": "geroin"})
+
+The node hands over rows as they were signed. Who reads what follows from the charter in the home and from the acts: a
+node that could say it might add its own key. It can still keep back what it holds; so whoever writes goes by what this
+node has heard.
+"""
+
+from bisect import bisect_left
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+from typing import cast
+
+from keys.errors import FormatError
+from keys.signing import PublicKey, Signature, SigningKey, verify
+from ledger.authority import evaluate_held
+from ledger.authority.council import ActEntry
+from ledger.compartments.catalogue import Catalogue, hold
+from ledger.compartments.people import people
+from ledger.compartments.plain_entries import open_all
+from ledger.compartments.ring import Ring
+from ledger.compartments.scope import compartment
+from ledger.compartments.teams import TeamEntry, words
+from ledger.entries.in_memory import InMemory
+from ledger.entries.ledger import Arrived
+from ledger.entries.rows import Kept
+from node.client import Node
+from node.errors import not_understood
+from node.home import Home
+from node.requests.desk import Desk
+from node.requests.reader_names import spaces_for
+from node.requests.sealed_index import Opened
+from protocol.acts import Cutoff
+from protocol.charter import Charter
+from protocol.codec import Value
+from protocol.compartment import Definition, Space, parse_readers
+from protocol.entry import Entry, EntryId, NetworkId, open_header, signed_bytes
+from protocol.limits import ITEMS_MAX, SEQ_MAX
+
+
+@dataclass(frozen=True)
+class Sealed:
+    """All that a node holds about sealed entries."""
+
+    charter_file: bytes
+    charter: Charter
+    held: Catalogue
+    rows: Sequence[Arrived]  # of kinds readers, keys and sealed, in order of arrival
+
+    @cached_property
+    def entries(self) -> list[Arrived]:
+        """Those in which something is sealed."""
+        return [item for item in self.rows if item.entry.kind == "sealed"]
+
+    def for_key(self, key: PublicKey) -> list[Arrived]:
+        """The entries that a key may be able to open: it reads there now, or a box is for it or its circle."""
+        mine = spaces_for(self.held, key, {item.entry.space for item in self.entries})
+        return [item for item in self.entries if item.entry.space in mine]
+
+    def stated(self, definition: Definition) -> Entry | None:
+        """The first entry that counts and says what a compartment is."""
+        for item in self.rows:
+            if item.entry.kind == "readers" and not item.disputed and _says(item.entry, definition):
+                return item.entry
+        return None
+
+    def open(self, key: SigningKey) -> "Mine":
+        """What a key opens. Cost: 25 us an entry, and as much to make it searchable as in a node."""
+        return Mine(self, Ring(key))
+
+
+@dataclass(frozen=True)
+class Mine:
+    """What one key opens of it."""
+
+    sealed: Sealed
+    ring: Ring
+
+    @cached_property
+    def opened(self) -> Opened:
+        """The opened entries. Nobody else is told who reads them."""
+        authority = self.sealed.held.people.authority
+        found = Opened(InMemory(self.sealed.charter_file, self.sealed.charter, authority))
+        found.take(open_all(self.sealed.held, self.ring, self.sealed.entries))
+        return found
+
+    def reads(self, known: EntryId) -> bool:
+        """Whether the key's owner is among those who read an entry's compartment now, whatever they can open."""
+        spaces = {Space(item.entry.space or b"") for item in self.sealed.entries if item.entry.id == known}
+        found = [self.sealed.held.definitions[space] for space in spaces & self.sealed.held.definitions.keys()]
+        return any(self.ring.public in compartment(self.sealed.held, one).people for one in found)
+
+    @property
+    def desk(self) -> Desk:
+        """Answers requests about them, by `look_up`."""
+        return self.opened.desk
+
+
+def fetch(home: Home, node: Node, only: Sequence[int] | None = None) -> Sealed:
+    """All that the node holds about sealed entries. Cost: 100 us an entry or act, most of it for signatures.
+
+    only: the arrivals of those in which something is sealed that are wanted; None: all.
+    """
+    charter_file, charter = home.charter_file(), home.charter()
+    acts, forks = _acts(node)
+    acts = [act for act in acts if _is_signed(act, charter.network_id)]
+    ids = {(act.key, act.seq): act.id for act in acts}
+
+    def holds(cutoff: Cutoff) -> bool:
+        return cutoff.id is not None and ids.get((cutoff.key, cutoff.seq)) == cutoff.id
+
+    entries = [
+        ActEntry(
+            act.id, act.key, act.seq, act.refs, act.plain, beyond=act.key in forks and act.seq >= forks[act.key]
+        ) for act in acts
+    ]  # fmt: skip
+    authority = evaluate_held(charter, entries, forks, holds)
+    counting = [act for act in entries if not act.beyond or act.key in authority.endorsed]
+    rows = []
+    for arrival, disputed, entry in _rows(node, only):
+        if not _is_signed(entry, charter.network_id):
+            continue
+        standing = authority.of(entry.key)
+        counts = not disputed and standing is not None and standing.counts(entry.seq)
+        rows.append(Arrived(arrival, entry, disputed=not counts))
+    held = hold(charter.network_id, people(authority, counting, forks)).with_rows(map(_kept, rows))
+    return Sealed(charter_file, charter, held, rows)
+
+
+def team_words(sealed: Sealed, node: Node, key: PublicKey) -> dict[str, list[TeamEntry]]:
+    """What the agency of a key says of joint teams, by unit, as its signatures prove."""
+    who = sealed.held.people
+    match node.ask("teams"):
+        case {"signed": list() as rows}:
+            found = [_entry(row) for row in rows if isinstance(row, list)]
+        case _:
+            raise not_understood()
+    counting = [
+        entry for entry in found
+        if _is_signed(entry, sealed.charter.network_id)
+        and (standing := who.authority.of(entry.key)) is not None and standing.counts(entry.seq)
+    ]  # fmt: skip
+    return {unit: said for (agency, unit), said in words(who, counting).items() if agency == who.agency(key)}
+
+
+def _acts(node: Node) -> tuple[list[Entry], dict[PublicKey, int]]:
+    """The acts that a node holds, and the logs that it knows to be forked: a lie about these makes readers fewer."""
+    found: list[Entry] = []
+    after: Value = None
+    while True:
+        match node.ask("acts", after=after):
+            case {"rows": list() as rows, "after": after, "forks": list() as forks}:
+                found += [_entry(row) for row in rows if isinstance(row, list)]
+                if after is None:
+                    pairs = cast("list[tuple[bytes, int]]", forks)
+                    return [act for act in found if act.kind == "act"], {PublicKey(key): seq for key, seq in pairs}
+            case _:
+                raise not_understood()
+
+
+def _rows(node: Node, only: Sequence[int] | None) -> Iterator[tuple[int, bool, Entry]]:
+    """(arrival, whether the node disputes it, entry) of all that is sealed or says who reads."""
+    wanted = sorted(only or ())
+    cursor: Value = 0
+    while isinstance(cursor, int):
+        rest = wanted[bisect_left(wanted, cursor) :]
+        until = rest[ITEMS_MAX - 1] if len(rest) > ITEMS_MAX else SEQ_MAX  # the others fit into no one request
+        asked: dict[str, Value] = {} if only is None else {"only": [*rest[:ITEMS_MAX]]}
+        match node.ask("sealed", cursor=cursor, **asked):
+            case {"rows": list() as rows, "cursor": None | int() as cursor}:
+                for row in rows:
+                    match row:
+                        case [int() as arrival, bool() as disputed, *entry]:
+                            if arrival <= until:
+                                yield arrival, disputed, _entry(entry)
+                        case _:
+                            raise not_understood()
+            case _:
+                raise not_understood()
+        if until < SEQ_MAX and (cursor is None or cursor > until):
+            cursor = until + 1
+
+
+def _entry(row: list[Value]) -> Entry:
+    match row:
+        case [bytes() as header, bytes() as signature, None | bytes() as body]:
+            return open_header(header, Signature(signature), body)
+        case _:
+            raise not_understood()
+
+
+def _kept(item: Arrived) -> Kept:
+    entry = item.entry
+    return Kept(
+        item.arrival, EntryId(entry.id), entry.key, entry.seq, entry.kind, entry.time_ms, entry.refs, entry.space,
+        entry.body, item.disputed, forked=False,
+    )  # fmt: skip
+
+
+def _is_signed(entry: Entry, network_id: NetworkId) -> bool:
+    """Whether its author signed this very entry. One that only later entries of its log vouch for says nothing here."""
+    return verify(entry.key, signed_bytes(network_id, entry.header), entry.signature)
+
+
+def _says(entry: Entry, definition: Definition) -> bool:
+    try:
+        return entry.plain is not None and parse_readers(entry.plain) == definition
+    except FormatError:
+        return False

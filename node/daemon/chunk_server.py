@@ -1,0 +1,104 @@
+"""Chunks of attached files that peers ask for: read off this thread, and sent as each peer takes them (SPEC.md 6.7).
+
+Who can take `pieces` gets a chunk in as many as the link is slow, and none while entries wait for it.
+"""
+
+from collections.abc import Callable
+from typing import Final, Protocol, TypeAlias
+
+import trio
+
+from keys.signing import PublicKey
+from node.daemon.bell import Bell
+from node.engine.events import ChunkAsked
+from node.engine.flow import Room
+from node.files import SERVE_QUEUE_BYTES_MAX, FileStore
+from protocol.limits import CHUNK_BYTES_MAX
+from protocol.message import Chunk, Piece, encode_message
+
+_OWED_MAX: Final = 64  # chunks that one peer may ask for before it has taken them; it needs 4
+_TURN_MS: Final = 5  # until a peer may have taken what waits for it
+Pieces: TypeAlias = Callable[[PublicKey], Room | None]
+
+
+class ChunkLinks(Protocol):
+    """The links to other nodes, as far as chunks are sent over them."""
+
+    def send(self, peer: PublicKey, message: bytes) -> bool:
+        """Queue a message; False: there is no link."""
+
+    def queued_bytes(self, peer: PublicKey) -> int:
+        """What waits to be sent to a peer."""
+
+
+def whole_only(_peer: PublicKey) -> None:
+    """How much of a chunk a peer takes now: it takes no pieces."""
+
+
+class ChunkServer:
+    """What peers are owed. pieces: how much of a chunk one takes now; None: it takes whole chunks only."""
+
+    def __init__(self, store: FileStore, links: ChunkLinks, pieces: Pieces) -> None:
+        self._store = store
+        self._links = links
+        self._pieces = pieces
+        self._owed: dict[PublicKey, dict[bytes, int]] = {}  # chunks in the order of the questions; from where on
+        self._asked = Bell()
+        self._read: tuple[bytes, bytes | None] = b"", None  # the chunk that was served last
+
+    def asked(self, event: ChunkAsked) -> None:
+        """A peer wants a chunk."""
+        owed = self._owed.setdefault(event.peer, {})
+        if len(owed) < _OWED_MAX:
+            owed[event.hash] = event.start
+            self._asked.ring()
+
+    def lost(self, peer: PublicKey) -> None:
+        """A link is gone."""
+        self._owed.pop(peer, None)
+
+    def drop(self) -> None:
+        """Files are about to be deleted."""
+        self._read = b"", None
+
+    async def run(self) -> None:
+        """Answer, for ever."""
+        while True:
+            asked, wait_ms = self._asked.next, -1
+            for peer in list(self._owed):
+                room = self._pieces(peer) or self._whole(peer)
+                if room.size_bytes:
+                    await self._serve(peer, room.size_bytes)
+                    wait_ms = 0
+                else:
+                    wait_ms = room.wait_ms if wait_ms < 0 else min(wait_ms, room.wait_ms)
+            if not self._owed:
+                await asked.wait()
+            elif wait_ms:
+                with trio.move_on_after(wait_ms / 1000):
+                    await asked.wait()
+
+    def _whole(self, peer: PublicKey) -> Room:
+        return Room(CHUNK_BYTES_MAX if self._links.queued_bytes(peer) < SERVE_QUEUE_BYTES_MAX else 0, _TURN_MS)
+
+    async def _serve(self, peer: PublicKey, size_bytes: int) -> None:
+        """Send a peer the next part of what it asked for, or the word that it is not here."""
+        if peer not in self._owed:
+            return  # its link was lost while another was served
+        known = next(iter(self._owed[peer]))
+        if self._read[0] != known:
+            self._read = known, await trio.to_thread.run_sync(self._store.read, known)
+        content = self._read[1]
+        owed = self._owed.get(peer)
+        if owed is None or known not in owed:
+            return  # the link was lost meanwhile
+        start = owed.pop(known)
+        answer: Chunk | Piece = Chunk(known, content)
+        if content is not None and self._pieces(peer) is not None and 0 <= start < len(content):
+            part = content[start : start + size_bytes]
+            if len(part) < len(content):
+                answer = Piece(known, start, len(content), part)
+            if start + len(part) < len(content):
+                self._owed[peer] = owed = {known: start + len(part), **owed}
+        if not self._links.send(peer, encode_message(answer)) or not owed:
+            del self._owed[peer]

@@ -1,0 +1,92 @@
+"""What waits for the disk: the next commit takes all that has come, up to a size. No I/O, no clock."""
+
+from collections import deque
+from dataclasses import dataclass
+
+from ledger.entries.ingest import Offered
+from node.engine.pace import RateLimit
+from node.engine.peer import Peer
+from node.engine.settings import MS, EngineSettings
+
+
+@dataclass(frozen=True, slots=True)
+class Origin:
+    """Where a queued item came from: a peer's frame (or fork proof), or a request on this machine."""
+
+    peer: Peer | None = None  # the link itself: what came over an older one is not credited to a newer one
+    frame: int | None = None
+    request: int | None = None
+    size_bytes: int = 0
+    written: bool = False  # here, just now: nobody else has it
+
+
+@dataclass(frozen=True, slots=True)
+class CommitBatch:
+    """What one commit takes: the items, or a bundle, and where each came from."""
+
+    origins: tuple[Origin, ...] = ()
+    items: tuple[Offered, ...] = ()
+    bundle: str | None = None  # its path
+
+
+class CommitQueue:
+    """A queue of items that are committed together."""
+
+    def __init__(self, settings: EngineSettings) -> None:
+        self._settings = settings
+        self._queue: deque[tuple[Origin, Offered | str]] = deque()  # a str is a bundle's path
+        self._pace = RateLimit(settings.commit_wait_ms * MS, settings.burst)
+        self._size_bytes = 0  # that came into it since it was empty
+        self._awaited = False  # something in it is somebody's here, who waits
+
+    def __len__(self) -> int:
+        return len(self._queue)
+
+    @property
+    def awaited(self) -> bool:
+        """Whether somebody on this machine waits for something in it."""
+        return self._awaited
+
+    def add(self, origin: Origin, item: "Offered | str") -> None:
+        """Queue an item, or the path of a bundle."""
+        self._queue.append((origin, item))
+        self._size_bytes += origin.size_bytes
+        self._awaited = self._awaited or origin.request is not None
+
+    def drop(self, peer: Peer) -> None:
+        """Forget what came over a link that is gone: sync finds it again."""
+        self._queue = deque(item for item in self._queue if item[0].peer is not peer)
+
+    def clear(self) -> tuple[Origin, ...]:
+        """Forget everything. Returns where it came from."""
+        origins = tuple(origin for origin, _ in self._queue)
+        self._queue.clear()
+        return origins
+
+    def due_ns(self) -> int | None:
+        """From when on it is to be committed, mono; None when there is nothing."""
+        if not self._queue:
+            return None
+        return 0 if self._awaited or self._size_bytes >= self._settings.gather_bytes else self._pace.due_ns()
+
+    def take(self, mono_ns: int) -> CommitBatch:
+        """What the next commit takes, which begins now."""
+        origins: list[Origin] = []
+        items: list[Offered] = []
+        size_bytes = 0
+        bundle = None
+        while self._queue and size_bytes < self._settings.commit_bytes and bundle is None:
+            origin, item = self._queue[0]
+            if isinstance(item, str):
+                if items:
+                    break  # a bundle has a transaction of its own
+                bundle = item
+            else:
+                items.append(item)
+            origins.append(origin)
+            size_bytes += origin.size_bytes
+            self._queue.popleft()
+        if not self._queue:
+            self._size_bytes, self._awaited = 0, False
+        self._pace.take(mono_ns)
+        return CommitBatch(tuple(origins), tuple(items), bundle)

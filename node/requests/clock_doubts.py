@@ -1,0 +1,93 @@
+"""What is said, and done, about a clock that contradicts what the ledger knows (`ledger/entries/clock_check.py`)."""
+
+from collections.abc import Iterator, Mapping
+from typing import Final
+
+from keys.errors import ClockError
+from node.i18n import _, noted
+from node.render import note, span, when
+from protocol.codec import Value
+from protocol.limits import CLOCK_FIRST_MS, CLOCK_OFF_MS, CLOCK_WRONG_MS
+
+_AGAINST: Final = {
+    "charter": noted("this machine's clock says {now}, but this network was founded on {known}"),
+    "others": noted("this machine's clock says {now}, but several agencies have written since, last about {known}"),
+    "certificate": noted("this machine's clock says {now}, but this key was certified on {known}"),
+    "own": noted("this machine's clock says {now}, but the last entry by this key is of {known}"),
+    "quiet": noted("this machine's clock says {now}, but the newest that is known here is of {known}"),
+}
+
+
+def told(doubt: Mapping[str, Value], now_ms: int) -> str:
+    """What speaks against the clock, both times named."""
+    return _(_AGAINST.get(str(doubt["why"]), _AGAINST["quiet"])).format(now=when(now_ms), known=when(doubt["known_ms"]))
+
+
+def hold(doubt: Value, now_ms: int, *, insisted: bool) -> None:
+    """Say what speaks against a clock by which a person is about to sign.
+
+    doubt: as the node answers; a node of an older program says nothing. insisted: the person says that it is right.
+    Raises ClockError where it cannot be right.
+    """
+    if not isinstance(doubt, dict) or insisted:
+        return
+    if doubt["wrong"]:
+        raise _refusal(told(doubt, now_ms))
+    note("hamkor: " + told(doubt, now_ms))
+
+
+def hold_founding(founded_ms: int, now_ms: int, *, insisted: bool) -> None:
+    """Hold the date of a charter to the clock of whoever drafts or signs it: all later dates are held to that.
+
+    Raises ClockError where one of the two must be wrong.
+    """
+    if insisted:
+        return
+    if founded_ms < CLOCK_FIRST_MS:
+        why = _("this charter is dated {known}, and no network is as old as that")
+        raise _refusal(why.format(known=when(founded_ms)))
+    if founded_ms > now_ms + CLOCK_WRONG_MS:
+        why = _("this machine's clock says {now}, but this charter is dated {known}")
+        raise _refusal(why.format(now=when(now_ms), known=when(founded_ms)))
+
+
+def _refusal(why: str) -> ClockError:
+    return ClockError(why + "; " + _("nothing was signed; set the clock, or add --clock-is-right if it is right"))
+
+
+def clock_rows(answer: Mapping[str, Value]) -> Iterator[tuple[str, str]]:
+    """The lines of `status` about clocks: none where all is well, or the node is of an older program."""
+    found = answer.get("clock")
+    if not isinstance(found, dict):
+        return
+    now_ms = int(str(found["now_ms"]))
+    against, ahead_ms, nodes = found["doubt"], found["alone"], found["nodes"]
+    if isinstance(against, dict):
+        why = told(against, now_ms)
+        if found["waits"]:
+            why += "; " + _("this node signs nothing until it is set, or run with --clock-is-right")
+        yield _("CLOCK"), why
+    elif isinstance(ahead_ms, int):
+        yield _("CLOCK"), _apart(ahead_ms, _("this machine's clock is {span} ahead of those of the linked nodes"),
+                                 _("this machine's clock is {span} behind those of the linked nodes"))  # fmt: skip
+    own = found["waits"] or isinstance(ahead_ms, int)  # then it is no wonder that others differ
+    for node in nodes if isinstance(nodes, list) else []:
+        if not isinstance(node, dict):
+            continue
+        off_ms, log_ms = node["ahead_ms"], int(str(node["log_ahead_ms"]))
+        if isinstance(off_ms, int) and abs(off_ms) > CLOCK_OFF_MS:
+            if not own:
+                yield _("CLOCK"), _apart(off_ms, _("the clock of {name} is {span} ahead of this machine's"),
+                                         _("the clock of {name} is {span} behind this machine's"), node)  # fmt: skip
+        elif node["own"] or isinstance(off_ms, int):
+            what = _(
+                "{name} signed by a clock that was ahead; its log stays so for {span}, or gets a new key: hamkor rekey"
+            )
+            yield _("CLOCK"), what.format(name=node["name"], span=span(log_ms))
+        elif not own:
+            yield _("CLOCK"), _("{name} dates what it writes {span} ahead").format(name=node["name"], span=span(log_ms))
+
+
+def _apart(ahead_ms: int, ahead: str, behind: str, node: Mapping[str, Value] | None = None) -> str:
+    name = "" if node is None else node["name"]
+    return (ahead if ahead_ms > 0 else behind).format(name=name, span=span(abs(ahead_ms)))

@@ -1,0 +1,155 @@
+"""What one key opens, in the memory of this process: a small ledger with an index of its own, asked like any other.
+
+    opened = Opened(InMemory(charter_file, charter, authority))
+    opened.take(open_all(held, ring, sealed))
+    opened.answer({"op": "find", "words": "geroin"})
+
+A node has one for what is sealed for it, and an officer's own program one for what only the officer's key opens.
+What is asked of it, and how its answers join those about plain records: `join.py`. Nothing of it reaches a disk.
+"""
+
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
+
+from keys.signing import PublicKey
+from ledger.entries.in_memory import InMemory
+from ledger.entries.ledger import Arrived
+from ledger.records.document import Document
+from ledger.records.view import author_view, document_view, entry_view, short_id
+from ledger.search import HISTORY_MAX, Hit, Index, step_operations
+from ledger.search.marked_records import record_marks
+from ledger.search.projection import MemoryIndex
+from ledger.search.query import Query
+from ledger.search.reviews import Terms
+from node.requests.desk import Desk
+from node.requests.one_event import Events, indexed
+from node.requests.workflows import receipts_due
+from protocol.codec import Value
+from protocol.entry import EntryId
+
+
+class _Index(MemoryIndex):
+    """Tells hits as they came into the ledger, whenever they were opened. plain: the index of what is plain."""
+
+    def __init__(self, ledger: InMemory, plain: Index | None) -> None:
+        self._memory = ledger
+        self._plain = plain
+        super().__init__()
+
+    def find(
+        self, query: Query, limit: int, *, now_ms: int, authors: frozenset[bytes] | None = None, after: int = -1
+    ) -> list[Hit]:  # fmt: skip
+        """As for every index. What was opened late may stand before what is newer, so as many more are looked at."""
+        late = self._memory.opened_late if after < 0 else 0
+        hits = super().find(query, limit + late, now_ms=now_ms, authors=authors, after=after)
+        found = [replace(hit, arrival=self._memory.came[hit.arrival]) for hit in hits]
+        return sorted(found, key=lambda hit: -hit.arrival)[:limit] if late else found
+
+    def terms(self) -> Terms:
+        """What agencies say of their records' times holds for sealed ones, too."""
+        return self._plain.terms() if self._plain is not None else super().terms()
+
+    def changed(self, records: Iterable[bytes]) -> Iterator[tuple[bytes, Document]]:
+        """As for every index, also of the plain records on which something is sealed."""
+        records = list(records)
+        yield from super().changed(records)
+        if self._plain is not None:
+            yield from self._plain.changed(records)
+
+
+class Opened:
+    """Answers about opened entries. me: the key whose unit's rows are marked; plain: see `_Index`.
+
+    in_plain: what is known of the same events in plain, where somebody can say it.
+    """
+
+    def __init__(self, ledger: InMemory, me: PublicKey | None = None, plain: Index | None = None) -> None:
+        self.ledger = ledger
+        self._index = _Index(ledger, plain)
+        self.desk = Desk(ledger, self._index, me)
+        self.desk.searched.elsewhere = self._counted_in_plain
+        self.in_plain: Events | None = indexed(plain) if plain is not None else None
+        self._me = me
+        self._receipted = -1  # up to where records were looked at that may need a receipt
+
+    def take(self, found: Iterable[Arrived]) -> None:
+        """Take in opened entries, and make them searchable. Cost: as much as in the index of a node."""
+        self.ledger.add(found)
+        while self._index.catch_up(self.ledger):
+            continue
+
+    def files(self) -> set[bytes]:
+        """The lists of all files that opened steps attach."""
+        return {known for known, _size in self._index.attached(self.ledger, -1)}
+
+    def counts(self) -> dict[str, int]:
+        """How many opened records there are of each type."""
+        return {name: count for name, count in self._index.counts().items() if name}
+
+    def _counted_in_plain(self, marked: bool) -> frozenset[bytes]:  # noqa: FBT001  # as `Searched` asks
+        """The reports of events of which there is a report in plain, too: that one counts, at every node (SPEC.md 4.9).
+
+        marked: whether marked ones are looked at.
+        """
+        if self.in_plain is None:
+            return frozenset()
+        said = self._index.said_same()
+        plain = self.in_plain({record for pair in said for record in pair}, marked)
+        for pair, agencies in plain.said.items():
+            said.setdefault(pair, set()).update(agencies)
+        mine, others = self._index.seizures({one for pair in said for one in pair}, marked=marked), plain.seizures
+        found = {
+            here for pair, agencies in said.items() for here, there in (pair, pair[::-1])
+            if here in mine and there in others and {mine[here], others[there]} <= agencies
+        }  # fmt: skip
+        groups, _ = self._index.same_events(marked=marked)
+        return frozenset(found.union(*(group for group in groups if not found.isdisjoint(group))))
+
+    def receipts_due(self) -> list[EntryId]:
+        """See `node.requests.workflows.receipts_due`: of what was opened since this was asked last."""
+        if self._me is None:
+            return []
+        due, self._receipted = receipts_due(self.ledger, self._index, self._me, self._receipted)
+        return due
+
+    def answer(self, question: Mapping[str, Value]) -> Value:
+        """The answer to a request, or to one of three questions more.
+
+        "entries": the opened ones of `ids`, by their ids. "about": what is sealed on the plain record `record`.
+        "steps": which entries are steps on `record`, and of which agencies.
+        """
+        match question:
+            case {"op": "entries", "ids": list() as ids}:
+                entries = [self.ledger.opened(bytes.fromhex(str(known))) for known in ids]
+                views = self.desk.marked_views(entry for entry in entries if entry is not None)
+                return {str(view["id"]): view for view in views}
+            case {"op": "steps", "record": str() as record}:
+                found = map(self.ledger.opened, self._index.steps_of(bytes.fromhex(record), HISTORY_MAX))
+                return [
+                    {"id": entry.id.hex(), "agency": author_view(self.ledger.authority, entry.key)["agency"]}
+                    for entry in found if entry is not None
+                ]  # fmt: skip
+            case {"op": "about", "record": str() as record}:
+                return self._about(EntryId(bytes.fromhex(record)))
+            case {"op": "show" | "history", "prefix": str() as known} if not self.ledger.opened(bytes.fromhex(known)):
+                return None
+            case _:
+                return self.desk.look_up(question)
+
+    def _about(self, record: EntryId) -> Value:
+        """Steps, and the tags, links and files that they leave standing; and sealed records that link to it."""
+        ids = self._index.steps_of(record, HISTORY_MAX)
+        steps: list[Value] = [
+            entry_view(self.ledger, entry) for entry in map(self.ledger.opened, ids) if entry is not None
+        ]
+        blank = Document(record, "", b"", 0)
+        for step in step_operations(self.ledger, ids):
+            blank.apply(step)
+        links = self._index.links_to(record)
+        marks = record_marks(self.ledger, self._index, [source for source, _ in links])
+        back: list[Value] = [
+            {"relation": relation, "from": one.hex(), "short": short_id(self.ledger, one), "marked": marks[one]}
+            for one, relation in links
+        ]
+        view = document_view(self.ledger, blank)
+        return {"steps": steps, "linked_from": back} | {name: view[name] for name in ("tags", "links", "files")}

@@ -1,0 +1,281 @@
+"""Reads what is sealed for one key of all that a ledger holds, as entries arrive (SPEC.md 13).
+
+    reader = SealedReader(node_key, search)          # search: the index of the ledger; it says where sealed entries are
+    while reader.follow(ledger):
+        continue
+    reader.answer({"op": "find", "words": "geroin"})
+
+What it opens stays in the memory of this process (`sealed_index.py`). It also finds out who lacks keys and can be given
+them.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from typing import Final
+
+from keys.entropy import Entropy
+from keys.errors import DamagedError, FormatError, LocalError
+from keys.signing import PublicKey, SigningKey
+from ledger.compartments.catalogue import Catalogue, hold
+from ledger.compartments.encryption import NoWriterError, Unread, prepare, read_sealed
+from ledger.compartments.key_repair import Draft, Lack, help_out, lacks, wanting
+from ledger.compartments.people import People, people
+from ledger.compartments.plain_entries import open_all
+from ledger.compartments.ring import Ring
+from ledger.entries.eraser import ErasedText, file_of
+from ledger.entries.in_memory import InMemory
+from ledger.entries.ledger import Arrived, Ledger
+from ledger.entries.rows import Kept
+from ledger.records.view import author_view
+from ledger.search import Index
+from ledger.search.index_rows import SEALING
+from node.requests.reader_names import DefiningEntry, readers_view, spaces_for
+from node.requests.sealed_index import Opened
+from node.requests.sealed_rows import first_forks, stretches
+from protocol.codec import Value
+from protocol.compartment import Definition, Space, parse_readers
+from protocol.compartment import definition as definition_of
+from protocol.entry import EntryId
+from protocol.sealed_body import contents
+
+_PAGE: Final = 1000  # entries looked at in one go
+_OPENED_AT_ONCE: Final = 500  # 50 ms
+_EPOCH: Final = slice(1, 17)  # of a sealed body: the name of its key
+
+
+class SealedReader:
+    """What `key` reads."""
+
+    def __init__(self, key: SigningKey, search: Index) -> None:
+        self._me = key.public
+        self._ring = Ring(key)
+        self._search = search
+        self._basis: tuple[object, Mapping[PublicKey, int]] = (None, {})  # by which it was found out who reads what
+        self._held: Catalogue | None = None
+        self._tried: Catalogue | None = None  # what was held when keys were last looked for
+        self._opened: Opened | None = None
+        self._emptied = 0  # how often texts had been closed or erased
+        self._looked: Catalogue | None = None  # what was held when it was last found out who lacks keys
+        self._lacks: Sequence[Lack] = ()
+        self._asked: dict[tuple[Space, bytes], int] = {}  # since when somebody lacks a key, ms
+        self._begin()
+
+    def _begin(self) -> None:
+        self._cursor = 0  # the arrival up to which entries were looked at
+        self._sealed = 0  # entries
+        self._stated: dict[Space, DefiningEntry] = {}
+        self._closed: dict[tuple[Space, bytes], list[int]] = defaultdict(list)  # arrivals, by compartment and key
+        self._withheld: list[int] = []  # arrivals of those whose bodies are not here
+        self._due: list[int] = []  # arrivals of those that can be opened and are not yet
+
+    # -- following --------------------------------------------------------------------------------
+
+    def follow(self, ledger: Ledger) -> bool:
+        """Take some of what has arrived and is in the index; whether there is more. Cost: 100 us an entry opened."""
+        held, opened = self._who_reads(ledger)
+        opened.ledger.beside, opened.ledger.authority = ledger, ledger.authority
+        rows = self._next(ledger)
+        if rows:
+            self._held = self._take(held, rows)
+            return True
+        if self._tried is not held:
+            self._tried = held
+            for (space, epoch), arrivals in list(self._closed.items()):
+                if epoch in self._ring.secrets(held, space):
+                    self._due += arrivals
+                    del self._closed[space, epoch]
+            self._due.sort()
+        if batch := self._due[:_OPENED_AT_ONCE]:
+            opened.take(open_all(held, self._ring, _entries(ledger, batch)))
+            del self._due[: len(batch)]  # only now: what fails is tried again
+        return bool(self._due)
+
+    def _next(self, ledger: Ledger) -> list[Kept]:
+        """The next rows that were not looked at, and then those whose bodies have come since."""
+        while arrivals := self._search.sealed(self._cursor, _PAGE):
+            rows = _kept(ledger, arrivals)
+            self._cursor = arrivals[-1] + 1
+            if rows:  # else all of them made way for another branch
+                return rows
+        some, rest = self._withheld[:_PAGE], self._withheld[_PAGE:]
+        again = [row for row in _kept(ledger, sorted(some)) if row.body is not None]
+        self._withheld = rest + sorted(set(some) - {row.arrival for row in again})
+        self._sealed -= sum(row.kind == "sealed" for row in again)
+        return again
+
+    def _take(self, held: Catalogue, rows: Sequence[Kept]) -> Catalogue:
+        """Keep which rows are to be opened; returns all that is held, with what they say of keys and readers."""
+        for row in rows:
+            self._sealed += row.kind == "sealed"
+            if row.body is None:
+                self._withheld.append(row.arrival)
+            elif row.kind == "sealed" and (self._opened is None or self._opened.ledger.opened(row.id) is None):
+                self._closed[Space(row.space or b""), row.body[_EPOCH]].append(row.arrival)
+            elif row.kind == "readers" and row.space is None and not row.disputed:
+                with suppress(FormatError):  # shown as malformed in its log
+                    said = parse_readers(row.body)
+                    if isinstance(said, Definition):
+                        self._stated.setdefault(said.space(held.network_id), DefiningEntry(row.time_ms, row.key))
+        return held.with_rows(rows)
+
+    def _who_reads(self, ledger: Ledger) -> tuple[Catalogue, Opened]:
+        """What is held; looked through again where acts, forks or the ends of logs say something else than before.
+
+        Cost then: 5 us a sealed entry, and where some of them count no longer, or again, that of indexing all.
+        """
+        if ledger.emptied() != self._emptied:  # of erased texts nothing may stay here
+            self._emptied, self._held, self._opened = ledger.emptied(), None, None
+        held, opened, (authority, cuts) = self._held, self._opened, self._basis
+        if held is not None and opened is not None and ledger.authority is authority and ledger.cuts == cuts:
+            return held, opened
+        who = people(ledger.authority, ledger.acts, first_forks(ledger))
+        if held is not None and opened is not None and ledger.cuts == cuts and _are_same(who, held.people):
+            self._basis = ledger.authority, cuts
+            return held, opened
+        self._begin()
+        held = hold(ledger.network_id, who)
+        disputed: dict[EntryId, bool] = {}
+        while rows := self._next(ledger):
+            held = self._take(held, rows)
+            disputed |= {row.id: row.disputed for row in rows if row.kind == "sealed"}
+        self._held, self._opened = held, self._counted_anew(ledger, disputed)
+        self._basis = ledger.authority, ledger.cuts
+        return held, self._opened
+
+    def _counted_anew(self, ledger: Ledger, disputed: Mapping[EntryId, bool]) -> Opened:
+        """What was opened before, as it counts now."""
+        found = self._opened.ledger.found() if self._opened is not None else ()
+        if self._opened is not None and all(disputed.get(item.entry.id) == item.disputed for item in found):
+            self._opened.ledger.authority = ledger.authority
+            self._opened.take(())  # where somebody serves elsewhere now
+            return self._opened
+        memory = InMemory(ledger.charter_file, ledger.charter, ledger.authority, beside=ledger)
+        opened = Opened(memory, self._me, self._search)
+        still = [replace(one, disputed=disputed[one.entry.id]) for one in found if one.entry.id in disputed]
+        opened.take(sorted(still, key=lambda item: item.arrival))
+        return opened
+
+    # -- answering --------------------------------------------------------------------------------
+
+    @property
+    def unread(self) -> int:
+        """How many sealed entries are here that this key does not open."""
+        return self._sealed - (len(self._opened.ledger.found()) if self._opened is not None else 0)
+
+    def answer(self, question: Mapping[str, Value] | None) -> dict[str, Value]:
+        """What `joined` takes: the answer to a question, None where there is none, and how many are not read here.
+
+        "readers": who reads it, where one sealed entry is asked for. "missing": how many are still to be looked at.
+        """
+        assert self._opened is not None, "it follows before it answers"
+        missing = len(self._due) + len(self._search.sealed(self._cursor, _PAGE))
+        found: dict[str, Value] = {"answer": None, "unread": self.unread - len(self._due), "missing": missing}
+        if question is None:
+            return found
+        if question.get("op") == "show" and self._held is not None:
+            entry = self._opened.ledger.sealed(bytes.fromhex(str(question["prefix"])))
+            space = Space(entry.space or b"") if entry is not None else Space(b"")
+            found["readers"] = readers_view(self._held, space, self._stated.get(space))
+        return found | {"answer": self._opened.answer(question)}
+
+    def unread_for(self, key: PublicKey) -> list[int]:
+        """The arrivals of entries that are not open here, and that another key may open."""
+        if self._held is None:
+            return []
+        mine = spaces_for(self._held, key, {space for space, _ in self._closed})
+        return sorted(arrival for (space, _), found in self._closed.items() if space in mine for arrival in found)
+
+    def receipts_due(self) -> list[EntryId]:
+        """The records for this node's unit that were opened since this was asked last, and have no receipt by it."""
+        return self._opened.receipts_due() if self._opened is not None else []
+
+    def files_gone(self, texts: Iterable[ErasedText]) -> list[bytes] | None:
+        """The lists of files that only these sealed texts attached, which are erased; None: it is not known yet."""
+        ledger = self._opened.ledger.beside if self._opened is not None else None
+        if self._held is None or self._opened is None or ledger is None or self._search.cursor() < ledger.arrival():
+            return None
+        if self._due or self._search.sealed(self._cursor, 1):
+            return None
+        gone = set[bytes]()
+        for key, space, body in texts:
+            row = Kept(0, EntryId(b""), key, 0, "sealed", 0, (), space, body, disputed=False, forked=False)
+            content = read_sealed(self._held, self._ring, row)
+            if not isinstance(content, Unread) and content.kind == "step":
+                known = file_of(content.body)
+                gone |= {known} if known is not None else set()
+        return sorted(gone - self._opened.files())
+
+    def seal(self, space: Space, kind: str, body: bytes, entropy: Entropy, refs: Sequence[EntryId] = ()) -> list[Draft]:
+        """What this node is to sign so that the readers of a compartment, and nobody else, can read an entry.
+
+        space: b"" for the node's own people, who also read it where the node may write there no longer: it may serve
+        elsewhere by now, and still open what it could read before. Raises LocalError where it has no people.
+        """
+        held = self._held
+        if held is None:
+            raise LocalError("nobody has said here who reads compartment {space}", space=space.hex()[:12])
+        own = [definition_of([one]) for one in held.people.circles(self._me)[:1]]
+        for definition in (*filter(None, [held.definitions.get(space)]), *own):
+            with suppress(NoWriterError):
+                pen = prepare(held, self._ring, definition, entropy)
+                return [*pen.drafts, pen.seal(contents(kind, refs, body))]
+        raise LocalError("nobody has said here who reads compartment {space}", space=space.hex()[:12])
+
+    # -- helping ----------------------------------------------------------------------------------
+
+    def help(self, now_ms: int, entropy: Entropy) -> tuple[list[Draft], int | None]:
+        """What this node is to sign now so that others can read, and in how many ms to ask again, if ever.
+
+        now_ms: by a clock that does not go back. Cost: O(boxes held).
+        """
+        if self._held is None:
+            return [], None
+        if self._looked is not self._held:
+            self._looked, self._lacks = self._held, lacks(self._held, self._ring)
+        found = {(lack.scope.space, lack.asked): lack for lack in self._lacks}
+        self._asked = {what: self._asked.get(what, now_ms) for what in found}
+        left = {what: self._asked[what] + lack.wait_ms - now_ms for what, lack in found.items()}
+        due = [lack for what, lack in found.items() if left[what] <= 0]
+        later = [wait_ms for wait_ms in left.values() if wait_ms > 0]
+        return help_out(self._held, self._ring, due, entropy), min(later, default=None)
+
+    def status(self) -> dict[str, Value]:
+        """What a node's status says of it: "types": how many records of each are read; and who lacks keys."""
+        counts: dict[str, Value] = dict(self._opened.counts()) if self._opened is not None else {}
+        return self.answer(None) | {"types": counts, "lacking": self.lacking()}
+
+    def lacking(self) -> list[Value]:
+        """Who cannot read yet what is for them, and which nodes could give them the keys."""
+        if self._held is None:
+            return []
+        authority = self._held.people.authority
+        rows: list[Value] = []
+        for key, helpers in wanting(self._held, self._ring):
+            nodes: list[Value] = [author_view(authority, node)["name"] for node in helpers]
+            rows.append(author_view(authority, key) | {"helpers": nodes})
+        return rows
+
+
+def _are_same(who: People, before: People) -> bool:
+    return _said(who) == _said(before)
+
+
+def _said(who: People) -> tuple[object, ...]:
+    return who.roots, who.readers, who.left, who.stopped, who.last, who.forks
+
+
+def _kept(ledger: Ledger, arrivals: Sequence[int]) -> list[Kept]:
+    """The entries with these arrivals, ascending, that are about what is sealed."""
+    return [
+        row for first, count in stretches(arrivals) for row in ledger.kept(first, count)[0]
+        if row.kind in SEALING and row.arrival < first + count
+    ]  # fmt: skip
+
+
+def _entries(ledger: Ledger, arrivals: Sequence[int]) -> Iterator[Arrived]:
+    """The same, whole, but for what is damaged in the store: `status` tells of that."""
+    for first, count in stretches(arrivals):
+        with suppress(DamagedError):
+            yield from [item for item in ledger.arrived(first, count)[0] if item.arrival < first + count]

@@ -1,0 +1,48 @@
+"""Erased texts leave a home: its store, the files that were attached, and copies of the store that lie in it."""
+
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from shutil import rmtree
+
+from keys.errors import StorageError
+from ledger.entries.ledger import Ledger
+from node.files import FileStore
+from node.home import Home
+from node.store_repair import PUT_ASIDE
+
+
+def scrub(home: Home, ledger: Ledger, files_go: Callable[[set[bytes]], object] = lambda _: None) -> bool:
+    """Take them from the disk; whether nothing is left. The search index follows by itself. Raises StorageError.
+
+    files_go: told the lists of the files that will be deleted, before they are.
+    """
+
+    def drop(gone: set[bytes], kept: set[bytes]) -> None:
+        files_go(gone)
+        FileStore(home.files_path).drop(gone, kept)
+        drop_copies(home)
+
+    return ledger.scrub(drop)
+
+
+def drop_sealed_files(home: Home, ledger: Ledger, files: Sequence[bytes]) -> None:
+    """Delete the files of these lists, which steps attached that were sealed and are erased. Cost: 1 us an entry."""
+    if files:
+        FileStore(home.files_path).drop(files, ledger.attached())
+
+
+def drop_copies(home: Home) -> None:
+    """Delete moments of the past that were copied, and a store that could not be mended. Raises StorageError.
+
+    Who is making a copy now is told that it is gone, and what they begin from now on has no erased text.
+    """
+    try:
+        (home.store_path / PUT_ASIDE).unlink(missing_ok=True)
+        for copy in [path for path in home.pasts_path.glob("*") if path.is_dir()]:  # those that are not whole yet, too
+            with suppress(FileNotFoundError):  # somebody else deletes it, too
+                rmtree(copy)
+    except OSError as error:
+        raise StorageError(
+            "copies in {path} hold erased texts and cannot be deleted: {strerror}", path=home.pasts_path,
+            strerror=error.strerror,
+        ) from None  # fmt: skip
