@@ -2,7 +2,8 @@
 
 A module that moved whole is the same object under both names. A module that was dissolved is put together from
 its rows. A module that kept its name and lost some of its content calls `keep_moved_names(__name__)`.
-The table is read only when a program asks for a name that is not there.
+A class that lost methods or attributes calls `keep_moved_members`. The rest of the table is parsed only when a program
+asks for a name that is not there.
 """
 
 import sys
@@ -38,13 +39,40 @@ def keep_moved_names(module: str) -> None:
     vars(sys.modules[module])["__getattr__"] = look_up
 
 
+def keep_moved_members(owner: type) -> None:
+    """Give a class the methods and attributes that the table lists for it."""
+    start = f"{owner.__module__}:{owner.__name__} "
+    for _, today, *names in (line.split() for line in _lines() if line.startswith(start)):
+        for name in names:
+            new = name.rpartition("=")[2]
+            setattr(owner, name.partition("=")[0], _renamed(new) if today == "self" else _Method(f"{today}:{new}"))
+
+
+def _renamed(name: str) -> property:
+    return property(lambda self: getattr(self, name), lambda self, value: setattr(self, name, value))
+
+
+class _Method:
+    """A function that was a method. Its module is loaded on first use."""
+
+    def __init__(self, place: str) -> None:
+        self._place = place
+
+    def __get__(self, instance: object, owner: type) -> object:
+        return cast("Any", _load(self._place)).__get__(instance, owner)
+
+
+def _lines() -> list[str]:
+    from pathlib import Path  # not above: most programs ask for no former name
+
+    return Path(__file__).with_name("moved.txt").read_text("utf-8").splitlines()
+
+
 @cache
 def table() -> tuple[Mapping[str, str], Mapping[str, Mapping[str, str]]]:
     """The modules that moved whole, and the single names that moved."""
-    from pathlib import Path  # not above: most programs ask for no former name
-
-    for line in Path(__file__).with_name("moved.txt").read_text("utf-8").splitlines():
-        if not line.startswith("#"):
+    for line in _lines():
+        if not line.startswith("#") and ":" not in line:
             former, today, *names = line.split()
             if not names:
                 _modules[former] = today

@@ -8,7 +8,7 @@ served, `accounts.py` says.
 
 import os
 import socket
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Final, TypeAlias
@@ -21,16 +21,16 @@ from node.errors import error_value
 from node.home import SOCKET_PATH_BYTES_MAX as SOCKET_PATH_BYTES_MAX  # which was here in 0.1
 from node.home import socket_address
 from node.machine import account_name
+from node.requests.arguments import Request
+from node.requests.dispatch import SendItems
 from node.requests.index_lag import Partial
-from node.requests.table import OPERATING
+from node.requests.table import row_of
 from protocol.codec import Value, decode, encode
 
 REQUEST_BYTES_MAX: Final = 4 * 1024 * 1024
 _CLIENTS_MAX: Final = 64
 _ACCOUNT: Final = account_name(os.getuid())
 
-Request: TypeAlias = Mapping[str, Value]
-SendItems: TypeAlias = Callable[[Sequence[Value]], Awaitable[None]]
 Answer: TypeAlias = Callable[[Request, SendItems], Awaitable["Value | Partial"]]  # the result; raises HamkorError
 
 
@@ -85,11 +85,12 @@ async def _serve_client(stream: trio.SocketStream, answer: Answer, who: Caller) 
         async def send_items(items: Sequence[Value]) -> None:
             await _write(stream, *({"item": item} for item in items))
 
+        row = row_of(request["op"])
         try:
-            if not who.own and request["op"] in OPERATING:
+            if row.operating and not who.own:
                 raise LocalError("only the account that runs the node does that: {account}", account=_ACCOUNT)
             answering = answer({**request, "user": who.name}, send_items)
-            stays = request.get("follow") is True or request["op"] == "watch"
+            stays = row.streams(request.get("follow"))
             answered = await (_while_there(stream, answering) if stays else answering)
             if isinstance(answered, Partial):
                 await _write(stream, {"ok": answered.value, "behind": answered.beside()})

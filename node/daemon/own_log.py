@@ -29,7 +29,7 @@ from node.engine.peer import Peer
 from node.home import Home
 from node.requests.checkpoint_writer import draft_alarms, draft_checkpoint, is_due, last_ms
 from node.requests.clock_doubts import told
-from node.requests.desk import alone
+from node.requests.next_entry import alone
 from node.requests.reading_journal import KIND as CONSULTATION
 from node.requests.reading_journal import SEARCH, ReadingJournal
 from node.requests.workflows import RECEIPTED, receipts_due

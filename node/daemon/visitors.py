@@ -9,8 +9,8 @@ import trio
 from keys.entropy import system_entropy
 from keys.errors import BusyError, LocalError, UsageError
 from keys.signing import PublicKey
-from node.daemon.control import Request
 from node.meeting import MEETING_S, Meeting
+from node.requests.arguments import Request
 from protocol.codec import Value
 from protocol.visit import SECRET_BYTES, STATES
 

@@ -1,6 +1,7 @@
-"""What can be asked of a ledger? Each request answered as plain values, by a running node or by a command itself.
+"""What can be asked of a node? Each request is answered in plain values, by a daemon or by a command itself.
 
-`table.py` lists them all. Begin with `desk.py`, which answers them; `workflows.py`, `checkpoints.py` and `clocks.py`
-hold what takes more room. What is sealed for a node is read in `sealed_reader.py` and joins its answers in `join.py`.
-What only a running node can do is in `node/daemon/live_requests.py`.
+Begin with `table.py`: one row for each request, which names the file that answers it. `dispatch.py` takes a request
+through its steps: `desk.py` looks it up in `sources.py`, `join.py` adds what `sealed_reader.py` opened, and
+`disclosure.py` guards marked records. The actions of a running node are in `node/daemon/live_requests.py`, those of a
+stopped one in `node/client/direct.py`.
 """

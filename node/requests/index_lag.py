@@ -10,7 +10,7 @@ from typing import Final
 
 from keys.errors import IndexBehindError
 from node.i18n import _, spoken
-from node.requests.table import REQUESTS, UNKNOWN
+from node.requests.table import row_of
 from protocol.codec import Value
 
 
@@ -29,7 +29,7 @@ class Partial:
 
 def with_missing(op: object, answer: Value, missing: int, why: str) -> "Value | Partial":
     """The answer to `op`, which says how many entries were not searched, where there is a place for it."""
-    asked = REQUESTS.get(str(op), UNKNOWN)
+    asked = row_of(op)
     if asked.counts and isinstance(answer, dict):
         answer = {**answer, "not_searched": missing}
     return Partial(answer, missing, why) if missing and asked.answers else answer

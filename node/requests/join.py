@@ -8,86 +8,51 @@ sealed say "sealed": true; "sealed_unread" says how many sealed entries are here
 """
 
 from collections.abc import Callable, Mapping
+from dataclasses import dataclass
 from decimal import Decimal
 from heapq import merge
 from typing import Any, Final, cast
 
 from ledger.records.workflow import area
+from node.requests.table import TABLE, load, row_of
 from protocol.codec import Value
 
 _Row = dict[str, Any]
 _Map = Mapping[str, Any]
+JOINED: Final = frozenset(op for op, row in TABLE.items() if row.join)
 LISTS: Final = {  # requests whose answer is a list of records, and where it is in the answer
-    "requests": "rows", "alerts": "rows", "procedures": "rows", "custody": "rows", "operations": "rows",
-    "records": "rows", "review": "rows", "consultations": "rows", "conflicts": "",
+    op: "" if row.content == "[]" else "rows"
+    for op, row in TABLE.items() if row.join in ("join:LIST", "join:ROWS", "join:OPERATIONS", "join:REVIEWS")
 }  # fmt: skip
-_OF_ONE: Final = frozenset({"show", "history"})
-JOINED: Final = frozenset({*LISTS, *_OF_ONE, "find", "stats", "log", "erasure"})
+
+
+@dataclass(frozen=True, slots=True)
+class Join:
+    """How sealed records join one kind of answer. Rows of `table.py` name those at the end of this file.
+
+    merge: (request, plain answer, what the reader of sealed entries gave) -> the answer of both.
+    ask: (request, plain answer) -> the question for that reader, or None. By default the request itself.
+    """
+
+    merge: Callable[[_Map, Value, _Map], Value]
+    ask: Callable[[_Map, _Map], _Row | None] = lambda request, _: dict(request)
 
 
 def question(request: Mapping[str, Value], plain: Value) -> dict[str, Value] | None:
     """What to ask of opened entries, given the answer about plain ones; None: nothing of them belongs to it."""
-    op = request.get("op")
-    match op, plain:
-        case "show", {"kind": "sealed", "id": known}:
-            return {"op": "show", "prefix": known}
-        case "history", {"sealed": known}:
-            return {"op": "history", "prefix": known}
-        case ("show", {"kind": "record", "id": known}) | ("history", {"record": known}):
-            return {"op": "about", "record": known}
-        case "erasure", {"id": known, "kind": "record" | "sealed"}:
-            return {"op": "steps", "record": known}
-        case "log", {"entries": list() as rows}:
-            ids: list[Value] = [row["id"] for row in _rows(rows) if row["kind"] == "sealed"]
-            return {"op": "entries", "ids": ids} if ids else None
-        case "find", _:
-            return {**request, "after": request.get("sealed_after")}  # opened ones have numbers of their own
-        case _ if op in JOINED - _OF_ONE - {"log", "erasure"}:
-            return dict(request)
-        case _:
-            return None
+    join = _join_of(request)
+    return join.ask(request, _map(plain)) if join else None
 
 
 def joined(request: Mapping[str, Value], plain: Value, read: Mapping[str, Value]) -> Value:
-    """The answer to a request, of both. read: the answer to `question`, and what stands beside it (`Reader.answer`)."""
-    op, opened, unread = str(request.get("op")), read.get("answer"), cast("int", read.get("unread", 0))
-    if op in _OF_ONE:
-        return _one(op, plain, read)
-    if op == "erasure":
-        steps = {row["id"]: row for row in (*_rows(_map(plain).get("sealed_steps")), *_rows(opened))}
-        return {**_map(plain), "sealed_steps": [*steps.values()]}
-    if op == "conflicts":
-        return [*_by_time(_rows(plain), _sealed(opened))]
-    answer = _map(plain)
-    found = _map(opened)
-    if op == "log":
-        answer["entries"] = [
-            {**row, "told": None, "note": "", **found[row["id"]], "short": row["short"], "arrival": row["arrival"],
-             "sealed": True}
-            if row["id"] in found else row
-            for row in _rows(answer["entries"])
-        ]  # fmt: skip
-    elif op == "find":
-        answer["hits"] = _hits(_rows(answer["hits"]), _sealed(found.get("hits")))[: _limit(request)]
-        answer |= _added(answer, found, "unreadable", "marked_left_out", "closed") | {"sealed": unread > 0}
-        answer |= {"searched_sealed": found.get("searched", 0)} if "searched" in answer else {}
-        answer |= {"sealed_cursor": found["cursor"]} if "sealed_after" in request and found else {}
-    elif op == "stats":
-        answer |= _totals(request, answer, found)
-        answer |= {"searched_sealed": found.get("searched", 0)} if "searched" in answer else {}
-    elif op in LISTS:
-        rows, more = _rows(answer["rows"]), _sealed(found.get("rows"))
-        if op == "operations":
-            _meet(rows, more)
-            answer["answer"] = "conflict" if any(row["meets"] for row in (*rows, *more)) else answer["answer"]
-        answer["rows"] = _by_time(rows, more)
-        if op == "review":
-            answer |= _added(answer, found, "count")
-        if op == "review" or request.get("due") is True:
-            answer["rows"].sort(key=lambda row: int(row["due_ms"]))
-    else:
-        return plain
-    return answer | {"sealed_unread": unread}
+    """The answer to a request, of both. read: what `SealedReader.answer` gave for `question`."""
+    join = _join_of(request)
+    return join.merge(request, plain, read) if join else plain
+
+
+def _join_of(request: _Map) -> Join | None:
+    place = row_of(request.get("op")).join
+    return cast("Join", load(place)) if place else None
 
 
 def joined_status(status: Mapping[str, Value], read: Mapping[str, Value]) -> dict[str, Value]:
@@ -103,32 +68,124 @@ def joined_status(status: Mapping[str, Value], read: Mapping[str, Value]) -> dic
 # -- one record ---------------------------------------------------------------------------------------
 
 
-def _one(op: str, plain: Value, read: Mapping[str, Value]) -> Value:
-    """One record, opened, or in plain with what is sealed on it."""
+def _ask_show(_: _Map, plain: _Map) -> _Row | None:
+    if plain.get("kind") == "sealed":
+        return {"op": "show", "prefix": plain["id"]}
+    return {"op": "about", "record": plain["id"]} if plain.get("kind") == "record" else None
+
+
+def _merge_show(_: _Map, plain: Value, read: _Map) -> Value:
+    """A sealed record opened, or a plain one with the sealed steps on it."""
     answer, opened = _map(plain), _map(read.get("answer"))
     if answer.get("kind") == "sealed" or "sealed" in answer:
-        if op == "history":
-            return {**opened, "sealed": True} if opened else plain
-        readers = read.get("readers") or answer.get("sealed")
-        return {**answer, **opened, "short": answer["short"], "sealed": readers}
+        return {**answer, **opened, "short": answer["short"], "sealed": read.get("readers") or answer.get("sealed")}
     if not opened:
         return plain
-    steps = _sealed(opened["steps"])
-    if op == "history":
-        rows = [
-            {**step, "step": step["type"], "changes": [], "state": "" if step["status"] == "ok" else step["status"]}
-            for step in steps
-        ]  # fmt: skip
-        answer["history"] = list(merge(_rows(answer["history"]), rows, key=lambda row: int(row["time_ms"])))
-        return answer
-    answer["steps"] = [*_rows(answer["steps"]), *steps]
     answer["tags"] = sorted({*answer.get("tags", ()), *opened["tags"]})
-    for name in ("links", "files", "linked_from"):
-        answer[name] = [*answer.get(name, ()), *_sealed(opened[name])]
+    for name in ("steps", "links", "files", "linked_from"):
+        answer[name] = [*_rows(answer.get(name)), *_sealed(opened[name])]
     return answer
 
 
+def _ask_history(_: _Map, plain: _Map) -> _Row | None:
+    if "sealed" in plain:
+        return {"op": "history", "prefix": plain["sealed"]}
+    return {"op": "about", "record": plain["record"]} if "record" in plain else None
+
+
+def _merge_history(_: _Map, plain: Value, read: _Map) -> Value:
+    answer, opened = _map(plain), _map(read.get("answer"))
+    if not opened:
+        return plain
+    if "sealed" in answer:
+        return {**opened, "sealed": True}
+    rows = [
+        {**step, "step": step["type"], "changes": [], "state": "" if step["status"] == "ok" else step["status"]}
+        for step in _sealed(opened["steps"])
+    ]
+    answer["history"] = list(merge(_rows(answer["history"]), rows, key=lambda row: int(row["time_ms"])))
+    return answer
+
+
+def _ask_erasure(_: _Map, plain: _Map) -> _Row | None:
+    return {"op": "steps", "record": plain["id"]} if plain.get("kind") in ("record", "sealed") else None
+
+
+def _merge_erasure(_: _Map, plain: Value, read: _Map) -> Value:
+    steps = {row["id"]: row for row in (*_rows(_map(plain).get("sealed_steps")), *_rows(read.get("answer")))}
+    return {**_map(plain), "sealed_steps": [*steps.values()]}
+
+
 # -- many records -------------------------------------------------------------------------------------
+
+
+def _both(plain: Value, read: _Map) -> tuple[_Row, _Row]:
+    """The plain answer with the counts of sealed entries, and the answer about opened ones."""
+    answer, opened = _map(plain), _map(read.get("answer"))
+    answer["sealed_unread"] = read.get("unread", 0)
+    if "searched" in answer:
+        answer["searched_sealed"] = opened.get("searched", 0)
+    return answer, opened
+
+
+def _ask_log(_: _Map, plain: _Map) -> _Row | None:
+    ids = [row["id"] for row in _rows(plain.get("entries")) if row["kind"] == "sealed"]
+    return {"op": "entries", "ids": ids} if ids else None
+
+
+def _merge_log(_: _Map, plain: Value, read: _Map) -> _Row:
+    answer, opened = _both(plain, read)
+    answer["entries"] = [
+        {**row, "told": None, "note": "", **opened[row["id"]], "short": row["short"], "arrival": row["arrival"],
+         "sealed": True}
+        if row["id"] in opened else row
+        for row in _rows(answer["entries"])
+    ]  # fmt: skip
+    return answer
+
+
+def _ask_hits(request: _Map, _: _Map) -> _Row:
+    return {**request, "after": request.get("sealed_after")}  # opened entries have numbers of their own
+
+
+def _merge_hits(request: _Map, plain: Value, read: _Map) -> _Row:
+    answer, opened = _both(plain, read)
+    answer["hits"] = _hits(_rows(answer["hits"]), _sealed(opened.get("hits")))[: _limit(request)]
+    answer["sealed"] = answer["sealed_unread"] > 0
+    if "sealed_after" in request and opened:
+        answer["sealed_cursor"] = opened["cursor"]
+    return answer | _added(answer, opened, "unreadable", "marked_left_out", "closed")
+
+
+def _merge_totals(request: _Map, plain: Value, read: _Map) -> _Row:
+    answer, opened = _both(plain, read)
+    return answer | _totals(request, answer, opened)
+
+
+def _merge_list(_: _Map, plain: Value, read: _Map) -> Value:
+    return [*_by_time(_rows(plain), _sealed(read.get("answer")))]
+
+
+def _merge_rows(request: _Map, plain: Value, read: _Map) -> _Row:
+    answer, opened = _both(plain, read)
+    answer["rows"] = _by_time(_rows(answer["rows"]), _sealed(opened.get("rows")))
+    if request.get("due") is True:
+        answer["rows"].sort(key=lambda row: int(row["due_ms"]))
+    return answer
+
+
+def _merge_reviews(request: _Map, plain: Value, read: _Map) -> _Row:
+    answer = _merge_rows({**request, "due": True}, plain, read)
+    return answer | _added(answer, _map(read.get("answer")), "count")
+
+
+def _merge_operations(_: _Map, plain: Value, read: _Map) -> _Row:
+    answer, opened = _both(plain, read)
+    rows, more = _rows(answer["rows"]), _sealed(opened.get("rows"))
+    _meet(rows, more)
+    if any(row["meets"] for row in (*rows, *more)):
+        answer["answer"] = "conflict"
+    return answer | {"rows": _by_time(rows, more)}
 
 
 def _hits(plain: list[_Row], opened: list[_Row]) -> list[_Row]:
@@ -201,3 +258,15 @@ def _rows(value: Value) -> list[_Row]:
 
 def _sealed(value: Value) -> list[_Row]:
     return [{**row, "sealed": True} for row in _rows(value)]
+
+
+SHOW: Final = Join(_merge_show, _ask_show)
+HISTORY: Final = Join(_merge_history, _ask_history)
+ERASURE: Final = Join(_merge_erasure, _ask_erasure)
+LOG: Final = Join(_merge_log, _ask_log)
+HITS: Final = Join(_merge_hits, _ask_hits)
+TOTALS: Final = Join(_merge_totals)
+LIST: Final = Join(_merge_list)  # the answer is a list, the newest first
+ROWS: Final = Join(_merge_rows)  # the answer has such a list in "rows"
+REVIEWS: Final = Join(_merge_reviews)
+OPERATIONS: Final = Join(_merge_operations)

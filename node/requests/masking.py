@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from ledger.records.document import RETRACTED, REVIEWED
-from node.requests.table import REQUESTS, UNKNOWN
+from node.requests.table import row_of
 from protocol.codec import Value
 from protocol.entry import EntryId
 
@@ -22,7 +22,7 @@ _KEPT: Final = frozenset({  # what a row may say of a record whose content is hi
 
 def content_rows(op: str, answer: Value) -> list[dict[str, Value]]:
     """The rows of an answer that say in "marked" whether they may be shown."""
-    where = REQUESTS.get(op, UNKNOWN).content
+    where = row_of(op).content
     if where is None:
         return []
     found = answer.get(where) if where and isinstance(answer, dict) else answer

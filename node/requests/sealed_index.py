@@ -23,6 +23,7 @@ from ledger.search.query import Query
 from ledger.search.reviews import Terms
 from node.requests.desk import Desk
 from node.requests.one_event import Events, indexed
+from node.requests.one_record import marked_views
 from node.requests.workflows import receipts_due
 from protocol.codec import Value
 from protocol.entry import EntryId
@@ -121,7 +122,7 @@ class Opened:
         match question:
             case {"op": "entries", "ids": list() as ids}:
                 entries = [self.ledger.opened(bytes.fromhex(str(known))) for known in ids]
-                views = self.desk.marked_views(entry for entry in entries if entry is not None)
+                views = marked_views(self.desk, (entry for entry in entries if entry is not None))
                 return {str(view["id"]): view for view in views}
             case {"op": "steps", "record": str() as record}:
                 found = map(self.ledger.opened, self._index.steps_of(bytes.fromhex(record), HISTORY_MAX))

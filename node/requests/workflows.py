@@ -109,7 +109,7 @@ class Boards:
         return {"rows": rows, "not_heard": self._absent()}
 
     def moves(self, request: Mapping[str, Value]) -> Value:
-        """The moves of one exhibit, `record`: for whoever writes the next one, as `Desk.record` for other steps."""
+        """The moves of one exhibit, `record`: for whoever writes the next one, as "record" for other steps."""
         record = request.get("record")
         if not isinstance(record, bytes):
             return []

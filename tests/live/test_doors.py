@@ -5,7 +5,6 @@ that is not tried here fails.
 """
 
 import argparse
-import ast
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
@@ -17,7 +16,9 @@ from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
 from node.cli import build_parser
 from node.client import open_node
-from node.requests.table import BESIDE, REQUESTS, RUNNING
+from node.client.direct import Direct
+from node.daemon.live_requests import LiveRequests
+from node.requests.table import BESIDE, REQUESTS, TABLE
 from protocol.body import encode_record, encode_step
 from protocol.codec import Value
 from protocol.entry import Place
@@ -156,12 +157,9 @@ def test_no_request_tells_what_marked_records_say(marked: Marked) -> None:
 
 
 def test_every_request_of_a_running_node_is_in_the_table() -> None:
-    tree = ast.parse((ROOT / "node/daemon/live_requests.py").read_text())
-    named = {
-        node.value.value for node in ast.walk(tree)
-        if isinstance(node, ast.MatchValue) and isinstance(node.value, ast.Constant)
-    }  # fmt: skip
-    assert named - REQUESTS.keys() == RUNNING.keys()
+    named = {name for row in TABLE.values() for name in (row.action, row.stream) if name}
+    assert named == {name for name in vars(LiveRequests) if name.startswith(("on_", "stream_"))}
+    assert named >= {name for name in vars(Direct) if name.startswith("on_")}
 
 
 @pytest.mark.parametrize(("true", "false"), GUESSES)

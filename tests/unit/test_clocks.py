@@ -271,7 +271,7 @@ def test_history_log_and_show_name_both_times(desk: Desk) -> None:
 
 
 def test_time_of_an_entry_is_that_of_its_body(desk: Desk) -> None:
-    entry = desk._ledger.entry(desk.asked)  # type: ignore[attr-defined]
+    entry = desk.ledger.entry(desk.asked)  # type: ignore[attr-defined]
     assert entry is not None
     assert (time_of(entry), entry.time_ms) == (T, AHEAD)
 

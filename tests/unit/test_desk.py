@@ -1,5 +1,7 @@
 """What the desk answers, and how entries look: nothing is hidden, and nothing that is typed can break it."""
 
+from contextlib import suppress
+
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -10,7 +12,8 @@ from ledger.search.folding import fold
 from ledger.search.projection import Projection
 from ledger.search.query import Query, parse_query
 from node.requests.desk import Desk
-from node.requests.table import REQUESTS
+from node.requests.join import Join
+from node.requests.table import REQUESTS, load
 from protocol.acts import Certify, Unit, encode_act
 from protocol.body import encode_record, encode_step
 from protocol.codec import Value, encode
@@ -163,7 +166,10 @@ def test_what_cannot_be_read_is_shown_as_such(desk: Desk) -> None:
 
 
 def test_desk_answers_what_the_table_lists(desk: Desk) -> None:
-    assert desk._ops.keys() == REQUESTS.keys()
+    for op, row in REQUESTS.items():
+        with suppress(UsageError, FormatError):  # it lacks its arguments
+            desk.answer({"op": op})
+        assert not row.join or isinstance(load(row.join), Join), op
 
 
 def test_log_pages_through_everything_once(desk: Desk) -> None:

@@ -37,6 +37,8 @@ def accepts(now, then):
     """Whether whatever could be given then can be given now: the same arguments in their order, others left out."""
     if now is None or now == then:
         return True
+    if then.split()[:1] == ["self"] and now[:1].isalpha():  # no caller names the object of a method
+        now = " ".join(["self", *now.split()[1:]])
     by_place = [word.rstrip("=") for word in then.split("*")[0].split()]
     if [word.rstrip("=") for word in now.split("*")[0].split()][: len(by_place)] != by_place:
         return False

@@ -1,0 +1,44 @@
+"""What answers are made from. Every function that answers a request takes this first."""
+
+from collections.abc import Callable
+
+from keys.signing import PublicKey
+from ledger.entries.ledger import Ledger
+from ledger.search import Index
+from node.clock import wall_ms
+from node.requests.checkpoints import CheckpointRequests, Held
+from node.requests.disclosure import Disclosure, Readings
+from node.requests.marked_search import Searched
+from node.requests.reviews import Reviews
+from node.requests.workflows import Boards
+from protocol.codec import Value
+
+Absent = Callable[[], list[Value]]
+
+
+class Sources:
+    """A ledger, its search index, and what the node knows besides.
+
+    me: the node's key, if it has one. absent: the nodes that are silent, and since when. whole: whether all that
+    another node holds is here. journal: where readings of marked records are noted. clock: the time for queries, ms.
+    held: see `CheckpointRequests`. past: the ledger is an earlier state, whose records may have been marked since.
+    """
+
+    def __init__(
+        self, ledger: Ledger, projection: Index, me: PublicKey | None = None, absent: Absent = list,
+        whole: Callable[[], bool] = lambda: False, journal: Readings | None = None,
+        clock: Callable[[], int] = wall_ms, held: Held = lambda _: None, *,
+        past: bool = False,
+    ) -> None:  # fmt: skip
+        self.ledger = ledger
+        self.index = projection
+        self.me = me
+        self.absent = absent
+        self.whole = whole
+        self.journal = journal
+        self.clock = clock
+        self.searched = Searched(ledger, projection, clock, journal.marks if past and journal is not None else None)
+        self.disclosure = Disclosure(ledger, projection, me, journal)
+        self.boards = Boards(ledger, projection, me, absent)
+        self.reviews = Reviews(ledger, projection, me, clock)
+        self.checkpoints = CheckpointRequests(ledger, projection, me, held)
