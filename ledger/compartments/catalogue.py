@@ -60,6 +60,7 @@ class Catalogue:
     circles: Mapping[Space, Sequence[KeyOffer]]  # circles' keys
     epochs: Mapping[Space, Sequence[KeyOffer]]  # compartments' keys
     used: Mapping[Space, frozenset[bytes]]  # the epochs under which something that counts is sealed
+    places: frozenset[Known] = frozenset()  # held places after `last` that the maker of a key names: see `with_places`
 
     @property
     def sealed_to(self) -> frozenset[SealingPublic]:
@@ -75,7 +76,22 @@ class Catalogue:
             return True  # its certificate is known, too, where the maker names it
         if one.seq == FORKED:
             return forked_at is not None
-        return self.last.get(one.log, -1) >= one.seq or (forked_at is not None and forked_at <= one.seq)
+        is_held = self.last.get(one.log, -1) >= one.seq or one in self.places
+        return is_held or (forked_at is not None and forked_at <= one.seq)
+
+    def unknown_places(self) -> set[Known]:
+        """The places that makers of keys name and that `knows` denies. Cost: O(places named)."""
+        offers = (one for found in (*self.circles.values(), *self.epochs.values()) for one in found)
+        return {place for one in offers for place in one.keys.made or () if not self.knows(place)}
+
+    def with_places(self, places: Iterable[Known]) -> "Catalogue":
+        """The same, knowing that these places are held.
+
+        This program's makers name acts and changes of readers. Another program may name any entry, such as the last
+        of a log. The caller must have added every act and row that stands before such a place in its log.
+        """
+        more = frozenset(places) - self.places
+        return replace(self, places=self.places | more) if more else self
 
     def with_rows(self, rows: Iterable[Kept]) -> "Catalogue":
         """The same with more entries, whether they count or not.

@@ -11,10 +11,9 @@ from dataclasses import dataclass, field, replace
 
 from keys.signing import PublicKey
 from ledger.authority import Authority, Standing
-from ledger.authority.council import ActEntry, Council
+from ledger.authority.council import ActEntry
 from ledger.compartments.departures import Leaving
 from ledger.entries.causal_past import read
-from protocol.acts import Rekey
 from protocol.compartment import Grantee
 from protocol.sealed_keys import Known
 
@@ -46,8 +45,7 @@ class People:
 
     def agency(self, key: PublicKey) -> PublicKey | None:
         """The first root key of the agency that a key is or was of."""
-        chain = self.authority.chain(key)
-        return self.roots.get(chain[-1].key) if chain else None
+        return self.authority.first_root(key)
 
     def member(self, code: str) -> PublicKey | None:
         """The first root key of a member of the council, as readers name it; None: there is no such member."""
@@ -64,7 +62,7 @@ class People:
 
 def members(authority: Authority) -> People:
     """Only which agency a key is of. Cost: O(agencies)."""
-    return People(authority, _first_roots(authority.council), {}, {}, {}, Leaving(authority, (), {}), {}, {})
+    return People(authority, authority.council.first_roots, {}, {}, {}, Leaving(authority, (), {}), {}, {})
 
 
 def people(authority: Authority, acts: Iterable[ActEntry], forks: Mapping[PublicKey, int] | None = None) -> People:
@@ -73,7 +71,7 @@ def people(authority: Authority, acts: Iterable[ActEntry], forks: Mapping[Public
     acts: those that are held, void ones too. forks: key -> seq, of the logs that are forked: such a key is in two
     hands, and reads no more. Cost: O(keys + acts), about 10 us each.
     """
-    roots, forked, held = _first_roots(authority.council), forks or {}, list(acts)
+    roots, forked, held = authority.council.first_roots, forks or {}, list(acts)
     leaving = Leaving(authority, ((entry, read(entry)) for entry in held), forked)
     found = People(authority, roots, {}, {}, {}, leaving, {}, forked)
     readers: dict[Grantee, set[PublicKey]] = defaultdict(set)
@@ -119,17 +117,3 @@ def _readers(agency: PublicKey, standing: Standing) -> list[Grantee]:
     where = standing.unit or standing.name
     own = where == standing.agency or where.startswith(f"{standing.agency}-")
     return [*found, Grantee(agency)] if own else found
-
-
-def _first_roots(council: Council) -> dict[PublicKey, PublicKey]:
-    """Every root key with the first one of its agency.
-
-    Who takes over the name of a removed agency is another one: the keys of both differ in the removal that came next.
-    """
-    later = {one.change.key for one in council.proposals if one.passed and isinstance(one.change, Rekey)}
-    lives = {
-        key: (agency.name, council.removed[key][0].act if key in council.removed else None)
-        for key, agency in council.roots.items()
-    }
-    first = {lives[key]: key for key in sorted(council.roots, reverse=True) if key not in later}
-    return {key: first.get(life, key) for key, life in lives.items()}

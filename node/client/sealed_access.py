@@ -40,6 +40,7 @@ from protocol.codec import Value
 from protocol.compartment import Definition, Space, parse_readers
 from protocol.entry import Entry, EntryId, NetworkId, open_header, signed_bytes
 from protocol.limits import ITEMS_MAX, SEQ_MAX
+from protocol.sealed_keys import Known
 
 
 @dataclass(frozen=True)
@@ -106,7 +107,9 @@ def fetch(home: Home, node: Node, only: Sequence[int] | None = None) -> Sealed:
     only: the arrivals of those in which something is sealed that are wanted; None: all.
     """
     charter_file, charter = home.charter_file(), home.charter()
-    acts, forks = _acts(node)
+    named: list[Entry] = []
+    given = list(_rows(node, only, named))
+    acts, forks = _acts(node)  # after the rows, so that every act before a named place is among them
     acts = [act for act in acts if _is_signed(act, charter.network_id)]
     ids = {(act.key, act.seq): act.id for act in acts}
 
@@ -121,14 +124,20 @@ def fetch(home: Home, node: Node, only: Sequence[int] | None = None) -> Sealed:
     authority = evaluate_held(charter, entries, forks, holds)
     counting = [act for act in entries if not act.beyond or act.key in authority.endorsed]
     rows = []
-    for arrival, disputed, entry in _rows(node, only):
+    for arrival, disputed, entry in given:
         if not _is_signed(entry, charter.network_id):
             continue
         standing = authority.of(entry.key)
         counts = not disputed and standing is not None and standing.counts(entry.seq)
         rows.append(Arrived(arrival, entry, disputed=not counts))
     held = hold(charter.network_id, people(authority, counting, forks)).with_rows(map(_kept, rows))
-    return Sealed(charter_file, charter, held, rows)
+    ids_given = {item.entry.id for item in rows if item.entry.body is not None and not item.disputed}
+    places = [
+        Known(entry.key, entry.seq) for entry in named
+        if entry.kind not in ("act", "readers") or entry.id in ids_given  # else the node withholds what it says
+        if _is_signed(entry, charter.network_id)
+    ]  # fmt: skip
+    return Sealed(charter_file, charter, held.with_places(places), rows)
 
 
 def team_words(sealed: Sealed, node: Node, key: PublicKey) -> dict[str, list[TeamEntry]]:
@@ -162,8 +171,11 @@ def _acts(node: Node) -> tuple[list[Entry], dict[PublicKey, int]]:
                 raise not_understood()
 
 
-def _rows(node: Node, only: Sequence[int] | None) -> Iterator[tuple[int, bool, Entry]]:
-    """(arrival, whether the node disputes it, entry) of all that is sealed or says who reads."""
+def _rows(node: Node, only: Sequence[int] | None, named: list[Entry]) -> Iterator[tuple[int, bool, Entry]]:
+    """(arrival, whether the node disputes it, entry) of all that is sealed or says who reads.
+
+    named: receives the entries at the places that makers of keys name. A released node sends none.
+    """
     wanted = sorted(only or ())
     cursor: Value = 0
     while isinstance(cursor, int):
@@ -171,7 +183,9 @@ def _rows(node: Node, only: Sequence[int] | None) -> Iterator[tuple[int, bool, E
         until = rest[ITEMS_MAX - 1] if len(rest) > ITEMS_MAX else SEQ_MAX  # the others fit into no one request
         asked: dict[str, Value] = {} if only is None else {"only": [*rest[:ITEMS_MAX]]}
         match node.ask("sealed", cursor=cursor, **asked):
-            case {"rows": list() as rows, "cursor": None | int() as cursor}:
+            case {"rows": list() as rows, "cursor": None | int() as cursor, **more}:
+                if isinstance(places := more.get("places"), list):
+                    named += [_entry(row) for row in places if isinstance(row, list)]
                 for row in rows:
                     match row:
                         case [int() as arrival, bool() as disputed, *entry]:

@@ -39,6 +39,7 @@ from protocol.compartment import Definition, Space, parse_readers
 from protocol.compartment import definition as definition_of
 from protocol.entry import EntryId
 from protocol.sealed_body import contents
+from protocol.sealed_keys import Known
 
 _PAGE: Final = 1000  # entries looked at in one go
 _OPENED_AT_ONCE: Final = 500  # 50 ms
@@ -60,6 +61,7 @@ class SealedReader:
         self._looked: Catalogue | None = None  # what was held when it was last found out who lacks keys
         self._lacks: Sequence[Lack] = ()
         self._asked: dict[tuple[Space, bytes], int] = {}  # since when somebody lacks a key, ms
+        self._unknown: set[Known] = set()  # places that makers of keys name and that are not held yet
         self._begin()
 
     def _begin(self) -> None:
@@ -81,12 +83,16 @@ class SealedReader:
             self._held = self._take(held, rows)
             return True
         if self._tried is not held:
-            self._tried = held
+            self._tried, self._unknown = held, held.unknown_places()
             for (space, epoch), arrivals in list(self._closed.items()):
                 if epoch in self._ring.secrets(held, space):
                     self._due += arrivals
                     del self._closed[space, epoch]
             self._due.sort()
+        arrived = [place for place in self._unknown if place.seq < ledger.heads.get(place.log).size]
+        if arrived and self._search.cursor() >= ledger.arrival() and not self._search.sealed(self._cursor, 1):
+            self._held = held.with_places(arrived)  # only now: a removal before such a place may not have been indexed
+            return True
         if batch := self._due[:_OPENED_AT_ONCE]:
             opened.take(open_all(held, self._ring, _entries(ledger, batch)))
             del self._due[: len(batch)]  # only now: what fails is tried again
