@@ -11,9 +11,11 @@ from collections.abc import Mapping, Sequence
 from functools import cache
 from importlib import import_module
 from importlib.machinery import ModuleSpec
+from operator import attrgetter
 from types import CodeType, ModuleType
 from typing import Any, cast
 
+_ARGS = "(args)"  # marks a function that took parsed arguments
 _FLOORS = ("keys.", "protocol.", "ledger.", "node.", "sim.")
 _modules: dict[str, str] = {}  # released module -> today's
 _names: dict[str, dict[str, str]] = {}  # released module -> released name -> "module:name"
@@ -77,13 +79,15 @@ def table() -> tuple[Mapping[str, str], Mapping[str, Mapping[str, str]]]:
             if not names:
                 _modules[former] = today
             for name in names:
-                _names.setdefault(former, {})[name.partition("=")[0]] = f"{today}:{name.rpartition('=')[2]}"
+                old = name.removesuffix(_ARGS).partition("=")[0]
+                _names.setdefault(former, {})[old] = f"{today}:{name.rpartition('=')[2]}"
     return _modules, _names
 
 
-def _load(place: str) -> object:
+def _load(place: str) -> Any:
     module, _, name = place.partition(":")
-    return getattr(import_module(module), name)
+    thing = attrgetter(name.removesuffix(_ARGS))(import_module(module))
+    return _load("node.cli.adapter:Adapter")(thing) if name.endswith(_ARGS) else thing
 
 
 class _Moved:

@@ -11,6 +11,7 @@ from time import perf_counter
 from typing import TYPE_CHECKING, Final
 
 from keys.errors import UsageError
+from node.progress import ProgressBar
 
 if TYPE_CHECKING:  # the world is loaded when it is wanted, not for --help
     from sim.parallel import Done
@@ -20,7 +21,6 @@ NODES_MAX: Final = 2000
 HOURS_MAX: Final = 24 * 365
 SEEDS_MAX: Final = 1_000_000
 JOBS_MAX: Final = 256
-_BAR: Final = 24  # characters
 
 
 def add(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
@@ -100,15 +100,15 @@ def _one(case: "Scenario", args: argparse.Namespace) -> int:
         from sim.plot import Plot
 
         plot = Plot(case)
-    meter = _Meter(case.minutes, "virtual minutes")
+    bar = ProgressBar("virtual minutes")
     started = perf_counter()
     try:
         if plot is None:
-            outcome = run_case(case, meter.at)
+            outcome = run_case(case, bar.count)
         else:
-            outcome = run_case(case, meter.at, plot.watch, plot.every_s)
+            outcome = run_case(case, bar.count, plot.watch, plot.every_s)
     finally:
-        meter.end()
+        bar.clear()
     seconds = perf_counter() - started
     if plot is not None:
         plot.save(args.plot, outcome)
@@ -180,19 +180,19 @@ def _many(cases: "list[Scenario]", args: argparse.Namespace) -> int:
     results: list[Done] = []
     failed = 0
     interrupted = False
-    meter = _Meter(len(cases), "seeds")
+    bar = ProgressBar("seeds")
     started = perf_counter()
     try:
         for done in many(cases, args.jobs or len(os.sched_getaffinity(0)), args.limit):
             results.append(done)
             if done.violations:
                 failed += 1
-                meter.say(f"seed {done.case.seed}: {done.violations[0]}")
-            meter.at(len(results), len(cases), f", {failed} failed")
+                bar.say(f"seed {done.case.seed}: {done.violations[0]}")
+            bar.count(len(results), len(cases), f", {failed} failed")
     except KeyboardInterrupt:
         interrupted = True
     finally:
-        meter.end()
+        bar.clear()
     results.sort(key=lambda done: done.case.seed)
     told = summary(results, len(cases), perf_counter() - started)
     if args.json:
@@ -244,37 +244,3 @@ def _tell_many(told: "dict[str, object]") -> None:
             out(f"  {violation}\n")
         out(f"  again: {item['again']}\n")
     out("nothing that must hold was broken\n" if not failed else f"{len(failed)} seeds failed\n")
-
-
-class _Meter:
-    """A line on standard error, if that is a terminal: how much is done, how fast, how long it will take."""
-
-    def __init__(self, of: int, what: str) -> None:
-        self._of = of
-        self._what = what
-        self._shown = sys.stderr.isatty()
-        self._began = self._last = perf_counter()
-
-    def at(self, done: int, of: int, more: str = "") -> None:
-        """So much is done; drawn at most ten times a second."""
-        now = perf_counter()
-        if not self._shown or (now - self._last < 0.1 and done < of):
-            return
-        self._last = now
-        rate = done / max(now - self._began, 1e-9)
-        left_s = int((of - done) / rate) if done else 0
-        full = _BAR * done // of
-        bar = "#" * full + "." * (_BAR - full)
-        eta = f"{left_s // 3600}:{left_s // 60 % 60:02}:{left_s % 60:02}"
-        sys.stderr.write(f"\r[{bar}] {done}/{of} {self._what}, {rate:.1f} a second, {eta} left{more}\x1b[K")
-        sys.stderr.flush()
-
-    def say(self, text: str) -> None:
-        """A line that stays, above the bar; only on a terminal, for the summary says it again."""
-        if self._shown:
-            sys.stderr.write(f"\r\x1b[K{text}\n")
-
-    def end(self) -> None:
-        """Leave the line as it is."""
-        if self._shown:
-            sys.stderr.write("\n")

@@ -2,10 +2,12 @@
 
 import argparse
 import sys
+from collections.abc import Callable
 from pathlib import Path
 from shutil import get_terminal_size
 from typing import Any, Final, NoReturn, TypeAlias
 
+from keys.moved import keep_moved_names
 from node.i18n import LANGUAGES, _
 
 Commands: TypeAlias = "argparse._SubParsersAction[Parser]"  # noqa: SLF001  # it has no other name
@@ -48,26 +50,40 @@ class Parser(argparse.ArgumentParser):
         self.exit(2, flowing(f"hamkor: {told}", sys.stderr) + "\n")
 
 
-def command(
-    commands: Commands, name: str, run: str, summary: str, example: str, *, printing: bool = True
-) -> argparse.ArgumentParser:
-    """A command. run: module:function in `node/commands`, loaded when it is asked for."""
-    parser = commands.add_parser(
-        name, help=summary, description=summary[0].upper() + summary[1:] + ".",
-        epilog=_("example: {command}").format(command=example),
-        formatter_class=argparse.RawDescriptionHelpFormatter,
-    )  # fmt: skip
+def add_parser(commands: Commands, name: str, summary: str) -> Parser:
+    """The parser of a command that has declared nothing yet."""
+    return commands.add_parser(name, help=summary, description=summary[0].upper() + summary[1:] + ".")
+
+
+def runs(parser: Parser, run: Callable[..., int] | str, example: str, *, printing: bool = True) -> None:
+    """Say which function does a command's work (see `adapter.py`), or its module:name. printing: it takes --json."""
+    from node.cli.adapter import Adapter  # not above: --help declares no command
+
+    parser.epilog = _("example: {command}").format(command=example)
+    parser.formatter_class = argparse.RawDescriptionHelpFormatter
     parser.add_argument("--home", metavar="DIR", type=Path, default=argparse.SUPPRESS, help=argparse.SUPPRESS)
     parser.add_argument("--lang", choices=LANGUAGES, default=argparse.SUPPRESS, help=argparse.SUPPRESS)
     if printing:
         parser.add_argument("--json", action="store_true", help=_("print JSON"))
-    parser.set_defaults(run=run, typed=parser.prog.partition(" ")[2])
+    parser.set_defaults(run=run if isinstance(run, str) else Adapter(run), typed=parser.prog.partition(" ")[2])
+
+
+def command(
+    commands: Commands, name: str, run: Callable[..., int] | str, summary: str, example: str, *, printing: bool = True
+) -> argparse.ArgumentParser:
+    """A subcommand."""
+    parser = add_parser(commands, name, summary)
+    runs(parser, run, example, printing=printing)
     return parser
 
 
 def group(commands: Commands, name: str, summary: str) -> Commands:
-    """A command that has commands."""
-    parser = commands.add_parser(name, help=summary, description=summary[0].upper() + summary[1:] + ".")
+    """A subcommand that has subcommands."""
+    return subcommands(add_parser(commands, name, summary))
+
+
+def subcommands(parser: Parser) -> Commands:
+    """Let a command have subcommands, of which one must be given."""
     parser.epilog = _("an example of each: {command}").format(command=f"{parser.prog} COMMAND --help")
     return parser.add_subparsers(metavar=_COMMAND, required=True)
 
@@ -134,9 +150,31 @@ def add_fields_from(parser: argparse.ArgumentParser) -> None:
     add_key(parser)
 
 
-def add_card(named: Commands, example: str) -> None:
-    """The command `card` of those who have one."""
-    summary = _("show what a card says; make it again where it is lost")
-    parser = command(named, "card", "membership.agency:show_card", summary, example)
-    parser.add_argument("card", type=Path, metavar="FILE", help=_("a card, or the key file that it lies beside"))
-    add_passphrase(parser)
+def add_id(parser: argparse.ArgumentParser, name: str = "id") -> None:
+    """The record that a command is about."""
+    parser.add_argument(name, help=_("the first digits of its id"))
+
+
+def add_more_fields(parser: argparse.ArgumentParser) -> None:
+    """Fields beside those that have options, and the key to sign with."""
+    list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_("more fields; see: hamkor types"))
+    add_key(parser)
+
+
+def add_sealed(parser: argparse.ArgumentParser) -> None:
+    """Whether a question or an alert is sealed for both sides."""
+    parser.add_argument(
+        "--sealed", action="store_true",
+        help=_("only your own people where you serve and those of --to can read it, and all that follows on it"),
+    )  # fmt: skip
+    parser.add_argument("--yes", action="store_true", help=_("do not ask whether these are the right readers"))
+
+
+def add_agency_key(parser: argparse.ArgumentParser, text: str) -> None:
+    """The key that signs for an agency, after a question. text: whose key it is."""
+    parser.add_argument("--key", metavar="FILE", type=Path, required=True, help=text)
+    parser.add_argument("--yes", action="store_true", help=_("do not ask whether to sign"))
+    add_signing(parser)
+
+
+keep_moved_names(__name__)

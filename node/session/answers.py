@@ -1,16 +1,15 @@
 """What a node answers, for commands that show it; with what only the officer's own key opens among it."""
 
-import argparse
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any
 
-from node.client import Node, open_node
+from node.client import Node
 from node.errors import not_understood
 from node.i18n import _
 from node.render import last_heard, note, print_json
 from node.requests.index_lag import is_partial
-from node.session import home_of
+from node.session import Session
 from node.session.purpose import ask, follow, reader
 from protocol.codec import Value
 from protocol.frame import Run
@@ -33,21 +32,21 @@ def answer_rows(value: Value) -> list[dict[str, Any]]:
 class _Reading:
     """A node whose answers have among them what only the officer's own key opens."""
 
-    def __init__(self, args: argparse.Namespace, node: Node) -> None:
-        self._args = args
+    def __init__(self, session: Session, node: Node) -> None:
+        self._session = session
         self._node = node
         self.running = node.running
 
     def ask(self, op: str, **fields: Value) -> Value:
         """As every node. Nobody is asked for a passphrase where it opens nothing more."""
-        answer = ask(self._args, self._node, op, fields)
+        answer = ask(self._session, self._node, op, fields)
         if isinstance(answer, dict) and not (answer.get("sealed_unread") or _is_closed(op, answer)):
             return answer
         if answer is None or (isinstance(answer, list) and op != "conflicts"):
             return answer
         from node.session.sealed import with_mine  # not above: most of what is read is in plain
 
-        return with_mine(self._args, self._node, {"op": op, **fields}, answer)
+        return with_mine(self._session, self._node, {"op": op, **fields}, answer)
 
     def submit(self, run: Run) -> Value:
         """As every node."""
@@ -55,13 +54,13 @@ class _Reading:
 
     def follow(self, op: str, **fields: Value) -> Iterator[Value]:
         """As every node."""
-        signer = reader(self._args)
+        signer = reader(self._session)
         if signer is None:
-            return follow(self._args, self._node, op, fields)
+            return follow(self._session, self._node, op, fields)
         from node.session.sealed_stream import following  # not above: it loads all that opens what is sealed
 
-        told = follow(self._args, self._node, op, {**fields, "unread_for": signer.public})
-        return following(self._args, self._node, signer, {"op": op, **fields}, told)
+        told = follow(self._session, self._node, op, {**fields, "unread_for": signer.public})
+        return following(self._session, self._node, signer, {"op": op, **fields}, told)
 
 
 def _is_closed(op: str, answer: Mapping[str, Value]) -> bool:
@@ -70,10 +69,10 @@ def _is_closed(op: str, answer: Mapping[str, Value]) -> bool:
 
 
 @contextmanager
-def open_reading(args: argparse.Namespace) -> Iterator[Node]:
+def open_reading(session: Session) -> Iterator[Node]:
     """The node of the home, for commands that show what is known."""
-    with open_node(home_of(args)) as node:
-        yield _Reading(args, node)
+    with session.node() as node:
+        yield _Reading(session, node)
 
 
 def tell_unread(answer: Mapping[str, Value]) -> None:

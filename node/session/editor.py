@@ -1,6 +1,5 @@
 """What is typed in an editor: in a file beside the officer's key until it is in the ledger, whatever goes wrong."""
 
-import argparse
 import os
 import shlex
 import subprocess
@@ -12,6 +11,7 @@ from keys.errors import LocalError
 from keys.files import replace_file
 from node.i18n import _
 from node.render import note
+from node.session import Session
 from node.session.officer_files import own_file
 
 _BYTES_MAX = 1 << 24
@@ -51,9 +51,9 @@ class Typed:
 
 
 @contextmanager
-def typed(args: argparse.Namespace, about: str) -> Iterator[Typed]:
+def typed(session: Session, about: str) -> Iterator[Typed]:
     """The text about a type or a record, until it is written. Where that fails it stays, and it is told where."""
-    text = Typed(own_file(args, f"{about}.json"))
+    text = Typed(own_file(session, f"{about}.json"))
     try:
         yield text
     except BaseException:

@@ -3,9 +3,7 @@
 There, and not in the home: that may be another account's, and several officers may share it.
 """
 
-import argparse
 import json
-import os
 from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
@@ -18,19 +16,13 @@ from node.client import Node
 from node.home import Home
 from node.i18n import _, spoken
 from node.render import note
-from node.session import home_of
+from node.session import Session
 from protocol.codec import Value
 
 
-def officer_of(args: argparse.Namespace) -> tuple[Path, KeyOwner] | None:
+def officer_of(session: Session) -> tuple[Path, KeyOwner] | None:
     """Whose key file is named, or is the only one in the home; None: nobody's."""
-    named = getattr(args, "key", None) or os.environ.get("HAMKOR_KEY")
-    if named:
-        path: Path | None = Path(named)
-    else:
-        from node.session import own_key  # not above: it takes as long as all the rest of a command
-
-        path = own_key(args)
+    path = session.own_key()
     if path is None:
         return None
     with suppress(HamkorError):  # then nobody is known; whoever signs with it is told what is wrong
@@ -39,9 +31,9 @@ def officer_of(args: argparse.Namespace) -> tuple[Path, KeyOwner] | None:
     return None
 
 
-def clean_mark(args: argparse.Namespace, node: Node) -> None:
+def clean_mark(session: Session, node: Node) -> None:
     """Let the mark beside the officer's key hold no text that was erased since they signed it."""
-    officer = officer_of(args)
+    officer = officer_of(session)
     if officer is None or not mark_path(officer[0]).exists():
         return
     from node.client.marks import forget_erased  # not above: it loads what stores entries
@@ -54,10 +46,10 @@ def clean_mark(args: argparse.Namespace, node: Node) -> None:
         note(spoken(error.told))
 
 
-def own_file(args: argparse.Namespace, what: str) -> Path:
+def own_file(session: Session, what: str) -> Path:
     """The officer's file of that kind; the home's, where no officer is known."""
-    officer = officer_of(args)
-    return officer[0].with_name(f"{officer[0].name}.{what}") if officer else home_of(args).of_account(f"nobody.{what}")
+    officer = officer_of(session)
+    return officer[0].with_name(f"{officer[0].name}.{what}") if officer else session.home.of_account(f"nobody.{what}")
 
 
 def read_own(path: Path) -> dict[str, Value]:
@@ -77,18 +69,18 @@ def write_own(path: Path, content: Mapping[str, Value]) -> None:
         note(_("{path} cannot be written: {why}").format(path=path, why=error.strerror))
 
 
-def last_look(args: argparse.Namespace, node: str) -> tuple[int, int | None]:
+def last_look(session: Session, node: str) -> tuple[int, int | None]:
     """(arrival, ms) up to which the officer has seen the news of a node, named by its key; (-1, None): never."""
-    match read_own(own_file(args, "seen")).get(node):
+    match read_own(own_file(session, "seen")).get(node):
         case [int() as arrival, int() as time_ms]:
             return arrival, time_ms
         case _:
             return -1, None
 
 
-def looked(args: argparse.Namespace, node: str, arrival: int, time_ms: int) -> None:
+def looked(session: Session, node: str, arrival: int, time_ms: int) -> None:
     """Remember up to where the news were shown."""
-    path = own_file(args, "seen")
+    path = own_file(session, "seen")
     write_own(path, read_own(path) | {node: [arrival, time_ms]})
 
 

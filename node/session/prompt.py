@@ -1,6 +1,5 @@
 """Asking whoever sits at the terminal. Lines can be edited and recalled there, as in a shell (GNU readline)."""
 
-import argparse
 import ctypes
 import os
 import select
@@ -19,7 +18,8 @@ _PIPE_WAIT_S: Final = 0.3  # for who writes into a pipe to begin
 _LINE_BYTES: Final = 64
 _NONBLOCK: Final = 2  # SPLICE_F_NONBLOCK
 _YES: Final = ("y", "yes", "ha", "h", "да", "д", "ҳа")
-_NO: Final = ("n", "no", "yo‘q", "yo'q", "yoq", "нет", "н", "йўқ")
+_NO: Final = ("n", "no", "yoq", "нет", "н", "йўқ", "йук")
+_APOSTROPHES: Final = str.maketrans("", "", "'‘’ʻʼ`")  # every keyboard has another one for yo‘q
 
 
 def can_ask() -> bool:
@@ -54,9 +54,17 @@ def needed(question: str) -> str:
     return said
 
 
+def yes_or_no(answer: str) -> bool | None:
+    """What a typed word means, in any of the languages; None where it is neither, or could be both."""
+    word = answer.strip().casefold()
+    if word == "y" and language() == "uz":  # yes, or yo‘q?
+        return None
+    return True if word in _YES else False if word.translate(_APOSTROPHES) in _NO else None
+
+
 def is_no(said: str) -> bool:
     """Whether that is a no, in any of the languages."""
-    return said.strip().casefold() in _NO
+    return yes_or_no(said) is False
 
 
 def waiting_line() -> str:
@@ -85,10 +93,8 @@ def agreed(question: str, *, default: bool = True) -> bool:
         said = line(f"{question} {_('[Y/n]') if default else _('[y/N]')} ").casefold()
         if not said:
             return default
-        if said == "y" and language() == "uz":  # yes, or yo‘q?
-            continue
-        if said in _YES or said in _NO:
-            return said in _YES
+        if (meaning := yes_or_no(said)) is not None:
+            return meaning
 
 
 def choose(question: str, options: Sequence[str]) -> int:
@@ -115,13 +121,13 @@ def choose(question: str, options: Sequence[str]) -> int:
         note("  " + wrong.format(text=repr(said), count=len(options)))
 
 
-def confirmed(args: argparse.Namespace) -> bool:
+def confirmed(*, yes: bool) -> bool:
     """Whether the person agrees; where there is no terminal to ask on, they said so by running the command.
 
     Unless a "no" waits there, as from `echo n | hamkor revoke`.
     """
-    if args.yes or not sys.stdin.isatty():
-        return args.yes or not is_no(waiting_line())
+    if yes or not sys.stdin.isatty():
+        return yes or not is_no(waiting_line())
     with suppress(EOFError):
         return agreed(_("Sign this?"), default=False)
     return False

@@ -6,8 +6,6 @@ Lists show that marked records are there, and their content when a purpose is gi
 nothing without.
 """
 
-import argparse
-import os
 import sys
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, Final
@@ -15,37 +13,31 @@ from typing import Any, Final
 from keys.errors import UsageError
 from keys.keyfile import read_owner
 from keys.signing import SigningKey
-from node.client import Node, open_node
+from node.client import Node
 from node.errors import not_understood
 from node.i18n import _
 from node.render import note
 from node.requests.masking import content_rows, record_id_of
 from node.requests.signed_reading import check_read, sign_reading
 from node.requests.table import REQUESTS, RUNNING
-from node.session import at_hand, home_of, signer_of
+from node.session import Session
 from protocol.codec import Value
 from protocol.entry import EntryId
 
 _ASK_AT_ONCE: Final = 4000  # records in one request
 
 
-def purpose(args: argparse.Namespace, why: str | None = None) -> dict[str, Value]:
-    """What to ask the node with for content: for what, with which command; {} where no purpose was given."""
-    said = (why or getattr(args, "why", None) or os.environ.get("HAMKOR_WHY") or "").strip()
-    return {"why": said, "command": str(args.typed)} if said else {}
-
-
-def ask(args: argparse.Namespace, node: Node, op: str, fields: Mapping[str, Value]) -> Value:
+def ask(session: Session, node: Node, op: str, fields: Mapping[str, Value]) -> Value:
     """The node's answer. With a purpose, who reads signs that marked records are read, where they can."""
-    signer = reader(args) if fields.get("why") else None
+    signer = reader(session) if fields.get("why") else None
     if signer is None:
         return node.ask(op, **fields)
     return _answered(node, signer, op, fields, node.ask(op, **fields, officer=signer.public, sign=True))
 
 
-def follow(args: argparse.Namespace, node: Node, op: str, fields: Mapping[str, Value]) -> Iterator[Value]:
+def follow(session: Session, node: Node, op: str, fields: Mapping[str, Value]) -> Iterator[Value]:
     """The same of what a node tells as it comes."""
-    signer = reader(args) if fields.get("why") else None
+    signer = reader(session) if fields.get("why") else None
     if signer is None:
         yield from node.follow(op, **fields)
         return
@@ -78,41 +70,39 @@ def _answered(node: Node, signer: SigningKey, op: str, fields: Mapping[str, Valu
     return {**told, **beside} if isinstance(told, dict) else told
 
 
-def read_one(args: argparse.Namespace, node: Node, op: str, **fields: Value) -> Value:
+def read_one(session: Session, node: Node, op: str, **fields: Value) -> Value:
     """The node's answer about one record. Where that is marked and no purpose was given, asks for it.
 
     Raises UsageError where there is nobody to ask.
     """
-    found = node.ask(op, **fields, **purpose(args))
+    found = node.ask(op, **fields, **session.purpose())
     if isinstance(found, dict) and found.get("masked"):
-        found = node.ask(op, **fields, **purpose(args, asked(str(found["marked"]))))
+        found = node.ask(op, **fields, **session.purpose(asked(str(found["marked"]))))
     return found
 
 
-def consult(args: argparse.Namespace, records: Iterable[bytes], mark: str = "") -> bool:
+def consult(session: Session, records: Iterable[bytes], mark: str = "") -> bool:
     """Have the node write down that these marked records are read; for commands that show them in their own way.
 
     False, with nothing written, where no purpose was given; with `mark` it is asked for then. Durable when it returns.
     """
-    said = purpose(args, asked(mark) if mark and not purpose(args) else None)
+    said = session.purpose(asked(mark) if mark and not session.purpose() else None)
     ids = sorted(set(records))
     if said and ids:
-        with open_node(home_of(args)) as node:
+        with session.node() as node:
             for start in range(0, len(ids), _ASK_AT_ONCE):
-                ask(args, node, "consult", {"records": [*ids[start : start + _ASK_AT_ONCE]], **said})
+                ask(session, node, "consult", {"records": [*ids[start : start + _ASK_AT_ONCE]], **said})
     return bool(said)
 
 
-def reader(args: argparse.Namespace) -> SigningKey | None:
+def reader(session: Session) -> SigningKey | None:
     """The key of whoever reads, where it is open or its passphrase was given. Nobody is asked for that."""
-    from node.session import own_key  # not above: most readings are of nothing marked
-
-    path = own_key(args)
+    path = session.own_key()
     if path is None or not path.exists() or read_owner(path).rank != "officer":
         return None
-    if getattr(args, "passphrase_fd", None) is not None:
-        return signer_of(args, path)[0]
-    found = at_hand(args, path)
+    if session.passphrase_fd is not None:
+        return session.signer(path)[0]
+    found = session.open_signer(path)
     return found[0] if found is not None else None
 
 
@@ -137,11 +127,11 @@ def tell_masked(rows: Iterable[Mapping[str, Any]]) -> None:
         note(_("marked, and shown without their content: {count}; --why TEXT shows it").format(count=count))
 
 
-def to_write(args: argparse.Namespace) -> dict[str, Value]:
+def to_write(session: Session) -> dict[str, Value]:
     """What to ask with for content that the next step rests on: the purpose that was given, else this very one."""
-    return purpose(args) or purpose(args, _("to write the next step on it"))
+    return session.purpose() or session.purpose(_("to write the next step on it"))
 
 
-def ask_to_write(args: argparse.Namespace, node: Node, op: str, **fields: Value) -> Value:
+def ask_to_write(session: Session, node: Node, op: str, **fields: Value) -> Value:
     """The node's answer about one record, with such content; signed by who writes, as every reading."""
-    return ask(args, node, op, {**fields, **to_write(args)})
+    return ask(session, node, op, {**fields, **to_write(session)})

@@ -1,11 +1,9 @@
 """Reading sealed entries with the officer's own key, in this process (`node/client/sealed_access.py`)."""
 
-import argparse
 import os
 import sys
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import partial
-from pathlib import Path
 from typing import cast
 
 from keys.entropy import system_entropy
@@ -23,9 +21,9 @@ from node.requests.masking import content_rows, hide, record_id_of
 from node.requests.one_event import InPlain, read_same
 from node.requests.reader_names import names_of, reader_text
 from node.requests.reading_journal import account_name
-from node.requests.sealed_index import Opened
 from node.requests.signed_reading import check_purpose
-from node.session import at_hand, home_of, misuse, own_key, passphrase, signer_of
+from node.session import Session
+from node.session.misuse import misuse
 from node.session.purpose import ask
 from protocol.body import Consultation, encode_consultation
 from protocol.codec import Value
@@ -36,43 +34,43 @@ from protocol.limits import CONSULTED_MAX
 from protocol.sealed_body import contents
 
 
-def open_mine(args: argparse.Namespace, sealed: Sealed, only: EntryId | None = None) -> Mine | None:
+def open_mine(session: Session, sealed: Sealed, only: EntryId | None = None) -> Mine | None:
     """What the officer's key opens; None where no key is named, or nothing is for it: then no passphrase is asked for.
 
     only: the entry that is wanted.
     """
-    path = own_key(args)
-    if path is None or (only is None and not isinstance(getattr(args, "key", None), Path) and not path.exists()):
+    path = session.own_key()
+    if path is None or (only is None and session.key_option is None and not path.exists()):
         return None
     owner = read_owner(path)
     here = sealed.for_key(owner.public) if owner.rank == "officer" else []
     if not here or (only is not None and all(item.entry.id != only for item in here)):
         return None
-    if at_hand(args, path) is None:
-        if getattr(args, "passphrase_fd", None) is None and not sys.stdin.isatty():
+    if session.open_signer(path) is None:
+        if session.passphrase_fd is None and not sys.stdin.isatty():
             told = _("sealed entries for {name}: {count}; to read them, give the passphrase with --passphrase-fd N")
             note(told.format(name=owner.name, count=len(here)))
             return None
         if only is None:
-            words = passphrase(args, _("{name} ({path}), or Enter to leave sealed entries closed").format(
+            words = session.passphrase(_("{name} ({path}), or Enter to leave sealed entries closed").format(
                 name=owner.name, path=path))  # fmt: skip
             if not words:
                 return None
-            args.unlocked[path] = load_key_file(path, words)
+            session.memory.unlocked[path] = load_key_file(path, words)
     close_to_others()  # from here on this process has plain text of it
-    return sealed.open(signer_of(args, path)[0])
+    return sealed.open(session.signer(path)[0])
 
 
-def help_newcomers(args: argparse.Namespace, node: Node, mine: Mine | None) -> None:
+def help_newcomers(session: Session, node: Node, mine: Mine | None) -> None:
     """Seal keys for those who lack them, such as a colleague who was certified today. Reading goes on in any case."""
-    path = own_key(args)
-    if mine is None or path is None or home_of(args).past is not None:
+    path = session.own_key()
+    if mine is None or path is None or session.home.past is not None:
         return
     held, ring = mine.sealed.held, mine.ring
     drafts = help_out(held, ring, lacks_now(held, ring), system_entropy)
     try:
         write(
-            node, signer_of(args, path)[0], path, "keys", [(one.kind, one.body, ()) for one in drafts],
+            node, session.signer(path)[0], path, "keys", [(one.kind, one.body, ()) for one in drafts],
             spaces=[one.space for one in drafts],
         )  # fmt: skip
     except HamkorError as error:
@@ -82,32 +80,33 @@ def help_newcomers(args: argparse.Namespace, node: Node, mine: Mine | None) -> N
 # -- answers ------------------------------------------------------------------------------------------
 
 
-def with_mine(args: argparse.Namespace, node: Node, request: Mapping[str, Value], answer: Value) -> Value:
+def with_mine(session: Session, node: Node, request: Mapping[str, Value], answer: Value) -> Value:
     """The node's answer with what the officer's key opens among it, and the node's does not."""
     asked = question(request, answer)
     if asked is None:
         return answer
     one = asked.get("prefix")
-    opened = _opened(args, node, EntryId(bytes.fromhex(one)) if isinstance(one, str) else None)
-    if opened is None:
+    mine = _opened(session, node, EntryId(bytes.fromhex(one)) if isinstance(one, str) else None)
+    if mine is None:
         return answer
-    opened.in_plain = partial(_in_plain, args, node, request)
+    opened = mine.opened
+    opened.in_plain = partial(_in_plain, session, node, request)
     unread = answer.get("sealed_unread") if isinstance(answer, dict) else None
     left = unread - len(opened.ledger.found()) if isinstance(unread, int) else 0
     both = joined(request, answer, {"answer": opened.answer({**asked, "why": "own"}), "unread": max(0, left)})
     rows = [row for row in content_rows(str(request["op"]), both) if row["marked"] and not row.get("masked")]
     own = [row for row in rows if opened.ledger.opened(bytes.fromhex(str(row.get("id") or row.get("record"))))]
-    note_or_hide(args, node, args.mine, request, own)
+    note_or_hide(session, node, mine, request, own)
     return both
 
 
 def _in_plain(
-    args: argparse.Namespace, node: Node, request: Mapping[str, Value], records: Collection[bytes], _marked: object
+    session: Session, node: Node, request: Mapping[str, Value], records: Collection[bytes], _marked: object
 ) -> InPlain:
     """What the node has in plain of events whose reports are sealed; of marked ones for the purpose of the request."""
     said = {name: request[name] for name in ("why", "command") if name in request}
     try:
-        found = ask(args, node, "same", {"records": [*sorted(records)], **said})
+        found = ask(session, node, "same", {"records": [*sorted(records)], **said})
     except UsageError:  # a node that was not started again since the upgrade
         return InPlain({}, {})
     rows = found.get("rows") if isinstance(found, dict) else None
@@ -115,47 +114,45 @@ def _in_plain(
 
 
 def note_or_hide(
-    args: argparse.Namespace, node: Node, mine: Mine, request: Mapping[str, Value], rows: Iterable[dict[str, Value]]
-) -> None:  # fmt: skip
+    session: Session, node: Node, mine: Mine, request: Mapping[str, Value], rows: Iterable[dict[str, Value]]
+) -> None:
     """Have what is marked among rows that the officer's own key opened written down, or without a purpose hide it."""
     marked = [row for row in rows if row["marked"]]
     if marked and request.get("why"):
         read = {record_id_of(row) for row in marked}
-        note_reading(args, node, mine, read, str(request["command"]), str(request["why"]))
+        note_reading(session, node, mine, read, str(request["command"]), str(request["why"]))
     else:
         for row in marked:
             hide(row)
 
 
-def _opened(args: argparse.Namespace, node: Node, only: EntryId | None) -> Opened | None:
+def _opened(session: Session, node: Node, only: EntryId | None) -> Mine | None:
     """What the officer's key opens and the node's does not, once for a command; None: nothing, or it stays closed."""
-    known: dict[EntryId | None, Opened | None] = args.__dict__.setdefault("opened", {})
+    known = session.memory.opened
     if only in known:
         return known[only]
     known[only] = None
-    path = own_key(args)
-    if path is None or not (path.exists() or isinstance(getattr(args, "key", None), Path)):
+    path = session.own_key()
+    if path is None or not (path.exists() or session.key_option is not None):
         return None
     owner = read_owner(path)
     found = node.ask("unread_for", key=owner.public) if owner.rank == "officer" else None
     arrivals = found.get("arrivals") if isinstance(found, dict) else None
     if not isinstance(arrivals, list) or not arrivals:
         return None
-    args.__dict__.setdefault("passphrase_fd", None)  # some commands have no such option
-    mine = open_mine(args, fetch(home_of(args), node, cast("list[int]", arrivals)), only)
+    mine = open_mine(session, fetch(session.home, node, cast("list[int]", arrivals)), only)
     if mine is not None:
         if only is not None and mine.opened.ledger.entry(only) is None and mine.reads(only):
             note(_("you are among its readers, and the key to it has not come yet: another reader's program gives it"))
-        help_newcomers(args, node, mine)
-        args.mine = mine
-        known[only] = mine.opened
+        help_newcomers(session, node, mine)
+        known[only] = mine
     return known[only]
 
 
-def sealed_target(args: argparse.Namespace, node: Node, known: str) -> tuple[Value, Mine, Definition]:
+def sealed_target(session: Session, node: Node, known: str) -> tuple[Value, Mine, Definition]:
     """What a step needs to know of a sealed record (`Desk.record`), and for whom it is sealed. Raises LocalError."""
-    sealed = fetch(home_of(args), node)
-    mine = open_mine(args, sealed, EntryId(bytes.fromhex(known)))
+    sealed = fetch(session.home, node)
+    mine = open_mine(session, sealed, EntryId(bytes.fromhex(known)))
     found = mine.desk.look_up({"op": "record", "prefix": known}) if mine is not None else None
     if mine is None or not isinstance(found, dict):
         raise closed(known)
@@ -183,26 +180,28 @@ def told_readers(sealed: Sealed, definition: Definition) -> str:
     return "; ".join(parts)
 
 
-def seal(
-    args: argparse.Namespace, node: Node, mine: Mine, where: Definition, drafts: Sequence[Draft]
-) -> list[EntryId]:  # fmt: skip
+def seal(session: Session, node: Node, mine: Mine, where: Definition, drafts: Sequence[Draft]) -> list[EntryId]:
     """Seal entries for the readers of a compartment, sign them and hand them in; returns their ids."""
-    path = own_key(args)
+    path = session.own_key()
     assert path is not None, "whoever writes has named a key"
     try:
         pen = prepare(mine.sealed.held, mine.ring, where, system_entropy)
     except NoWriterError:
         raise LocalError(_("you are none of those who can read this, so you cannot write there")) from None
     signed = [*pen.drafts, *(pen.seal(contents(kind, refs, body)) for kind, body, refs in drafts)]
-    ids = write(
-        node, signer_of(args, path)[0], path, "sealed", [(one.kind, one.body, ()) for one in signed],
-        clock_is_right=getattr(args, "clock_is_right", False), spaces=[one.space for one in signed],
-    )  # fmt: skip
+    ids = session.sign(
+        node,
+        session.signer(path)[0],
+        path,
+        "sealed",
+        [(one.kind, one.body, ()) for one in signed],
+        spaces=[one.space for one in signed],
+    )
     return ids[len(pen.drafts) :]
 
 
 def note_reading(
-    args: argparse.Namespace, node: Node, mine: Mine, records: Collection[EntryId], command: str, why: str
+    session: Session, node: Node, mine: Mine, records: Collection[EntryId], command: str, why: str
 ) -> None:
     """Write down that the officer reads marked records which their own key opens: for those who can read them, too.
 
@@ -220,4 +219,4 @@ def note_reading(
             read = Consultation(part, command, mine.ring.public, account_name(os.getuid()), why)
             with misuse():
                 bodies.append(encode_consultation(read))
-        seal(args, node, mine, mine.sealed.held.definitions[space], [("consultation", body, ()) for body in bodies])
+        seal(session, node, mine, mine.sealed.held.definitions[space], [("consultation", body, ()) for body in bodies])

@@ -3,7 +3,6 @@
 The key is open (`hamkor unlock`), or its passphrase was given: nobody is asked for it while things come.
 """
 
-import argparse
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any, cast
 
@@ -16,16 +15,16 @@ from node.client.sealed_access import Mine, fetch
 from node.requests.desk import LIMIT_MAX
 from node.requests.join import joined
 from node.requests.sealed_index import Opened
-from node.session import home_of
+from node.session import Session
 from node.session.sealed import note_or_hide
 from protocol.codec import Value
 
 
 def following(
-    args: argparse.Namespace, node: Node, signer: SigningKey, asked: Mapping[str, Value], told: Iterable[Value]
-) -> Iterator[Value]:  # fmt: skip
+    session: Session, node: Node, signer: SigningKey, asked: Mapping[str, Value], told: Iterable[Value]
+) -> Iterator[Value]:
     """What a node tells as it comes, with what only this key opens. asked: "op", and what the node was asked with."""
-    own = _Own(args, node, signer, asked)
+    own = _Own(session, node, signer, asked)
     for item in told:
         match item:
             case {"unread": list() as arrivals}:
@@ -39,10 +38,8 @@ def following(
 class _Own:
     """What was opened so far."""
 
-    def __init__(
-        self, args: argparse.Namespace, node: Node, signer: SigningKey, asked: Mapping[str, Value]
-    ) -> None:  # fmt: skip
-        self._args = args
+    def __init__(self, session: Session, node: Node, signer: SigningKey, asked: Mapping[str, Value]) -> None:
+        self._session = session
         self._node = node
         self._signer = signer
         self._asked = asked
@@ -69,7 +66,7 @@ class _Own:
 
     def _told(self, rows: list[dict[str, Value]]) -> Iterator[Value]:
         if self._mine is not None:
-            note_or_hide(self._args, self._node, self._mine, self._asked, [row for row in rows if "marked" in row])
+            note_or_hide(self._session, self._node, self._mine, self._asked, [row for row in rows if "marked" in row])
         yield from rows
 
     def _answer(self, question: Mapping[str, Value]) -> dict[str, Value]:
@@ -86,7 +83,7 @@ class _Own:
 
     def _take(self, arrivals: Collection[int]) -> int:
         """Open these, too; returns how many were open before."""
-        sealed = fetch(home_of(self._args), self._node, sorted(arrivals))
+        sealed = fetch(self._session.home, self._node, sorted(arrivals))
         authority, ring = sealed.held.people.authority, Ring(self._signer)
         opened = self._opened or Opened(InMemory(sealed.charter_file, sealed.charter, authority))
         self._mine, self._opened = Mine(sealed, ring), opened

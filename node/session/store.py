@@ -12,7 +12,7 @@ from node.client.direct import check_network
 from node.home import Home
 from node.i18n import _, spoken
 from node.render import note
-from node.session import check_own, check_target
+from node.session.files import check_own, check_target
 from node.session.settled_store import settled_view
 from protocol.bundle import BundleWriter
 from protocol.frame import encode_frame

@@ -10,7 +10,7 @@ from keys.errors import FormatError, KeyFileError, MarkError, NetworkMismatchErr
 from keys.keyfile import load_key_file
 from keys.mark import Mark
 from keys.signing import PublicKey
-from node.commands.running.bundles import read_heads
+from node.commands.running.heads import read_heads
 from protocol.sealed_file import open_piece
 from protocol.vectors import make_vectors
 from protocol.vectors.vector_cast import NETWORK, OFFICER

@@ -31,7 +31,7 @@ from keys.signing import PublicKey
 from ledger.audit.resume_file import read_journal
 from ledger.entries.ledger import Ledger, create
 from ledger.search.projection import Projection
-from node.commands.running.bundles import HEADS_BYTES_MAX, read_heads
+from node.commands.running.heads import HEADS_BYTES_MAX, read_heads
 from node.daemon.control import REQUEST_BYTES_MAX, Request, _read
 from node.requests.desk import Desk
 from node.submit import pending_runs, read_run

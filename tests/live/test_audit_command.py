@@ -236,7 +236,7 @@ def test_interrupted_audit_says_how_to_go_on_and_goes_on(folder: Path, capsys: p
 
 STOPPED = f"""
 import os, signal, sys
-import node.commands.auditor as auditor
+import node.commands.checking.audit as auditor
 from node.cli import main
 told = auditor._Work._tell
 def tell(work, entries, part):

@@ -185,14 +185,14 @@ def test_no_guess_about_a_marked_record_is_answered(marked: Marked, true: str, f
 # -- commands -----------------------------------------------------------------------------------------
 
 
-def commands(parser: argparse.ArgumentParser, name: str = "") -> Iterator[tuple[str, str]]:
-    """(words, what runs) of every command that a parser knows."""
+def commands(parser: argparse.ArgumentParser, name: str = "") -> Iterator[tuple[str, argparse.ArgumentParser]]:
+    """(words, parser) of every command that a parser knows."""
     for action in parser._actions:
         if isinstance(action, argparse._SubParsersAction):
             for word, inner in action.choices.items():
                 yield from commands(inner, f"{name} {word}".strip())
             return
-    yield name, str(parser.get_default("run"))
+    yield name, parser
 
 
 MAKING = {  # commands that make or check files of keys, acts and charters: no record is near them
@@ -264,21 +264,11 @@ def test_no_command_tells_what_marked_records_say(
     known = dict(commands(build_parser()))
     typed = ways(marked, tmp_path)
     assert typed.keys() | MAKING | AT_A_RUNNING_NODE == known.keys(), "a command that is not tried here"
-    assert set(known.values()) >= BESIDE.keys()
+    assert known.keys() >= {place.partition(":")[2].replace("_", "-") for place in BESIDE}
     for command, each in typed.items():
         for words in each:
-            signs = known[command].startswith(
-                (
-                    "writing",
-                    "workflows",
-                    "records.attachments:attach",
-                    "import_export.report:import",
-                    "questions",
-                    "fixing",
-                    "everyday",
-                )
-            )
-            by = 0 if signs and "list" not in command and "due" not in command else None
+            signs = "--clock-is-right" in known[command].format_usage()
+            by = 0 if signs and "erase" not in command else None
             _, out, err = marked.office.run(0, *command.split(" "), *words, by=by)
             told = (
                 out + err + "".join(path.read_text(errors="replace") for path in tmp_path.iterdir() if path.is_file())

@@ -3,7 +3,6 @@
 import io
 import re
 import sys
-from argparse import Namespace
 from contextlib import closing
 
 import pytest
@@ -14,6 +13,7 @@ from ledger.storage.lmdb_store import open_lmdb
 from node.cli import main
 from node.commands.records.already_known import known
 from node.i18n import LANGUAGES, use
+from node.session import Session
 from protocol.body import encode_record, encode_step
 from tests.cluster import CHEAP, Cluster, sign_run
 from tests.ledgers import ids_of
@@ -151,7 +151,7 @@ def test_plate_is_known_in_one_command_and_never_cut(look):
 
 
 def test_who_writes_hears_what_is_known_and_to_whom(desk):
-    told = known(Namespace(home=desk.home.path, why="", key=None), "plate", PLATE)
+    told = known(Session(home_option=desk.home.path), "plate", PLATE)
     assert re.fullmatch(rf"{PLATE}: KNOWN: 1 alert .*\(unit-[01], unit-[01]\)", told), told
 
 
@@ -185,7 +185,7 @@ def test_word_one_letter_off_a_command_is_asked_about(look):
         (("find", "type:siezure"), "the nearest is type:seizure"),
         (("find", "region:UZ-SX"), "UZ-SU"),
         (("find", "substance:heorin"), "the nearest is substance:heroin"),
-        (("find", "membership.agency:scd"), "the nearest is agency:scc"),
+        (("find", "agency:scd"), "the nearest is agency:scc"),
         (("find", "unit:unit-11"), "the nearest is unit:unit-1"),
     ],
     ids=str,

@@ -5,7 +5,6 @@ Officers 0 and 2 are of mia at unit-0, officers 1 and 3 of scc at unit-1.
 
 import json
 import os
-from argparse import Namespace
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from itertools import islice
@@ -19,6 +18,7 @@ from keys.keyfile import KeyOwner, create_key_file, read_owner
 from keys.signing import PublicKey
 from node.client import Node as AnyNode
 from node.client import open_node
+from node.session import Session
 from node.session.answers import open_reading
 from node.submit import run_request
 from protocol.acts import Act, Certify, Revoke, encode_act
@@ -141,7 +141,7 @@ def reading_at(office: Office, at: int, by: int) -> Iterator[AnyNode]:
     os.close(writing)
     home, key = office.nodes[at].home.path, office.keys[by]
     try:
-        with open_reading(Namespace(home=home, key=key, passphrase_fd=reading, typed="t", why=None)) as node:
+        with open_reading(Session(command="t", home_option=home, key_option=key, passphrase_fd=reading)) as node:
             yield node
     finally:
         os.close(reading)

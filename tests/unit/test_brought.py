@@ -12,7 +12,7 @@ from keys.signing import SigningKey
 from node.commands.import_export import column_formats as columns
 from node.commands.import_export import import_rows as importing
 from node.commands.import_export.column_maps import parse_map, written_map
-from node.commands.import_export.import_file import _header
+from node.commands.import_export.import_ import _header
 from node.commands.import_export.own_exports import exported_objects, exported_rows, with_records
 from node.commands.import_export.propose_map import likeliest
 from node.commands.import_export.sheet import sheet_of

@@ -1,6 +1,5 @@
 """What an officer types or hands in as JSON, and the fields that it becomes."""
 
-import argparse
 import io
 import json
 import sys
@@ -26,8 +25,7 @@ def read(
     """The fields of each record that `hamkor add` would write."""
     if monkeypatch is not None:
         monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(io.BytesIO(stdin.encode())))
-    args = argparse.Namespace(fields=words, file=file)
-    found = given_fields(args, empty=empty)
+    found = given_fields(fields=words, file=file, empty=empty)
     return [parse_record(encode_record("seizure", fields)).fields for _where, fields in found]
 
 
@@ -175,10 +173,10 @@ def test_type_that_is_no_lower_case_word_is_misuse(capsys: pytest.CaptureFixture
 
 
 def test_options_may_stand_among_the_fields() -> None:
-    from node.cli import _parse
+    from node.cli.parser import parse
 
-    args = _parse(["add", "seizure", "--key", "k", "a=1", "--json", "b=2"])
+    args = parse(["add", "seizure", "--key", "k", "a=1", "--json", "b=2"])
     assert (args.fields, args.key, args.json) == (["a=1", "b=2"], Path("k"), True)
-    args = _parse(["certify", "a.card", "--key", "k", "b.card"])
+    args = parse(["certify", "a.card", "--key", "k", "b.card"])
     assert args.cards == [Path("a.card"), Path("b.card")]
     assert build_parser().parse_args(["find", "a", "b"]).words == ["a", "b"]

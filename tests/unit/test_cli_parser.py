@@ -1,18 +1,21 @@
 """The words of the command line: help, misuse, and how little is loaded to show them."""
 
 import argparse
+import dataclasses
+import re
 import shutil
 import subprocess
 import sys
 import time
 from collections.abc import Iterator
-from importlib import import_module
 from pathlib import Path
 
 import pytest
 
-from node.cli import EXTRAS, _chosen, build_parser, main, names_of
+from node.cli import main, table
 from node.cli.front import near
+from node.cli.parser import build_parser, command_in, names_of
+from node.cli.table import EXTRAS
 from node.i18n import LANGUAGES
 
 ROOT = Path(__file__).parents[2]
@@ -64,10 +67,23 @@ def test_each_command_that_prints_has_json(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", COMMANDS)
-def test_each_command_has_a_function(name: str) -> None:
-    run = COMMANDS[name].get_default("run")
-    module, _, function = str(run).partition(":")
-    assert callable(run) or callable(getattr(import_module(f"node.commands.{module}"), function))
+def test_each_command_declares_the_options_that_its_function_takes(name: str) -> None:
+    parser = COMMANDS[name]
+    declared = {action.dest for action in parser._actions} | set(parser._defaults)
+    for option in parser.get_default("run").options:
+        if option.default is option.empty and not dataclasses.is_dataclass(option.annotation):
+            assert option.name.removesuffix("_") in declared
+
+
+def test_each_command_is_the_file_of_its_name() -> None:
+    for name, row in table.COMMANDS.items():
+        assert name in EXTRAS or row.module.partition(".")[2].removesuffix("_") == name.replace("-", "_")
+
+
+def test_no_command_handles_parsed_arguments_or_decides_by_a_translated_word() -> None:
+    for room in ("commands", "session"):
+        for path in (ROOT / "node" / room).rglob("*.py"):
+            assert not re.search(r"Namespace|== _\(", path.read_text()), path
 
 
 @pytest.mark.parametrize("name", COMMANDS)
@@ -116,7 +132,7 @@ def test_help_of_a_command_is_its_parsers(capsys: pytest.CaptureFixture[str]) ->
 
 def test_only_the_parser_that_is_needed_is_built() -> None:
     parser = build_parser(["find", "x"], whole=False)
-    assert parser.parse_args(["find", "x"]).run == "records.read:find"
+    assert parser.parse_args(["find", "x"]).run.function.__module__ == "node.commands.records.find"
     assert set(names_of(parser)) == set(names_of(build_parser()))
     assert all(names_of(build_parser()).values())
 
@@ -136,15 +152,15 @@ def test_one_letter_off_a_command_is_near_it(word: str, names: list[str]) -> Non
     [(["demo"], "demo"), (["--home", "demo", "status"], "status"), (["find", "demo"], "find"), (["--version"], None)],
 )
 def test_extra_command_is_loaded_only_when_it_is_the_command(words: list[str], chosen: str | None) -> None:
-    assert _chosen(words) == chosen
+    assert command_in(words) == chosen
 
 
 def test_fault_of_the_program_is_one_sentence_without_a_traceback(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    from node.commands.running import node as steward
+    from node.commands.running import status as steward
 
-    def broken(_: argparse.Namespace) -> int:
+    def broken() -> int:
         raise ZeroDivisionError("one\x1b[31m\ntwo")
 
     monkeypatch.delenv("HAMKOR_DEBUG", raising=False)
@@ -160,9 +176,9 @@ def test_fault_of_the_program_is_one_sentence_without_a_traceback(
 
 
 def test_interrupt_is_exit_130(monkeypatch: pytest.MonkeyPatch) -> None:
-    from node.commands.running import node as steward
+    from node.commands.running import status as steward
 
-    def interrupted(_: argparse.Namespace) -> int:
+    def interrupted() -> int:
         raise KeyboardInterrupt
 
     monkeypatch.setattr(steward, "status", interrupted)

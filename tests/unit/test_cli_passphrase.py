@@ -1,6 +1,5 @@
 """Where a passphrase comes from: a prompt or a descriptor, never an argument."""
 
-import argparse
 import getpass
 import os
 import sys
@@ -9,12 +8,12 @@ from collections.abc import Iterator
 import pytest
 
 from keys.errors import KeyFileError, UsageError
-from node.session import passphrase
+from node.session import Session
 
 
 def ask(descriptor: int | None = None, *, new: bool = False) -> bytes:
     """What the commands call."""
-    return passphrase(argparse.Namespace(passphrase_fd=descriptor), "Z. Tosheva", new=new)
+    return Session(passphrase_fd=descriptor).passphrase("Z. Tosheva", new=new)
 
 
 @pytest.fixture

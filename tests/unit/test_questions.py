@@ -1,6 +1,5 @@
 """Writing question by question: what is typed becomes the record, and none of it is lost before it is sent."""
 
-import argparse
 import json
 import sys
 from pathlib import Path
@@ -11,8 +10,9 @@ from keys.errors import BusyError
 from keys.keyfile import KeyOwner, create_key_file
 from keys.signing import SigningKey
 from node.cli import main
+from node.commands.records import add, new
 from node.commands.records import questionnaire as questions
-from node.commands.records import write as writing
+from node.session import Session
 from node.session import prompt as asking
 from node.session.editor import Typed
 from tests.cluster import CHEAP
@@ -36,13 +36,14 @@ class Desk:
         self.prompts: list[tuple[str, str]] = []
         self.sent: list[dict] = []
         self.refuse = False
-        for module in (questions, asking):
+        for module in (questions, new, asking):
             monkeypatch.setattr(module, "line", self.line)
+        for module in (new, asking):
             monkeypatch.setattr(module, "can_ask", lambda: True)
         monkeypatch.setattr(questions, "known", lambda *_: "")
         monkeypatch.setattr(questions, "_offered", lambda *_: {})
-        monkeypatch.setattr(questions, "whole_ids", lambda _args, _type, fields: fields)
-        monkeypatch.setattr(questions, "write_records", self.write)
+        monkeypatch.setattr(new, "whole_ids", lambda _args, _type, fields: fields)
+        monkeypatch.setattr(new, "write_records", self.write)
 
     def line(self, prompt: str, typed: str = "") -> str:
         self.prompts.append((prompt, typed))
@@ -51,7 +52,7 @@ class Desk:
         said = self.typed.pop(0)
         return typed if said == "KEEP" else said
 
-    def write(self, _args, _type, records):
+    def write(self, _args, _type, records, readers):
         if self.refuse:
             raise BusyError("the node does not answer")
         self.sent += [fields for fields, _draft in records]
@@ -59,9 +60,7 @@ class Desk:
 
     def run(self, *typed: str, kind: str = "seizure", fields: tuple[str, ...] = ()) -> int:
         self.typed = list(typed)
-        return questions.new(argparse.Namespace(
-            type=kind, fields=list(fields), key=self.key, photo=[], yes=False, json=False, typed=kind, home=None,
-        ))  # fmt: skip
+        return new.new(Session(command=kind, key_option=self.key), type_=kind, fields=list(fields), photo=[])
 
     @property
     def drafts(self) -> Path:
@@ -186,7 +185,7 @@ def test_editor_comes_back_with_the_mistake_marked(desk, monkeypatch, tmp_path):
     monkeypatch.setattr(Typed, "edit", lambda _self, before: edit(before))
     monkeypatch.setattr(sys.stdin, "isatty", lambda: True, raising=False)
     owner = KeyOwner(SigningKey.from_seed(bytes(32)).public, "officer", "Tosheva", "scc", "imt-4")
-    assert writing._edited("case", {"title": ""}, owner, Typed(tmp_path / "case")) == {"title": "Termiz"}
+    assert add._edited("case", {"title": ""}, owner, Typed(tmp_path / "case")) == {"title": "Termiz"}
     assert "not JSON" in seen[1]
     assert '"title": "Termiz",}' in seen[1]
     assert ">>> deadline" in seen[2]

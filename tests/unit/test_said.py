@@ -3,8 +3,9 @@
 import pytest
 
 from keys.errors import UsageError
-from node.commands.records.parse_words import item_of, item_text, place_of, plate_of, readings, time_of
+from node.commands.records.parse_words import item_of, place_of, plate_of, readings, time_of
 from node.i18n import use
+from node.values import item_text
 
 NOW = 1_797_600_000_000  # 2026-12-18 18:20 in Uzbekistan
 

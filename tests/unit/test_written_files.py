@@ -12,7 +12,7 @@ from keys.files import create_file, replace_file, written_file
 from keys.keyfile import KdfCost, KeyOwner, create_key_file, load_key_file
 from keys.signing import SigningKey
 from node.home import SETTINGS, Settings, create_home
-from node.session import write_key
+from node.session.files import write_key
 from protocol.card import Card
 
 CHEAP = KdfCost(1, 8192)

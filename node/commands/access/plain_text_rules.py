@@ -1,18 +1,16 @@
 """What may be written in plain, where every agency reads it, and what is sealed (`sealing.py`) or refused."""
 
-import argparse
 from collections.abc import Mapping
-from contextlib import suppress
-from typing import Final
+from typing import TYPE_CHECKING, Final, TypeAlias
 
 from keys.errors import UsageError
-from keys.files import owned_file
-from keys.signing import PublicKey
-from node.home import Home
 from node.i18n import _
-from node.render import note
 from protocol.codec import Value
 
+if TYPE_CHECKING:
+    from protocol.compartment import Definition
+
+Readers: TypeAlias = "list[str] | Definition | None"  # names as typed after --to, or the readers of an earlier record
 _NEVER_PLAIN: Final = ("RED", "AMBER+STRICT")
 
 
@@ -23,9 +21,9 @@ def never_plain(fields: Mapping[str, Value]) -> str:
     return tlp if isinstance(tlp, str) and tlp in _NEVER_PLAIN else ""
 
 
-def is_sealed(args: argparse.Namespace, fields: Mapping[str, Value]) -> bool:
+def is_sealed(fields: Mapping[str, Value], *, readers: Readers = None) -> bool:
     """Whether a new record with these fields is to be sealed."""
-    return bool(getattr(args, "readers", None) or never_plain(fields))
+    return bool(readers or never_plain(fields))
 
 
 def refuse_mark(before: Mapping[str, Value], changed: Mapping[str, Value]) -> None:
@@ -42,18 +40,3 @@ def refuse_editor(*, sealed: bool) -> None:
     """Raise UsageError where what is sealed would be handed to an editor."""
     if sealed:
         raise UsageError(_("an editor would leave in plain on the disk what is sealed: give the words without --edit"))
-
-
-def tell_plain(home: Home, officer: PublicKey) -> None:
-    """Tell an officer, once at each machine, who reads what is written in plain: before it is signed."""
-    known = ""
-    with suppress(OSError):
-        known = home.told_path.read_text(encoding="ascii", errors="replace")
-    if officer.hex() in known.split():
-        return
-    note(_("what you write is in plain: every agency of this network can read it, and keeps it. For some only:"
-           " hamkor add --to, rfi new --sealed, alert send --sealed"))  # fmt: skip
-    with suppress(OSError):  # then it is told again
-        owned_file(home.told_path)
-        with home.told_path.open("a", encoding="ascii") as file:
-            file.write(f"{officer.hex()}\n")

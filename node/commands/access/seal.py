@@ -3,7 +3,6 @@
 Sealed and signed in this process; the node is handed nothing else. Who reads is worked out from what it has heard.
 """
 
-import argparse
 import sys
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
@@ -16,13 +15,13 @@ from ledger.authority.units import owner_of
 from ledger.compartments.people import People
 from ledger.compartments.scope import compartment
 from ledger.compartments.teams import agencies
-from node.client import Node, open_node
+from node.client import Node
 from node.client.sealed_access import Sealed, fetch, team_words
-from node.commands.access.plain_text_rules import never_plain
+from node.commands.access.plain_text_rules import Readers, never_plain
 from node.i18n import _
 from node.render import note
 from node.requests.reader_names import reader_text
-from node.session import home_of, own_key, signer_of
+from node.session import Session
 from node.session.answers import answer_rows
 from node.session.prompt import confirmed
 from node.session.sealed import seal, told_readers
@@ -32,45 +31,43 @@ from protocol.entry import EntryId
 from protocol.frame import Draft
 
 _TOLD: Final = frozenset({"alert", "evidence", "operation", "rfi", "sop"})  # types that are there for others to see
-
-
 # -- new records --------------------------------------------------------------------------------------
 
 
 def write_sealed(
-    args: argparse.Namespace, type_name: str, records: Sequence[tuple[Mapping[str, Value], Draft]]
-) -> list[EntryId]:  # fmt: skip
+    session: Session, type_name: str, records: Sequence[tuple[Mapping[str, Value], Draft]], *, readers: Readers = None
+) -> list[EntryId]:
     """Write new records, each sealed for those whom `--to` names, or its handling; returns their ids.
 
     Raises UsageError before anything is signed where nobody can be found by a name, or who reads is not confirmed.
     """
-    path = own_key(args)
+    path = session.own_key()
     assert path is not None, "whoever writes has named a key"
-    signer, _owner = signer_of(args, path)
-    with open_node(home_of(args)) as node:
+    signer, _owner = session.signer(path)
+    with session.node() as node:
         node.ask("prepare", key=signer.public, kind="sealed")  # who may not write is told so at once
-        sealed = fetch(home_of(args), node)
+        sealed = fetch(session.home, node)
         who = replace(sealed.held.people, teams=agencies(team_words(sealed, node, signer.public)))
         groups: dict[Definition, list[int]] = {}
         for number, (fields, _draft) in enumerate(records):
-            where = _readers_for(args, who, signer.public, type_name, fields)
+            where = _readers_for(who, signer.public, type_name, fields, readers=readers)
             groups.setdefault(where, []).append(number)
         for found in groups:
             _tell_who_cannot(node, sealed, found)
-            _confirm(args, sealed, found, signer.public)
+            _confirm(session, sealed, found, signer.public, readers=readers)
         ids: dict[int, EntryId] = {}
         for found, numbers in groups.items():
-            known = seal(args, node, sealed.open(signer), found, [records[number][1] for number in numbers])
+            known = seal(session, node, sealed.open(signer), found, [records[number][1] for number in numbers])
             ids |= dict(zip(numbers, known, strict=True))
-            sealed = fetch(home_of(args), node) if len(groups) > 1 else sealed  # with the keys that were just made
+            sealed = fetch(session.home, node) if len(groups) > 1 else sealed  # with the keys that were just made
     return [ids[number] for number in range(len(records))]
 
 
 def _readers_for(
-    args: argparse.Namespace, who: People, key: PublicKey, type_name: str, fields: Mapping[str, Value]
+    who: People, key: PublicKey, type_name: str, fields: Mapping[str, Value], *, readers: Readers = None
 ) -> Definition:
     """For whom a record is sealed."""
-    given = getattr(args, "readers", None) or ()
+    given = readers or ()
     if isinstance(given, Definition):
         return given
     standing, agency = who.authority.of(key), who.agency(key)
@@ -90,8 +87,8 @@ def _readers_for(
         handling = fields["handling"]
         recipients = handling.get("recipients") if isinstance(handling, dict) else None
         named = [str(word) for word in recipients] if isinstance(recipients, list) else []
-    readers = [reader for word in named for reader in readers_named(who, word)]
-    return definition([me if tlp == "RED" else circles[0], *readers])
+    others = [reader for word in named for reader in readers_named(who, word)]
+    return definition([me if tlp == "RED" else circles[0], *others])
 
 
 def _words(who: People, given: str) -> list[str]:
@@ -171,13 +168,13 @@ def _tell_who_cannot(node: Node, sealed: Sealed, found: Definition) -> None:
         note(_("nodes whose program cannot read it yet, until it is upgraded: {names}").format(names=", ".join(names)))
 
 
-def _confirm(args: argparse.Namespace, sealed: Sealed, found: Definition, key: PublicKey) -> None:
+def _confirm(session: Session, sealed: Sealed, found: Definition, key: PublicKey, *, readers: Readers = None) -> None:
     """Say who will read, and have it confirmed; not again where the writer named the same readers before."""
-    space, named = found.space(sealed.held.network_id), getattr(args, "readers", None)
+    space, named = found.space(sealed.held.network_id), readers
     if named and any(item.entry.key == key and item.entry.space == space for item in sealed.entries):
         return
     note(_("who will be able to read it: {readers}").format(readers=told_readers(sealed, found)))
-    if not isinstance(named, list) or not named or args.yes:
+    if not isinstance(named, list) or not named or session.yes:
         return
-    if not sys.stdin.isatty() or not confirmed(args):
+    if not sys.stdin.isatty() or not confirmed(yes=session.yes):
         raise UsageError(_("nothing was written: these readers are confirmed once, by answering or with --yes"))

@@ -1,14 +1,15 @@
-"""What was known: reading commands on exactly what a node held at one of its checkpoints.
+"""`hamkor as-of`: what a node held when it signed a checkpoint: find, show, history, stats, log.
 
 The entries of the checkpoint's state are copied into a small home of their own, `as-of/CHECKPOINT` in this node's home,
 and the command runs there. The newest few copies are kept; all may be deleted at any time.
 """
 
-import argparse
 import fcntl
 import os
+from argparse import REMAINDER
 from collections.abc import Iterator, Sequence
 from contextlib import closing, contextmanager
+from dataclasses import replace
 from pathlib import Path
 from shutil import rmtree
 from typing import Final
@@ -23,38 +24,50 @@ from ledger.entries.ledger import Ledger, create
 from ledger.records.view import author_view, short_id
 from ledger.search.moments import span
 from ledger.search.projection import Projection
+from node.cli.adapter import session_of
+from node.cli.arguments import Parser, runs
+from node.cli.dispatch import dispatch
+from node.cli.parser import parse
 from node.clock import wall_ms
-from node.commands.import_export.report import progress
 from node.home import Home, Past, Settings, create_home
 from node.i18n import _
+from node.progress import progress
 from node.render import note, print_json, say, table, when
-from node.session import home_of
+from node.session import Session
 from node.session.store import open_reader
 
 _KEPT: Final = 4  # copies
-_READING: Final = (
-    "records.read:find",
-    "records.read:show",
-    "records.read:history",
-    "records.read:stats",
-    "records.read:log",
-)
+_READING: Final = ("find", "show", "history", "stats", "log")
 _DIGITS_MIN: Final = 7  # of a checkpoint's id, where a time might be meant
 
 
-def as_of(args: argparse.Namespace) -> int:
+def declare(parser: Parser) -> None:
+    """The arguments of `as-of`."""
+    runs(parser, as_of, "hamkor as-of imt-4 2026-03-14T22:40 find geroin")
+    parser.add_argument("node", metavar="NODE_OR_UNIT", help=_("whose checkpoints; a key's first digits will do"))
+    parser.add_argument(
+        "moment", metavar="TIME_OR_CHECKPOINT",
+        help=_("its last checkpoint by then, by its clock (2026-03-14, 2026-03-14T22:40, 7d), or a checkpoint's id"),
+    )  # fmt: skip
+    parser.add_argument("words", nargs=REMAINDER, metavar="COMMAND", help=_("what to ask then, as it is typed"))
+
+
+def as_of(session: Session, *, node: str, moment: str, words: list[str]) -> int:
     """`as-of`: exit 1 where that cannot be shown, else as the command that is run."""
-    inner = _inner(args)
-    home = home_of(args)
+    inner = parse(words)
+    if inner.typed not in _READING or getattr(inner, "follow", False):
+        raise UsageError(_("as-of is followed by find, show, history, stats or log, and what belongs to that"))
+    as_json = inner.json or session.json
+    home = session.home
     with open_reader(home) as ledger:
-        node = _node_named(ledger, args.node, as_json=inner.json)
-        if node is None:
+        attester = _node_named(ledger, node, as_json=as_json)
+        if attester is None:
             return 2
-        stated = _stated(ledger, node, args.moment)
+        stated = _stated(ledger, attester, moment)
         if stated is None:
-            note(_("{name} has no checkpoint here of that time or before").format(name=node.name))
+            note(_("{name} has no checkpoint here of that time or before").format(name=attester.name))
             return 1
-        header = _header(ledger, node, stated)
+        header = _header(ledger, attester, stated)
         with ledger.storage.read() as reader:
             missing = lacking(reader, stated.state)
         if missing:
@@ -66,21 +79,12 @@ def as_of(args: argparse.Namespace) -> int:
         note(_(
             "the copy does not add up to the root that {name} attested: its word is false, or what it held and did not"
             " count decided there what counts; hamkor audit tells"
-        ).format(name=node.name))  # fmt: skip
+        ).format(name=attester.name))  # fmt: skip
         return 1
-    programs = inner.json or getattr(inner, "format", "text") != "text"
+    programs = as_json or getattr(inner, "format", "text") != "text"
     (note if programs else say)(header)
-    inner.past = Home(path, past=Past(home.path, stated.time_ms))
-    return int(args.call(inner))
-
-
-def _inner(args: argparse.Namespace) -> argparse.Namespace:
-    """The command to run, as it was typed. Raises UsageError on one that does not only read."""
-    inner: argparse.Namespace = args.parse(args.words)
-    if inner.run not in _READING or getattr(inner, "follow", False):
-        raise UsageError(_("as-of is followed by find, show, history, stats or log, and what belongs to that"))
-    inner.typed, inner.json = f"as-of {inner.typed}", inner.json or args.json
-    return inner
+    past = Home(path, past=Past(home.path, stated.time_ms))
+    return dispatch(inner, replace(session_of(inner), command=f"as-of {inner.typed}", json=as_json, past=past))
 
 
 # -- whose, and when ------------------------------------------------------------------------------

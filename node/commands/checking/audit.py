@@ -1,8 +1,6 @@
-"""Checking: what an auditor does, who trusts the charter and nothing else."""
+"""`hamkor audit`: check every signature chain, trusting only the charter."""
 
-import argparse
 import subprocess
-import sys
 from collections.abc import Sequence
 from contextlib import ExitStack, suppress
 from dataclasses import replace
@@ -28,13 +26,16 @@ from ledger.storage.layout import FORMAT, FORMAT_ERASED
 from ledger.storage.lmdb_store import open_lmdb, was_copied_open
 from node.bundle_import import DAMAGED
 from node.children import python
+from node.cli.arguments import Parser, add_passphrase, list_of, runs
 from node.commands.checking.worker_processes import on_all_cores
 from node.home import SETTINGS, Home
 from node.i18n import _, noted, spoken
 from node.pages.audit_page import audit_csv, audit_page, print_audit
-from node.render import fit, note, print_json, room
-from node.session import read_file, unlock, write_new
-from node.session.received import handed
+from node.progress import ProgressBar
+from node.render import note, print_json
+from node.session import Session
+from node.session.files import write_new
+from node.session.received import handed, read_file
 from node.session.settled_store import settled_view
 from protocol.bundle import is_bundle, is_damaged
 from protocol.charter import Charter, decode_charter_file, verify_charter
@@ -42,40 +43,64 @@ from protocol.checkpoint import NOTE_BYTES_MAX, read_note
 
 UNREADABLE: Final = 2
 INTERRUPTED: Final = 130
-_BAR: Final = 24  # characters
 _SAVE_EVERY_S: Final = 30.0
+_COPIED: Final = noted(
+    "this home was copied while its node wrote to it, so it holds parts of several moments, which says nothing about"
+    " anybody: copy it again with hamkor copy"
+)
 
 
-def audit(args: argparse.Namespace) -> int:
+def declare(parser: Parser) -> None:
+    """The arguments of `audit`."""
+    runs(parser, audit, "hamkor audit ledger.bundle --charter charter")
+    list_of(parser, "sources", Path, "FILE_OR_HOME", text=_("several are audited one by one, then compared"))
+    parser.add_argument("--charter", type=Path, required=True, metavar="FILE")
+    parser.add_argument(
+        "--since", metavar="CHECKPOINT", help=_("audited before up to this: its id, or its note's file")
+    )
+    parser.add_argument("--resume", metavar="FILE", type=Path, help=_("go on with an audit that was interrupted"))
+    parser.add_argument("--csv", metavar="FILE", type=Path, help=_("write the findings as a table"))
+    parser.add_argument("--html", metavar="FILE", type=Path, help=_("write a page to print"))
+    parser.add_argument(
+        "--key", metavar="FILE", type=Path,
+        help=_("a reader's key file: open what is sealed for it, and name what does not open"),
+    )  # fmt: skip
+    add_passphrase(parser)
+
+
+def audit(
+    session: Session, *, sources: list[Path], charter: Path, since: str | None, resume: Path | None, csv: Path | None,
+    html: Path | None, key: Path | None,
+) -> int:  # fmt: skip
     """`audit`: exit 0 sound, 1 faulty, 2 unreadable, 130 when it was interrupted."""
     try:
-        charter = verify_charter(decode_charter_file(handed(args.charter, "charter")))
-        for path in (args.csv, args.html):
+        trusted = verify_charter(decode_charter_file(handed(charter, "charter")))
+        for path in (csv, html):
             if path is not None and path.exists():
                 raise LocalError("{path} exists already; nothing was changed", path=path)
-        work = _Work(args, charter)
+        work = _Work(session, trusted, sources=sources, resume=resume, key=key, since=since)
     except HamkorError as error:
-        return _unreadable(args, error)
+        return _unreadable(session, error)
     try:
         found = work.run()
-        if args.csv is not None:
-            write_new(args.csv, audit_csv(found))
-        if args.html is not None:
-            write_new(args.html, audit_page(found, charter.network))
+        if csv is not None:
+            write_new(csv, audit_csv(found))
+        if html is not None:
+            write_new(html, audit_page(found, trusted.network))
     except KeyboardInterrupt:
         return work.interrupted()
     except HamkorError as error:
         work.save()
-        return _unreadable(args, error)
-    if args.json:
+        return _unreadable(session, error)
+    if session.json:
         print_json(found)
     else:
-        print_audit(found, charter.network)
+        print_audit(found, trusted.network)
     return 0 if found["verdict"] == "sound" else 1
 
 
-def _unreadable(args: argparse.Namespace, error: HamkorError) -> int:
-    if args.json:
+def _unreadable(session: Session, error: HamkorError) -> int:
+    if session.json:
         print_json({"verdict": "unreadable", "why": str(error)})
     note(f"hamkor: {_('unreadable: {why}').format(why=' '.join(spoken(error.told).split()))}")
     return UNREADABLE
@@ -84,27 +109,31 @@ def _unreadable(args: argparse.Namespace, error: HamkorError) -> int:
 class _Work:
     """One audit, of one source or several, that may be interrupted."""
 
-    def __init__(self, args: argparse.Namespace, charter: Charter) -> None:
-        self._sources: list[Path] = args.sources
-        self._resume: Path = args.resume or Path(f"{args.sources[0].name or 'ledger'}.resume")
+    def __init__(
+        self, session: Session, charter: Charter, *, sources: list[Path], since: str | None, resume: Path | None,
+        key: Path | None,
+    ) -> None:  # fmt: skip
+        self._sources: list[Path] = sources
+        self._resume: Path = resume or Path(f"{sources[0].name or 'ledger'}.resume")
         self._charter = charter
         self._journal = Journal(charter.network_id)
-        if args.resume is not None and args.resume.exists():
+        if resume is not None and resume.exists():
             self._journal = read_journal(
-                read_file(args.resume, JOURNAL_BYTES_MAX, "what an interrupted audit left"), charter.network_id
+                read_file(resume, JOURNAL_BYTES_MAX, "what an interrupted audit left"), charter.network_id
             )
-        self._meter = _Meter()
+        self._bar, self._name = ProgressBar(), ""
         self._damaged: dict[str, str] = {}  # source -> how it came to be so, where that is nobody's fault
         self._saved = perf_counter()
-        key = None if args.key is None else _readers_key(args)
-        self._options = Options(on_all_cores, self._journal, _mark(args.since), self._tell, key)
+        reader = None if key is None else _readers_key(session, key=key)
+        self._options = Options(on_all_cores, self._journal, _mark(since), self._tell, reader)
 
     def run(self) -> dict[str, object]:
         """The report, as it is printed with --json."""
         with ExitStack() as stack:
             compared: list[Compared] = []
             for path in self._sources:
-                self._meter.of(path.name if len(self._sources) > 1 else "")
+                self._bar.clear()
+                self._bar, self._name = ProgressBar(), f"{path.name}: " if len(self._sources) > 1 else ""
                 if path.is_dir() and was_copied_open(_store(path)) and not _can_be_read(_store(path)):
                     raise StorageError(_COPIED)
                 source = _opened(path, self._charter, stack)
@@ -117,7 +146,7 @@ class _Work:
                     self._damaged[str(path)] = why
             whole = [source for source in compared if source.name not in self._damaged]  # what others lack is no fault
             together = compare(whole) if len(whole) > 1 else Comparison((), (), 0, 0)
-        self._meter.end()
+        self._bar.clear()
         if self._is_ours():
             with suppress(OSError):
                 self._resume.unlink(missing_ok=True)  # what it said is in the report now
@@ -131,7 +160,7 @@ class _Work:
 
     def interrupted(self) -> int:
         """Keep what was checked, and say how to go on."""
-        self._meter.end()
+        self._bar.clear()
         if self.save():
             told = _("interrupted; what was checked is kept: give --resume {file} to go on")
             note(f"hamkor: {told.format(file=self._resume)}")
@@ -158,7 +187,7 @@ class _Work:
         return False
 
     def _tell(self, entries: int, part: float) -> None:
-        self._meter.at(entries, part)
+        self._bar.show(part, f"{self._name}{entries} {_('entries')}")
         if perf_counter() - self._saved > _SAVE_EVERY_S:
             self._saved = perf_counter()
             self.save()
@@ -176,12 +205,12 @@ class _Work:
         return (Finding("resumed", None, None, None, found, "", means),)
 
 
-def _readers_key(args: argparse.Namespace) -> SigningKey:
+def _readers_key(session: Session, *, key: Path) -> SigningKey:
     """The key in --key. That of a node may have no passphrase, and then none is asked for."""
-    if read_owner(args.key).rank == "node" and args.passphrase_fd is None:
+    if read_owner(key).rank == "node" and session.passphrase_fd is None:
         with suppress(KeyFileError):
-            return load_key_file(args.key, b"")[0]
-    return unlock(args, args.key, "officer", "node", "admin")[0]
+            return load_key_file(key, b"")[0]
+    return session.unlock(key, "officer", "node", "admin")[0]
 
 
 def _mark(since: str | None) -> CheckpointName | None:
@@ -189,12 +218,6 @@ def _mark(since: str | None) -> CheckpointName | None:
     if since is None or (not Path(since).is_file() and set(since) <= set("0123456789abcdef")):
         return since
     return read_note(read_file(Path(since), NOTE_BYTES_MAX, "a signed note"))
-
-
-_COPIED: Final = noted(
-    "this home was copied while its node wrote to it, so it holds parts of several moments, which says nothing about"
-    " anybody: copy it again with hamkor copy"
-)
 
 
 def _store(path: Path) -> Path:
@@ -255,38 +278,3 @@ def _as_json(compared: Sequence[Compared], together: Comparison, more: tuple[Fin
         "notes": [item.to_json() for item in notes],
         "note_count": together.note_count + len(more),
     }
-
-
-class _Meter:
-    """A line on standard error, if that is a terminal: how much is read, how fast, how long it will take."""
-
-    def __init__(self) -> None:
-        self._shown = sys.stderr.isatty()
-        self._name = ""
-        self._began = self._last = perf_counter()
-
-    def of(self, name: str) -> None:
-        """Begin with a source."""
-        self._name = name
-        self._began = perf_counter()
-
-    def at(self, entries: int, part: float) -> None:
-        """So much is read; drawn at most ten times a second."""
-        now = perf_counter()
-        if not self._shown or now - self._last < 0.1:
-            return
-        self._last = now
-        rate = entries / max(now - self._began, 1e-9)
-        left_s = int((now - self._began) * (1 - part) / part) if part else 0
-        full = int(_BAR * part)
-        eta = f"{left_s // 3600}:{left_s // 60 % 60:02}:{left_s % 60:02}"
-        told = _("{entries} entries, {rate} a second, {eta} left").format(entries=entries, rate=int(rate), eta=eta)
-        line = f"[{'#' * full}{'.' * (_BAR - full)}] {told}"
-        sys.stderr.write(f"\r{fit(self._name, room() - len(line) - 2)} {line}\x1b[K")  # a line that wraps would stay
-        sys.stderr.flush()
-
-    def end(self) -> None:
-        """Clear the line."""
-        if self._shown:
-            sys.stderr.write("\r\x1b[K")
-            sys.stderr.flush()

@@ -1,17 +1,11 @@
-"""What nodes attest: their checkpoints, the signed notes of these, and receipts for records."""
+"""The lines of `status` about what other nodes attest."""
 
-import argparse
 from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
-from keys.errors import LocalError, UsageError
-from keys.files import replace_file
-from node.client import open_node
 from node.clock import wall_ms
 from node.i18n import _, noted
-from node.render import note, print_json, say, span, table, when
-from node.session import digits, home_of
-from node.session.answers import answer_map, answer_rows
+from node.render import span, when
 from protocol.codec import Value
 
 HELD_BACK_MS: Final = 60_000  # what is on its way is not held back
@@ -23,149 +17,10 @@ _VERDICTS: Final = {
 }  # fmt: skip
 
 
-def show(args: argparse.Namespace) -> int:
-    """`checkpoint show`: the last of every node, or one in full; exit 1 when there is none."""
-    if not args.name:
-        return _show_all(args)
-    with open_node(home_of(args)) as node:
-        found = node.ask("checkpoint", name=args.name)
-    if args.json:
-        print_json(found)
-    elif found is None:
-        note(_("no checkpoint of {name} is here").format(name=args.name))
-    else:
-        _show_one(answer_map(found))
-    return 0 if found is not None else 1
-
-
-def _show_all(args: argparse.Namespace) -> int:
-    with open_node(home_of(args)) as node:
-        rows = answer_rows(node.ask("checkpoints"))
-    if args.json:
-        print_json(rows)
-    else:
-        table(
-            (_("node"), _("unit"), _("checkpoint"), _("written"), _("entries"), _("here")),
-            [
-                (row["name"], row["unit"], str(last["id"])[:12], when(last["time_ms"]), last["entries"],
-                 _verdict(last))
-                if (last := row["checkpoint"]) is not None else (row["name"], row["unit"], _("none"), "", None, "")
-                for row in rows
-            ],
-        )  # fmt: skip
-    return 0 if any(row["checkpoint"] for row in rows) else 1
-
-
-def _verdict(found: Mapping[str, Any]) -> str:
+def verdict_text(found: Mapping[str, Any]) -> str:
+    """How a checkpoint compares with what this node holds."""
     known = _VERDICTS[found["verdict"]]
     return _(known)
-
-
-def _show_one(found: Mapping[str, Any]) -> None:
-    author = found["author"]
-    status = str(found["status"])
-    verdict = _(status) if status != "ok" else _verdict(found)
-    told = [
-        (_("checkpoint"), str(found["id"])),
-        (_("node"), f"{author['name'] or author['key']} ({author['agency'] or _('uncertified')})"),
-        (_("written"), when(found["time_ms"])),
-    ]
-    if found["note"] is not None:
-        what = _("{entries} entries in {logs} logs").format(entries=found["entries"], logs=found["logs"])
-        told += [(_("attests"), what), (_("root"), found["root"])]
-    told.append((_("here"), verdict))
-    if found["here"] is not None and found["here"] != found.get("root"):
-        told.append((_("root here"), found["here"]))
-    if found["fault"]:
-        told.append((_("fault"), found["fault"]))
-    told.append((_("note key"), found["vkey"]))
-    _say_pairs(told)
-    heads = found["heads"]
-    if heads:
-        say()
-        table(
-            (_("log"), _("name"), _("size"), _("last entry")),
-            [(row["key"][:12], row["name"], row["size"], (row["id"] or "")[:12]) for row in heads],
-        )
-
-
-def _say_pairs(pairs: list[tuple[str, str]]) -> None:
-    width = max(len(label) for label, _text in pairs) + 2
-    for label, text in pairs:
-        say(label.ljust(width) + text)
-
-
-def export(args: argparse.Namespace) -> int:
-    """`checkpoint export`: a signed note; exit 1 when there is none."""
-    with open_node(home_of(args)) as node:
-        found = node.ask("checkpoint", name=args.name or "")
-        followed = None
-        if isinstance(found, dict) and found["note"] is not None and not args.key_only:
-            followed = node.ask("note", id=found["id"], old=args.old)
-    if not isinstance(found, dict) or found["note"] is None:
-        note(_("no checkpoint of {name} is here").format(name=args.name or _("this node")))
-        return 1
-    if args.key_only:
-        say(str(found["vkey"]))
-        return 0
-    if followed is None and args.old is not None:
-        raise UsageError(_("a witness follows what the node itself signs, while it runs: ask there"))
-    text = str(found["note"] if followed is None else followed)
-    if args.output is not None:
-        try:
-            replace_file(args.output, text.encode())
-        except OSError as error:
-            raise LocalError("{output} cannot be written: {strerror}", output=args.output, strerror=error) from None
-    if args.json:
-        print_json({"id": found["id"], "vkey": found["vkey"], "note": text})
-    elif args.output is None:
-        say(text.removesuffix("\n"))
-    else:
-        say(_("{file}: the note of checkpoint {id}").format(file=args.output, id=str(found["short"])))
-    if not args.json:
-        if followed is None:
-            note(_("witnesses cannot follow this note; they can what the node itself exports while it runs"))
-        note(_("its key, for any verifier of signed notes: {key}").format(key=found["vkey"]))
-    return 0
-
-
-def receipts(args: argparse.Namespace) -> int:
-    """`receipts`: by which checkpoint each node first attested an entry; exit 1 when nothing is known."""
-    with open_node(home_of(args)) as node:
-        found = node.ask("receipts", prefix=digits(args.id), all=args.all)
-    if found is None:
-        note(_("nothing is known here of {id}").format(id=args.id))
-        return 1
-    rows = answer_rows(found)
-    if args.json:
-        print_json(rows)
-        return 0
-    for number, row in enumerate(rows):
-        if number:
-            say()
-        _say_receipts(row)
-    return 0
-
-
-def _say_receipts(row: Mapping[str, Any]) -> None:
-    nodes = row["nodes"]
-    attested = [known for known in nodes if known["checkpoint"] is not None]
-    head = _("{id} ({kind}) of {time}: attested by {count} of {all} nodes")
-    kind, time = _(row["kind"]), when(row["time_ms"])
-    say(head.format(id=row["short"], kind=kind, time=time, count=len(attested), all=len(nodes)))
-    table(
-        (_("unit"), _("node"), _("agency"), _("held by"), _("checkpoint"), _("here")),
-        [
-            (known["unit"], known["name"], known["agency"], when(last["time_ms"]), str(last["id"])[:12],
-             _verdict(last))
-            if (last := known["checkpoint"]) is not None
-            else (known["unit"], known["name"], known["agency"], _("not yet"), "", "")
-            for known in nodes
-        ],
-    )  # fmt: skip
-
-
-# -- in `hamkor status` -------------------------------------------------------------------------------
 
 
 def status_rows(answer: Mapping[str, Value]) -> list[tuple[str, str]]:

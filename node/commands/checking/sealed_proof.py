@@ -1,14 +1,12 @@
 """What a proof needs of a sealed record: the keys of its bodies, by whoever can read it (SPEC.md 8.6)."""
 
-import argparse
 from collections.abc import Mapping
 from dataclasses import dataclass
 
 from keys.errors import FormatError
 from ledger.compartments.disclosure import seal_of
-from node.client import open_node
 from node.client.sealed_access import fetch
-from node.session import home_of
+from node.session import Session
 from node.session.sealed import closed, open_mine
 from protocol.body import parse_step
 from protocol.entry import Entry, EntryId
@@ -23,11 +21,11 @@ class Shown:
     seals: Mapping[EntryId, Seal]
 
 
-def shown_by_key(args: argparse.Namespace, known: EntryId) -> Shown:
+def shown_by_key(session: Session, known: EntryId) -> Shown:
     """What the officer's key can show of the sealed record that has this id, or a step on it. Raises LocalError."""
-    with open_node(home_of(args)) as node:
-        sealed = fetch(home_of(args), node)
-    mine = open_mine(args, sealed, known)
+    with session.node() as node:
+        sealed = fetch(session.home, node)
+    mine = open_mine(session, sealed, known)
     if mine is None or mine.opened.ledger.entry(known) is None:
         raise closed(known.hex())
     about = {item.entry.id: _record_of(mine.opened.ledger.entry(item.entry.id)) for item in sealed.entries}

@@ -1,1 +1,1 @@
-"""Tables in and out. Begin with `import_file.py` and `export_table.py`."""
+"""Tables in and out. Begin with `import_.py` and `export.py`."""

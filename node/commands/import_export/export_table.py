@@ -1,6 +1,5 @@
 """Records as a table or a map: CSV, JSON lines, GeoJSON; `spreadsheets.py` has more. Each row says how it is marked."""
 
-import argparse
 import csv
 import json
 from collections.abc import Container, Iterator
@@ -29,55 +28,45 @@ from node.commands.import_export.write_workbook import (
 )
 from node.i18n import _
 from node.render import bytes_as_hex, note, print_json, say
-from node.session import home_of
+from node.session import Session
 from node.session.answers import tell_left_out
-from node.session.purpose import consult, purpose
+from node.session.files import check_target
+from node.session.purpose import consult
 from node.session.store import open_reader, told_damage
 from protocol.entry import EntryId
 
 ROWS_MAX: Final = 1_000_000
 
 
-def export_table(args: argparse.Namespace) -> int:
+def export_table(session: Session, *, file: Path, words: list[str], format_: str) -> int:
     """`export --format`, but for bundles: the records that fit the query, as they stand.
 
     Marked ones come without content, unless a purpose is given: then the node writes down all of them first.
     """
-    home = home_of(args)
-    check_target_free(args.file)
-    words, now_ms = " ".join(args.words), wall_ms()
-    query = replace(parse_query(words, now_ms), marked=bool(purpose(args))) if words.strip() else None
+    home = session.home
+    check_target(file)
+    text, now_ms = " ".join(words), wall_ms()
+    query = replace(parse_query(text, now_ms), marked=bool(session.purpose())) if text.strip() else None
     with open_reader(home) as ledger:
         search = up_to_date(home, ledger)
-        marked = _marked(ledger, search, _chosen(ledger, search, query, now_ms)) if purpose(args) else []
+        marked = _marked(ledger, search, _chosen(ledger, search, query, now_ms)) if session.purpose() else []
         closed = search.marked() if query is not None and query.asks_content and not query.marked else 0
-    consult(args, marked)
+    consult(session, marked)
     with open_reader(home) as ledger:
         try:
-            with written_file(args.file, mode=0o600 if marked else 0o666) as file:
+            with written_file(file, mode=0o600 if marked else 0o666) as stream:
                 rows = _standing(ledger, search, _chosen(ledger, search, query, now_ms), frozenset(marked))
-                count, left_out = _WRITERS[args.format](rows, file, args.file.resolve().parent)
+                count, left_out = _WRITERS[format_](rows, stream, file.resolve().parent)
         except OSError as error:
-            raise LocalError("{file} cannot be written: {why}", file=args.file, why=error) from None
-    if args.json:
-        print_json({"file": str(args.file), "records": count, "left_out": left_out})
+            raise LocalError("{file} cannot be written: {why}", file=file, why=error) from None
+    if session.json:
+        print_json({"file": str(file), "records": count, "left_out": left_out})
     else:
-        say(_("{file}: {count} records").format(file=args.file, count=count))
+        say(_("{file}: {count} records").format(file=file, count=count))
         if left_out:
             note(_("{count} records without a position are not on the map").format(count=left_out))
         tell_left_out({"marked_left_out": closed})
-    return told_damage(ledger, args.file) or (0 if count else 1)
-
-
-def check_target_free(path: Path) -> None:
-    """Refuse to write over a hamkor file: it could be a key. Raises LocalError."""
-    try:
-        with path.open("rb") as file:
-            start = file.read(7)
-    except OSError:
-        return
-    if start == b"hamkor ":
-        raise LocalError(_("{file} is a hamkor file; nothing was changed: choose another name").format(file=path))
+    return told_damage(ledger, file) or (0 if count else 1)
 
 
 def _chosen(ledger: Ledger, search: Search, query: Query | None, now_ms: int) -> list[EntryId]:

@@ -22,34 +22,55 @@ from typing import Final, TextIO
 from keys.errors import FormatError, LocalError, UsageError
 from keys.files import written_file
 from keys.keyfile import KeyOwner
-from node.client import open_node, resubmit, write
+from node.cli.arguments import add_key
+from node.client import resubmit
 from node.clock import wall_ms
-from node.commands.access.plain_text_rules import never_plain, tell_plain
-from node.commands.import_export.column_maps import read_map
-from node.commands.import_export.export_table import ROWS_MAX, check_target_free
-from node.commands.import_export.own_exports import with_records
-from node.commands.import_export.sheet import Sheet, sheet_of
-from node.commands.import_export.table_rows import FROM, WHY, Brought, Table
+from node.commands.access.plain_text_rules import never_plain
+from node.commands.import_export.export_table import ROWS_MAX
+from node.commands.import_export.sheet import Sheet
+from node.commands.import_export.table_rows import FROM, WHY, Brought
 from node.commands.import_export.write_workbook import cell_text
 from node.commands.records.already_known import LOOKED_UP_MAX, tell_known
 from node.commands.records.fit_to_type import fill_record
 from node.field_lines import lines_of
 from node.i18n import _, spoken
+from node.progress import ProgressBar
 from node.render import note, print_json, say
-from node.session import home_of, key_of, signer_of
+from node.session import Session
+from node.session.files import check_target
 from node.session.prompt import choose
 from node.session.purpose import to_write
 from protocol.body import encode_record
 from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.frame import Draft
-from protocol.schema import record_problems, type_schema
+from protocol.schema import record_problems
 
 _TOGETHER: Final = 5000  # records that are compared with the ledger, signed and handed in at once
 _ASK_AT_ONCE: Final = 2000
 _TOLD_MAX: Final = 1000  # refused rows that are told as JSON
 _ABOVE_MAX: Final = 100  # rows that are no records: a title, the header
 _SHOWN: Final = 3  # records that are shown before anything is signed
+
+
+@dataclass
+class ImportOptions:
+    """How a file is to be imported. `type` is filled in once the columns have shown it."""
+
+    type: str | None = None
+    map: Path | None = None
+    dry_run: bool = False
+    refused: Path | None = None
+
+
+def add_import_options(parser: argparse.ArgumentParser) -> None:
+    """The options that `import` and `import-csv` share."""
+    parser.add_argument("--dry-run", action="store_true", help=_("check every row, write nothing"))
+    parser.add_argument(
+        "--refused", type=Path, metavar="FILE",
+        help=_("write refused rows there: as a table to mend and import where it ends with .csv, else as JSON lines"),
+    )  # fmt: skip
+    add_key(parser)
 
 
 @dataclass(slots=True)
@@ -71,18 +92,6 @@ class _Ready:
     ids: tuple[str, ...]  # by any of which it would be here already
     draft: Draft
     fields: Mapping[str, Value]
-
-
-def import_csv(args: argparse.Namespace) -> int:
-    """`import-csv`: exit 1 when rows were refused. A row that was imported before is left out."""
-    type_schema(args.type)
-    found = read_map(args.map)
-    with named_file(args.file) as (path, name):
-        encoding, separator, sheet = (found.option(one) for one in ("encoding", "delimiter", "sheet"))
-        rows = sheet_of(path, name, encoding, separator, sheet)
-        check_rows(rows)
-        table = Table(rows, found, args.type, by_0_1=True)
-        return take(args, with_records(table), table.names, table.rows, name, left_out=table.total)
 
 
 def check_rows(sheet: Sheet) -> None:
@@ -108,16 +117,16 @@ def named_file(path: Path) -> Iterator[tuple[Path, str]]:
 
 
 def take(
-    args: argparse.Namespace, brought: Iterable[Brought], header: Sequence[str], rows: int, name: str, *,
-    left_out: int = 0,
+    session: Session, brought: Iterable[Brought], header: Sequence[str], rows: int, name: str, *, left_out: int = 0,
+    options: ImportOptions,
 ) -> int:  # fmt: skip
     """Write a record for each that is brought and not here yet. rows: how many there are; left_out: a total's line."""
     if rows > ROWS_MAX:
         raise _too_many(name)
     counts = _Counts()
-    taking = _Taking(args, name, counts)
+    taking = _Taking(session, name, counts, preview=options.dry_run and not session.json, options=options)
     waiting: list[_Ready] = []
-    with _refused_rows(args.refused, header) as refuse:
+    with _refused_rows(options.refused, header) as refuse, ProgressBar(_("rows")) as bar:
         for one in brought:
             counts.rows += 1
             ready = taking.ready(one)
@@ -128,20 +137,20 @@ def take(
             else:
                 waiting.append(ready)
             if len(waiting) == _TOGETHER:
+                bar.clear()
                 taking.hand_in(waiting)
                 waiting = []
             if counts.rows % 500 == 0:
-                progress(_("rows"), counts.rows, rows)
+                bar.count(counts.rows, rows)
+        bar.clear()
         taking.hand_in(waiting)
-    progress(_("rows"), max(1, rows), max(1, rows))
-    _tell(args, counts, left_out)
+    _tell(session, counts, left_out, options=options)
     return 1 if counts.refused else 0
 
 
-def show_first(args: argparse.Namespace, brought: Iterable[Brought], name: str) -> None:
+def show_first(session: Session, brought: Iterable[Brought], name: str, *, options: ImportOptions) -> None:
     """Show the first records as they would be signed, and what is wrong with the first that cannot be."""
-    args.__dict__.setdefault("answered", {})  # what is answered now is not asked again
-    taking = _Taking(argparse.Namespace(**vars(args) | {"dry_run": True, "json": False}), name, _Counts())
+    taking = _Taking(session, name, _Counts(), preview=True, options=options)
     for one in islice(brought, _SHOWN):
         if isinstance(ready := taking.ready(one), str):
             note(_("line {line}: {reason}").format(line=one.line, reason=ready))
@@ -150,20 +159,21 @@ def show_first(args: argparse.Namespace, brought: Iterable[Brought], name: str) 
 class _Taking:
     """What records of a file have in common on their way into the ledger."""
 
-    def __init__(self, args: argparse.Namespace, name: str, counts: _Counts) -> None:
-        self._args, self._name, self._counts = args, name, counts
-        self._key_path, self._owner = key_of(args)
+    def __init__(self, session: Session, name: str, counts: _Counts, *, preview: bool, options: ImportOptions) -> None:
+        self._options = options
+        self._session, self._name, self._counts = session, name, counts
+        self._key_path, self._owner = session.key
         self._now_ms = wall_ms()
-        self._said: dict[tuple[str, tuple[str, ...]], int] = args.__dict__.setdefault("answered", {})
+        self._said = session.memory.choices
         self._begun = False
         self._look_up = LOOKED_UP_MAX
-        self._shown = 0 if args.dry_run and not args.json else _SHOWN
+        self._shown = 0 if preview else _SHOWN
 
     def ready(self, one: Brought) -> _Ready | str:
         """The record, or why it cannot be one."""
         if one.problem:
             return one.problem
-        type_name = one.type or self._args.type
+        type_name = one.type or self._options.type or ""
         import_id = _import_id(self._owner, type_name, one)
         try:
             filled = fill_record(type_name, one.fields, self._owner, self._now_ms, self._choose)
@@ -194,23 +204,23 @@ class _Taking:
         """Sign and write those that are not here."""
         if not waiting:
             return
-        with open_node(home_of(self._args)) as node:
-            if not self._args.dry_run and not self._begun:  # what was signed before a crash counts as imported
+        with self._session.node() as node:
+            if not self._options.dry_run and not self._begun:  # what was signed before a crash counts as imported
                 resubmit(node, self._owner.public, self._key_path, "record")
                 self._begun = True
             known: set[str] = set()
             ids = [known_as for one in waiting for known_as in one.ids]
             for start in range(0, len(ids), _ASK_AT_ONCE):
                 part: list[Value] = list(ids[start : start + _ASK_AT_ONCE])
-                answer = node.ask("imported", ids=part, agency=self._owner.agency, **to_write(self._args))
+                answer = node.ask("imported", ids=part, agency=self._owner.agency, **to_write(self._session))
                 known.update(str(item) for item in (answer if isinstance(answer, list) else []))
         new = [one for one in waiting if known.isdisjoint(one.ids)]
-        self._look_up = tell_known(self._args, [one.fields for one in new], self._look_up)
+        self._look_up = tell_known(self._session, [one.fields for one in new], self._look_up)
         fresh = [one.draft for one in new]
         self._counts.known += len(waiting) - len(fresh)
         self._counts.fresh += len(fresh)
-        if fresh and not self._args.dry_run:
-            self._counts.written += len(write_all(self._args, "record", fresh))
+        if fresh and not self._options.dry_run:
+            self._counts.written += len(write_all(self._session, "record", fresh))
 
 
 def _import_id(owner: KeyOwner, type_name: str, one: Brought) -> str:
@@ -227,13 +237,9 @@ def _file_of(one: Brought) -> str:
     return str(said[1]) if isinstance(said, list) and len(said) == 4 else ""
 
 
-def write_all(args: argparse.Namespace, kind: str, drafts: list[Draft]) -> list[EntryId]:
+def write_all(session: Session, kind: str, drafts: list[Draft]) -> list[EntryId]:
     """Sign entries and hand them in, without a bar of their own; returns their ids."""
-    path, owner = key_of(args)
-    tell_plain(home_of(args), owner.public)
-    signer, _owner = signer_of(args, path)
-    with open_node(home_of(args)) as node:
-        return write(node, signer, path, kind, drafts, clock_is_right=args.clock_is_right)
+    return session.write(kind, drafts, show_progress=False)
 
 
 # -- what is told -------------------------------------------------------------------------------------
@@ -245,7 +251,7 @@ def _refused_rows(path: Path | None, header: Sequence[str]) -> Iterator[Callable
     if path is None:
         yield lambda _one, _why: None
         return
-    check_target_free(path)
+    check_target(path)
     table = path.suffix.lower() == ".csv"
     try:
         with written_file(path, mode=0o666) as file:
@@ -277,8 +283,8 @@ def _as_table(out: TextIO, header: Sequence[str]) -> Callable[[Brought, str], No
     return refuse
 
 
-def _tell(args: argparse.Namespace, counts: _Counts, left_out: int) -> None:
-    if args.json:
+def _tell(session: Session, counts: _Counts, left_out: int, *, options: ImportOptions) -> None:
+    if session.json:
         print_json({
             "rows": counts.rows, "written": counts.written, "known": counts.known, "refused": counts.refused,
             "would_write": counts.fresh, "problems": [{"line": line, "reason": why} for line, why in counts.problems],
@@ -290,7 +296,7 @@ def _tell(args: argparse.Namespace, counts: _Counts, left_out: int) -> None:
         note(_("and {count} more").format(count=counts.refused - 20))
     if left_out:
         note(_("line {line} adds up the others, and was left out").format(line=left_out))
-    if args.dry_run:
+    if options.dry_run:
         told = _("{rows} rows: {fresh} would be written, {known} are here already, {refused} are refused")
     else:
         told = _("{rows} rows: {written} written, {known} were here already, {refused} refused")
@@ -299,10 +305,3 @@ def _tell(args: argparse.Namespace, counts: _Counts, left_out: int) -> None:
         "refused": counts.refused,
     }  # fmt: skip
     say(told.format(**values))
-
-
-def progress(what: str, done: int, of: int) -> None:
-    """A bar on standard error, where a person looks."""
-    if sys.stderr.isatty() and of:
-        filled = min(30, 30 * done // of)
-        sys.stderr.write(f"\r{what} [{'#' * filled}{' ' * (30 - filled)}]" + ("\n" if done >= of else ""))

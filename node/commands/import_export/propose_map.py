@@ -31,7 +31,7 @@ class Proposal:
 def _headers() -> Mapping[str, Mapping[str, Sequence[str]]]:
     """Type -> field -> the names that its column has, the usual ones first."""
     found: Mapping[str, Mapping[str, Sequence[str]]] = json.loads(
-        resources.files("node.commands").joinpath("headers.json").read_text("utf-8")
+        resources.files("node.commands.import_export").joinpath("headers.json").read_text("utf-8")
     )
     return found
 

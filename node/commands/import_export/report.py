@@ -1,6 +1,5 @@
-"""Records as a page to look at. As tables they are written by `table_out.py`, and read by `importing.py`."""
+"""`hamkor report`: one page to look at or print: map, timeline, tables."""
 
-import argparse
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, Final
@@ -10,16 +9,14 @@ from keys.files import written_file
 from ledger.records.handling import strictest
 from ledger.records.workflow import names
 from ledger.search.gazetteer import centroid, region_codes, region_name, substance_name
+from node.cli.arguments import Parser, add_why, list_of, runs
 from node.clock import wall_ms
-from node.commands.import_export.export_table import ROWS_MAX as ROWS_MAX
-from node.commands.import_export.export_table import check_target_free as check_target_free
-from node.commands.import_export.export_table import export_table as export_table
-from node.commands.import_export.import_rows import import_csv as import_csv  # these were here in 0.1
-from node.commands.import_export.import_rows import progress as progress
 from node.i18n import _, language
 from node.render import fit, masked_text, print_json, say, when
+from node.session import Session
 from node.session.answers import answer_map, answer_rows, open_reading
-from node.session.purpose import purpose, tell_masked
+from node.session.files import check_target
+from node.session.purpose import tell_masked
 from node.values import gist
 from protocol.codec import Value
 from protocol.schema import happened
@@ -29,26 +26,36 @@ _REPORT_ROWS_MAX: Final = 1000
 _TOLD_CHARS_MAX: Final = 600
 
 
+def declare(parser: Parser) -> None:
+    """The arguments of `report`."""
+    runs(parser, report, "hamkor report since:2026 -o report.html")
+    list_of(parser, "words", str, "QUERY", nargs="*")
+    parser.add_argument(
+        "-o", "--output", type=Path, metavar="FILE", help=_("the page (default: one named after the day and hour)")
+    )
+    add_why(parser)
+
+
 # -- a page to look at --------------------------------------------------------------------------------
 
 
-def report(args: argparse.Namespace) -> int:
+def report(session: Session, *, words: list[str], output: Path | None) -> int:
     """`report`: one HTML file that needs nothing else."""
     from node.pages.report import render_report
 
-    output = args.output or Path(f"report-{when(wall_ms()).replace(' ', '-').replace(':', '')}.html")
-    check_target_free(output)
-    words = " ".join(args.words)
-    with open_reading(args) as node:
-        status, why = answer_map(node.ask("status")), purpose(args)
-        found = answer_map(node.ask("find", words=words or "since:1970", limit=_REPORT_ROWS_MAX, **why))
-        counted = {by: answer_map(node.ask("stats", words=words, by=by, **why)) for by in COUNTED_BY}
+    output = output or Path(f"report-{when(wall_ms()).replace(' ', '-').replace(':', '')}.html")
+    check_target(output)
+    query = " ".join(words)
+    with open_reading(session) as node:
+        status, why = answer_map(node.ask("status")), session.purpose()
+        found = answer_map(node.ask("find", words=query or "since:1970", limit=_REPORT_ROWS_MAX, **why))
+        counted = {by: answer_map(node.ask("stats", words=query, by=by, **why)) for by in COUNTED_BY}
         conflicts = answer_rows(node.ask("conflicts", **why))
         requests = answer_rows(answer_map(node.ask("requests", due=True, **why))["rows"])
     hits = answer_rows(found["hits"])
     lacking = max(int(str(answer.get("not_searched") or 0)) for answer in (found, *counted.values()))
     left_out = max(int(str(answer.get("marked_left_out") or 0)) for answer in (found, *counted.values()))
-    told = _report(words, status, hits, counted, conflicts, requests) | {"not_searched": lacking}
+    told = _report(query, status, hits, counted, conflicts, requests) | {"not_searched": lacking}
     shown = [row for row in (*hits, *conflicts, *requests) if not row.get("masked")]
     told |= {"marked": strictest(*(row["marked"] for row in shown)), "marked_left_out": left_out}
     told |= {"sealed": any(row.get("sealed") for row in shown)}
@@ -58,7 +65,7 @@ def report(args: argparse.Namespace) -> int:
             file.write(page.encode())
     except OSError as error:
         raise LocalError("{file} cannot be written: {why}", file=output, why=error) from None
-    if args.json:
+    if session.json:
         print_json({"file": str(output), "records": len(hits)})
     else:
         say(_("{file}: {count} records").format(file=output, count=len(hits)))

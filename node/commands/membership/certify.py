@@ -1,34 +1,51 @@
-"""`certify`: what an agency says of its nodes and people, by their cards."""
+"""`hamkor certify`: certify nodes, officers or admins of your agency by their cards."""
 
-import argparse
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
+from pathlib import Path
 
 from keys.errors import UsageError
 from keys.keyfile import KeyOwner
-from node.client import open_node, write
+from node.cli.arguments import Parser, add_signing, list_of, runs
+from node.client import open_node
+from node.commands.membership.cards import roles_of
 from node.i18n import _
 from node.render import print_json, say
-from node.session import home_of, misuse, read_cards, unlock
+from node.session import Session
+from node.session.files import read_cards
+from node.session.misuse import misuse
 from protocol.acts import Certify, encode_act
 from protocol.card import Card
 
 
-def roles_of(rank: str, roles: Iterable[str]) -> tuple[str, ...]:
-    """The roles that a rank has beside those asked for."""
-    return tuple(sorted({*{"admin": ("admin", "officer"), "officer": ("officer",)}.get(rank, ()), *roles}))
+def declare(parser: Parser) -> None:
+    """The arguments of `certify`."""
+    runs(parser, certify, "hamkor certify imt-4.card tosheva.card --key scc.key")
+    list_of(parser, "cards", Path, "CARD")
+    parser.add_argument(
+        "--key", metavar="FILE", type=Path, required=True, help=_("the agency's root key, or an admin's")
+    )
+    parser.add_argument("--rank", choices=("admin", "node", "officer"), help=_("instead of what the cards ask for"))
+    parser.add_argument("--unit", help=_("instead of what the cards say; '' for none"))
+    parser.add_argument(
+        "--role", action="append", choices=("officer", "coordinator", "auditor", "admin"),
+        help=_("instead of what the cards ask for; may be repeated"),
+    )  # fmt: skip
+    add_signing(parser)
 
 
-def certify(args: argparse.Namespace) -> int:
+def certify(
+    session: Session, *, cards: list[Path], key: Path, rank: str | None, unit: str | None, role: list[str] | None
+) -> int:
     """`certify`: one act a card, in the certifier's log in this home."""
-    cards = read_cards(args.cards)
-    home = home_of(args)
-    signer, owner = unlock(args, args.key, "agency", "admin")
-    acts = [certificate(card, owner, args.rank, args.unit, args.role) for card in cards]
+    applicants = read_cards(cards)
+    home = session.home
+    signer, owner = session.unlock(key, "agency", "admin")
+    acts = [certificate(card, owner, rank, unit, role) for card in applicants]
     with misuse():
         drafts = [("act", encode_act(act), ()) for act in acts]
     with open_node(home) as node:
-        ids = write(node, signer, args.key, "act", drafts, clock_is_right=args.clock_is_right)
-    if args.json:
+        ids = session.sign(node, signer, key, "act", drafts)
+    if session.json:
         print_json({"ids": ids, "certified": [act.subject for act in acts]})
     else:
         for act, known in zip(acts, ids, strict=True):

@@ -1,7 +1,7 @@
-"""The council: what agencies put to one another, who said yes, and what it would change, before anybody signs."""
+"""`hamkor council`: the council of agencies: who belongs to it, and under which key."""
 
-import argparse
 from collections.abc import Sequence
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final, cast
 
@@ -22,11 +22,13 @@ from ledger.entries.what_if import (
     would_pass,
 )
 from ledger.records.view import author_view, short_id
-from node.client import open_node, write
+from node.cli.arguments import Parser, add_agency_key, command, group, subcommands
 from node.i18n import _, spoken
 from node.render import note, print_json, red, say, table, when
 from node.requests.named_keys import one_standing
-from node.session import home_of, misuse, read_card, unlock
+from node.session import Session
+from node.session.files import read_card
+from node.session.misuse import misuse
 from node.session.prompt import confirmed
 from node.session.store import open_reader
 from protocol.acts import Admit, Approve, Change, Cutoff, Propose, Rekey, Remove, Threshold, encode_act
@@ -39,6 +41,68 @@ _PASSED_NAMED: Final = 16  # of the 32 ids that an entry may name
 _ROWS_SHOWN: Final = 20
 
 
+def declare(parser: Parser) -> None:
+    """The subcommands of `council`."""
+    commands = subcommands(parser)
+
+    changes = group(commands, "propose", _("put a change to the council"))
+
+    sub = command(
+        changes, "admit", propose, _("take in an agency"), "hamkor council propose admit ncdc.card --key scc.key"
+    )
+    sub.add_argument("card", type=Path, help=_("the agency's card"))
+    sub.set_defaults(what="admit")
+    add_agency_key(sub, _("your agency's root key"))
+
+    sub = command(
+        changes, "remove", propose, _("remove an agency; of its keys' logs what is held here still counts"),
+        "hamkor council propose remove sss --key scc.key",
+    )  # fmt: skip
+    sub.add_argument("agency")
+    sub.add_argument(
+        "--cutoff", action="append", default=[], metavar="KEY=ENTRY",
+        help=_("the last entry of that key that counts, or none; may be repeated"),
+    )  # fmt: skip
+    sub.set_defaults(what="remove")
+    add_agency_key(sub, _("your agency's root key"))
+
+    sub = command(
+        changes, "rekey", propose, _("give an agency a new root key, and end the log of the old one"),
+        "hamkor council propose rekey sss sss-new.card --key scc.key",
+    )  # fmt: skip
+    sub.add_argument("agency")
+    sub.add_argument("card", type=Path, help=_("the card of its new root key"))
+    sub.add_argument(
+        "--last", metavar="ENTRY",
+        help=_("the last entry of the old key that counts, or none (default: the last held here)"),
+    )  # fmt: skip
+    sub.set_defaults(what="rekey")
+    add_agency_key(sub, _("your agency's root key"))
+
+    sub = command(
+        changes, "threshold", propose, _("change how many agencies must agree"),
+        "hamkor council propose threshold 3 --key scc.key",
+    )  # fmt: skip
+    sub.add_argument("number", type=int)
+    sub.set_defaults(what="threshold")
+    add_agency_key(sub, _("your agency's root key"))
+
+    sub = command(
+        commands, "approve", approve, _("say yes to a proposal"), "hamkor council approve 3fa9c1d --key mia.key"
+    )
+    sub.add_argument("id", help=_("the first digits of the proposal's id"))
+    add_agency_key(sub, _("your agency's root key"))
+
+    sub = command(
+        commands, "list", list_, _("proposals, who said yes, who is missing, and acts without effect"),
+        "hamkor council list",
+    )  # fmt: skip
+    sub.add_argument("--ids", action="store_true", help=_("only the ids of those that are open"))
+
+    sub = command(commands, "show", show, _("a proposal, and what it would change"), "hamkor council show 3fa9c1d")
+    sub.add_argument("id", help=_("the first digits of the proposal's id"))
+
+
 class NoEffectError(LocalError):
     """What is asked for would change nothing."""
 
@@ -46,18 +110,18 @@ class NoEffectError(LocalError):
 # -- asking -------------------------------------------------------------------------------------------
 
 
-def list_(args: argparse.Namespace) -> int:
+def list_(session: Session, *, ids: bool) -> int:
     """`council list`: proposals, and the acts that do nothing. Exit 1 when nothing was ever proposed."""
-    with open_reader(home_of(args)) as ledger:
+    with open_reader(session.home) as ledger:
         council = ledger.authority.council
         rows = [_proposal_view(ledger, proposal) for proposal in council.proposals]
         nothing = [_nothing_view(ledger, *found) for found in without_effect(ledger)]
-    if args.ids:
+    if ids:
         still_open = [str(row["id"]) for row in rows if row["state"] == "open"]
         for known in still_open:
             say(known)
         return 0 if still_open else 1
-    if args.json:
+    if session.json:
         print_json({"members": sorted(council.members), "threshold": council.threshold, "proposals": rows,
                     "without_effect": nothing})  # fmt: skip
         return 0 if rows else 1
@@ -87,10 +151,10 @@ def _missing(row: dict[str, Any]) -> str:
     return _("{count} more of {names}").format(count=row["more"], names=", ".join(row["missing"]) or "-")
 
 
-def show(args: argparse.Namespace) -> int:
+def show(session: Session, *, id_: str) -> int:
     """`council show`: exit 1 when there is no such proposal."""
-    with open_reader(home_of(args)) as ledger:
-        proposal = _proposal(ledger, args.id)
+    with open_reader(session.home) as ledger:
+        proposal = _proposal(ledger, id_)
         if proposal is None:
             note(_("there is no such proposal here; see: hamkor council list"))
             return 1
@@ -101,7 +165,7 @@ def show(args: argparse.Namespace) -> int:
             after = would_pass(ledger, speaker, Approve(proposal.id), proposal.change, proposal.yes)
         losses = [moved_view(ledger, row) for row in moved(ledger, after)] if after is not None else []
         back = returning_view(ledger, after) if after is not None else []
-    if args.json:
+    if session.json:
         print_json({**view, "would_change": losses, "would_return": back})
         return 0
     say(f"{view['short']}  {view['what']}")
@@ -190,14 +254,26 @@ def say_moved(losses: Sequence[dict[str, Any]]) -> None:
 # -- writing ------------------------------------------------------------------------------------------
 
 
-def propose(args: argparse.Namespace) -> int:
+@dataclass
+class ChangeOptions:
+    """What `council propose` was told; each kind of change has some of these."""
+
+    what: str
+    agency: str = ""
+    card: Path = Path()
+    number: int = 0
+    cutoff: Sequence[str] = ()
+    last: str | None = None
+
+
+def propose(session: Session, *, key: Path, options: ChangeOptions) -> int:
     """`council propose`: refuses what cannot pass; exit 1 when the person does not agree."""
-    with open_reader(home_of(args)) as ledger:
+    with open_reader(session.home) as ledger:
         with misuse():
-            change = _change(args, ledger)
+            change = _change(ledger, options=options)
             act = Propose(change)
             body = encode_act(act)
-        owner = _speaker(args, ledger.authority)
+        owner = _speaker(ledger.authority, key=key)
         why = why_not_change(ledger.authority, change) or _proposed_already(ledger, change)
         if why is not None:
             raise NoEffectError(why)
@@ -207,17 +283,19 @@ def propose(args: argparse.Namespace) -> int:
         passed = _passed(ledger.authority)
         name = ledger.authority.council.roots[owner].name
         more = ledger.authority.council.threshold - (name in able)
-    if not args.json:
+    if not session.json:
         say(_("{agency} proposes: {what}").format(agency=name, what=change_sentence(change)))
         _say_cutoffs(change)
         say_moved(losses)
         say_returning(back)
     answer = {"what": change_sentence(change), "would_change": losses, "would_return": back, "more": more}
-    return _sign(args, body, passed, answer, _("others agree with: hamkor council approve {id} --key ROOT.key"))
+    return _sign(
+        session, body, passed, answer, _("others agree with: hamkor council approve {id} --key ROOT.key"), key=key
+    )
 
 
-def _speaker(args: argparse.Namespace, authority: Authority) -> PublicKey:
-    public = read_owner(args.key).public
+def _speaker(authority: Authority, *, key: Path) -> PublicKey:
+    public = read_owner(key).public
     why = why_not_speak(authority, public)
     if why is not None:
         raise NoEffectError(why)
@@ -231,35 +309,35 @@ def _proposed_already(ledger: Ledger, change: Change) -> str | None:
     return None
 
 
-def _change(args: argparse.Namespace, ledger: Ledger) -> Change:
-    if args.what == "threshold":
-        return Threshold(args.number)
-    if args.what == "remove":
-        return Remove(args.agency, _cutoffs(args, ledger))
-    card = read_card(args.card)
+def _change(ledger: Ledger, *, options: ChangeOptions) -> Change:
+    if options.what == "threshold":
+        return Threshold(options.number)
+    if options.what == "remove":
+        return Remove(options.agency, _cutoffs(ledger, options=options))
+    card = read_card(options.card)
     if card.rank != "agency":
         raise UsageError(_("{file} is the card of {rank} {name}, not of an agency").format(
-            file=args.card, rank=card.rank, name=card.name))  # fmt: skip
-    if args.what == "admit":
+            file=options.card, rank=card.rank, name=card.name))  # fmt: skip
+    if options.what == "admit":
         return Admit(Agency(card.agency, card.name, card.key))
-    if card.agency != args.agency:
-        raise UsageError(_("the card is of {other}, not of {agency}").format(other=card.agency, agency=args.agency))
-    member = ledger.authority.council.members.get(args.agency)
+    if card.agency != options.agency:
+        raise UsageError(_("the card is of {other}, not of {agency}").format(other=card.agency, agency=options.agency))
+    member = ledger.authority.council.members.get(options.agency)
     old = member.key if member is not None else card.key
-    seq, last = _last_of(ledger, old, args.last)
-    return Rekey(args.agency, card.key, seq, last)
+    seq, last = _last_of(ledger, old, options.last)
+    return Rekey(options.agency, card.key, seq, last)
 
 
-def _cutoffs(args: argparse.Namespace, ledger: Ledger) -> tuple[Cutoff, ...]:
+def _cutoffs(ledger: Ledger, *, options: ChangeOptions) -> tuple[Cutoff, ...]:
     """For every key of the agency the end of its log as it is held here, or what --cutoff says."""
     said: dict[PublicKey, str] = {}
-    for given in args.cutoff:
+    for given in options.cutoff:
         name, _equals, entry = given.partition("=")
         said[one_standing(ledger.authority, name).key] = entry
-    keys = sorted(key for key, item in ledger.authority.standings.items() if item.agency == args.agency)
+    keys = sorted(key for key, item in ledger.authority.standings.items() if item.agency == options.agency)
     for key in said:
         if key not in keys:
-            raise UsageError(_("key {key} is not of {agency}").format(key=key.hex()[:12], agency=args.agency))
+            raise UsageError(_("key {key} is not of {agency}").format(key=key.hex()[:12], agency=options.agency))
     return tuple(Cutoff(key, *_last_of(ledger, key, said.get(key))) for key in keys)
 
 
@@ -291,13 +369,13 @@ def _say_cutoffs(change: Change) -> None:
         say(f"  {cutoff.key.hex()[:12]}: {last}" + (f"  {cutoff.id.hex()[:12]}" if cutoff.id is not None else ""))
 
 
-def approve(args: argparse.Namespace) -> int:
+def approve(session: Session, *, id_: str, key: Path) -> int:
     """`council approve`: refuses a yes that would not count."""
-    with open_reader(home_of(args)) as ledger:
-        proposal = _proposal(ledger, args.id)
+    with open_reader(session.home) as ledger:
+        proposal = _proposal(ledger, id_)
         if proposal is None:
             raise UsageError(_("there is no such proposal here; see: hamkor council list"))
-        owner = _speaker(args, ledger.authority)
+        owner = _speaker(ledger.authority, key=key)
         name = ledger.authority.council.roots[owner].name
         able = voters(ledger.authority, proposal.change)
         if proposal.passed is not None:
@@ -315,7 +393,7 @@ def approve(args: argparse.Namespace) -> int:
         more = max(0, ledger.authority.council.threshold - yes)
         what = change_sentence(proposal.change)
         passed = _passed(ledger.authority)
-    if not args.json:
+    if not session.json:
         say(_("{agency} says yes to: {what}").format(agency=name, what=what))
         _say_cutoffs(proposal.change)
         say_moved(losses)
@@ -323,7 +401,7 @@ def approve(args: argparse.Namespace) -> int:
     body = encode_act(Approve(proposal.id))
     answer = {"proposal": proposal.id, "what": what, "would_change": losses, "would_return": back, "more": more}
     told = _("it has passed, once others hold this") if not more else ""
-    return _sign(args, body, (proposal.id, *passed), answer, told)
+    return _sign(session, body, (proposal.id, *passed), answer, told, key=key)
 
 
 def _passed(authority: Authority) -> tuple[EntryId, ...]:
@@ -333,16 +411,16 @@ def _passed(authority: Authority) -> tuple[EntryId, ...]:
 
 
 def _sign(
-    args: argparse.Namespace, body: bytes, refs: Sequence[EntryId], answer: dict[str, Any], told: str
-) -> int:  # fmt: skip
-    if not confirmed(args):
+    session: Session, body: bytes, refs: Sequence[EntryId], answer: dict[str, Any], told: str, *, key: Path
+) -> int:
+    if not confirmed(yes=session.yes):
         note(_("nothing was signed"))
         return 1
-    signer, _owner = unlock(args, args.key, "agency")
-    with open_node(home_of(args)) as node:
+    signer, _owner = session.unlock(key, "agency")
+    with session.node() as node:
         drafts = [("act", body, tuple(refs))]
-        known = write(node, signer, cast("Path", args.key), "act", drafts, clock_is_right=args.clock_is_right)[0]
-    if args.json:
+        known = session.sign(node, signer, key, "act", drafts)[0]
+    if session.json:
         print_json({**cast("dict[str, Value]", answer), "id": known})
         return 0
     more = answer["more"]

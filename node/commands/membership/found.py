@@ -1,4 +1,4 @@
-"""`found`: several agencies make a network together, each with one command, over a call or by mail.
+"""`hamkor found`: found a network with other agencies, over a call or by mail.
 
 One of them is the *host*. Whoever founds with it brings a card, compares the network's words with the others, signs the
 charter, makes a node and certifies it; the host puts together what all bring (SPEC.md 8.9).
@@ -9,10 +9,10 @@ charter, makes a node and certifies it; the host puts together what all bring (S
 Over a call the machines talk to each other; by mail people carry the same files as texts.
 """
 
-import argparse
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from dataclasses import dataclass
 from pathlib import Path
 from threading import Lock
 from typing import Final, Protocol
@@ -21,21 +21,24 @@ from keys.entropy import system_entropy
 from keys.errors import FormatError, LocalError, NetworkMismatchError, UsageError
 from keys.keyfile import COSTS, KeyOwner
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
-from node.client import open_node, write
+from node.cli.arguments import Parser, add_clock, list_of, runs
+from node.client import open_node
 from node.client.visits import PORT, hosting
 from node.clock import wall_ms
 from node.commands.membership.certify import certificate
 from node.commands.membership.invite import interfaces, invitation_of
-from node.commands.membership.new_node import make_node, own_key, refuse_home, take_in
-from node.commands.membership.setup import announce, ask_names, run_command, say_words
+from node.commands.membership.new_node import NodePlan, add_node_options, make_node, own_key, refuse_home, take_in
+from node.commands.membership.setup import announce, ask_names, ask_option, run_command, say_words
 from node.commands.membership.visit import Visit
 from node.home import Home
 from node.i18n import _, spoken
 from node.meeting import Meeting
 from node.render import note, print_json, say
 from node.requests.clock_doubts import hold_founding
-from node.session import card_path, misuse, passphrase, read_card, unlock, write_key
-from node.session.prompt import agreed, can_ask, needed
+from node.session import Session
+from node.session.files import card_path, read_card, write_key
+from node.session.misuse import misuse
+from node.session.prompt import agreed, can_ask
 from node.session.received import all_handed
 from protocol.acts import encode_act
 from protocol.card import Card, decode_card_file, encode_card_file
@@ -48,7 +51,7 @@ from protocol.charter import (
     merge_charters,
     sign_charter,
     verify_charter,
-)  # fmt: skip
+)
 from protocol.invitation import decode_invitation, encode_invitation
 from protocol.limits import AGENCIES_MAX
 from protocol.spoken_words import to_words
@@ -58,6 +61,23 @@ from protocol.visit import SECRET_BYTES
 _LOOK_S: Final = 0.5
 _LAST_S: Final = 30  # for the guests to hear that all is done
 _NO: Final = b""  # what a guest brings who sees other words
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `found`."""
+    runs(parser, found, "hamkor found")
+    list_of(parser, "code", str, "CODE", nargs="*", text=_("address and words that the first agency was shown"))
+    parser.add_argument("--mail", action="store_true", help=_("by texts that you send one another, without a link"))
+    parser.add_argument("--join", action="store_true", help=_("by mail: another agency gathers the texts"))
+    parser.add_argument("--agency", metavar="NAME", help=_("your agency's short name: a-z, 0-9, '-'"))
+    parser.add_argument("--title", help=_("its full name"))
+    parser.add_argument("--network", metavar="NAME", help=_("the network's name"))
+    parser.add_argument("--count", metavar="N", help=_("how many agencies found it, yours included"))
+    parser.add_argument("--threshold", type=int, metavar="N", help=_("how many the council needs (default: most)"))
+    parser.add_argument("--key", metavar="FILE", type=Path, help=_("your root key: there already, or to be made"))
+    parser.add_argument("--yes", action="store_true", help=_("the words were compared by other means"))
+    add_node_options(parser)
+    add_clock(parser)
 
 
 class Guests(Protocol):
@@ -80,54 +100,73 @@ class Host(Protocol):
         """Bring the last file; what all brought, if that comes back."""
 
 
-def found(args: argparse.Namespace) -> int:
+@dataclass
+class FoundingPlan(NodePlan):
+    """An agency's first node, the agency itself, and for the host the network."""
+
+    title: str | None = None
+    key: Path | None = None
+    network: str | None = None
+    count: str | None = None  # of agencies, as it was typed
+    threshold: int | None = None
+
+    @property
+    def guests(self) -> int:
+        """How many other agencies the host waits for."""
+        return int(self.count or 1) - 1
+
+
+def found(session: Session, *, code: list[str], mail: bool, join: bool, plan: FoundingPlan) -> int:
     """`found`: exit 1 where the words were not the same for all."""
-    refuse_home(args)
-    visit = Visit(args.code) if args.code else None
-    _ask_agency(args, hosts=visit is None and not (args.mail and args.join))
-    signer, owner, key_path = _root_key(args)
+    refuse_home(session, plan=plan)
+    visit = Visit(code) if code else None
+    _ask_agency(hosts=visit is None and not (mail and join), plan=plan)
+    signer, owner, key_path = _root_key(session, plan=plan)
     card = encode_card_file(Card("agency", signer.public, owner.name, owner.agency), signer)
-    me = _Founder(args, signer, owner, key_path)
+    me = _Founder(session, signer, owner, key_path, plan=plan)
     if visit is not None:
         home = me.join(card, _Called(visit))
-    elif args.mail and args.join:
+    elif mail and join:
         home = me.join(card, _Mailed())
-    elif args.mail:
+    elif mail:
         home = me.lead(card, _Mails())
     else:
-        with _calls(args) as guests:
+        with _calls(session, plan=plan) as guests:
             home = me.lead(card, guests)
     if home is None:
         return 1
-    if args.json:
+    if session.json:
         print_json({"home": str(home.path), "key": own_key(home), "network_id": home.charter().network_id.hex()})
     else:
         say(_("The network is founded, and this node is in it."))
         say(_("Keep {key} where no thief finds it, and a copy of {charter}.").format(
             key=key_path, charter=home.charter_path))  # fmt: skip
         say(_("Run the node:"))
-        say(f"  {run_command(args)}")
+        say(f"  {run_command(session)}")
     return 0
 
 
 class _Founder:
     """One agency, with its root key at hand."""
 
-    def __init__(self, args: argparse.Namespace, signer: SigningKey, owner: KeyOwner, key_path: Path) -> None:
-        self._args = args
+    def __init__(
+        self, session: Session, signer: SigningKey, owner: KeyOwner, key_path: Path, *, plan: FoundingPlan
+    ) -> None:
+        self._session = session
+        self._plan = plan
         self._signer = signer
         self._owner = owner
         self._key_path = key_path
 
     def lead(self, card: bytes, guests: Guests) -> Home | None:
         """The host's part."""
-        args, others = self._args, self._args.count - 1
+        plan, others = self._plan, self._plan.guests
         cards = [decode_card_file(raw) for raw in (card, *(guests.gather("card", others) if others else ()))]
         now_ms = wall_ms()
-        hold_founding(now_ms, now_ms, insisted=args.clock_is_right)
+        hold_founding(now_ms, now_ms, insisted=self._session.clock_is_right)
         with misuse():
             signed = draft_charter(
-                cards, network=args.network, threshold=args.threshold or args.count // 2 + 1, founded_ms=now_ms,
+                cards, network=plan.network or "", threshold=plan.threshold or (others + 1) // 2 + 1, founded_ms=now_ms,
                 nonce=system_entropy(NONCE_BYTES),
             )  # fmt: skip
         guests.tell(encode_charter_file(signed))
@@ -150,7 +189,7 @@ class _Founder:
         signed = decode_charter_file(host.exchange(card, "charter"))
         if all(agency.key != self._signer.public for agency in signed.charter.agencies):
             raise LocalError("this charter is without your agency: it is of another network, or an old one")
-        hold_founding(signed.charter.founded_ms, wall_ms(), insisted=self._args.clock_is_right)
+        hold_founding(signed.charter.founded_ms, wall_ms(), insisted=self._session.clock_is_right)
         if not self._compared(signed):
             host.finish(_NO)
             return None
@@ -160,7 +199,7 @@ class _Founder:
             raise NetworkMismatchError("this invitation is to another network than the one whose charter was signed")
         also = host.visit.addresses() if isinstance(host, _Called) else []
         if isinstance(host, _Called):
-            announce(self._args, host.visit.own_host)
+            announce(host.visit.own_host, plan=self._plan)
         home = self._node(invitation.charter_file)
         take_in(home, invitation, also)
         if (raw := host.finish(encode_invitation(invitation_of(home)[0]))) is not None:
@@ -170,7 +209,7 @@ class _Founder:
     def _compared(self, signed: SignedCharter) -> bool:
         """Whether all founders see the same network. Without that somebody in between could found two."""
         charter = signed.charter
-        if self._args.yes:
+        if self._session.yes:
             return True
         say()
         for agency in charter.agencies:
@@ -182,12 +221,11 @@ class _Founder:
 
     def _node(self, charter_file: bytes) -> Home:
         """This agency's first node, certified by it."""
-        home = make_node(self._args, charter_file)
+        home = make_node(self._session, charter_file, plan=self._plan)
         with misuse():
             body = encode_act(certificate(read_card(home.card_path), self._owner))
-        insisted = self._args.clock_is_right
         with open_node(home) as node:
-            write(node, self._signer, self._key_path, "act", [("act", body, ())], clock_is_right=insisted)
+            self._session.sign(node, self._signer, self._key_path, "act", [("act", body, ())])
         return home
 
 
@@ -242,21 +280,21 @@ class _Calls:
 
 
 @contextmanager
-def _calls(args: argparse.Namespace) -> Iterator[_Calls]:
-    port = int((args.listen or [f"/ip4/0.0.0.0/tcp/{PORT}"])[0].rpartition("/")[2])
+def _calls(session: Session, *, plan: FoundingPlan) -> Iterator[_Calls]:
+    port = int((plan.listen or [f"/ip4/0.0.0.0/tcp/{PORT}"])[0].rpartition("/")[2])
     secret = system_entropy(SECRET_BYTES)
-    guests = _Calls(Meeting(secret, float("inf"), seats=args.count - 1))
-    if args.count == 1:
+    guests = _Calls(Meeting(secret, float("inf"), seats=plan.guests))
+    if not plan.guests:
         yield guests
         return
     with hosting(port, guests.answer) as port:
         hosts = [host if port == PORT else f"{host}:{port}" for host in interfaces()]
-        announce(args, next(interfaces(), ""))
+        announce(next(interfaces(), ""), plan=plan)
         words = to_words(secret)
-        if args.json:
+        if session.json:
             print_json({"code": words, "hosts": hosts})
         else:
-            say(_("The other {count} type on their machines:").format(count=args.count - 1))
+            say(_("The other {count} type on their machines:").format(count=plan.guests))
             say()
             say(f"  hamkor found {(hosts or ['ADDRESS'])[0]} {words}")
             say()
@@ -346,41 +384,37 @@ def _send(file: bytes, told: str) -> None:
 # -- what is asked for --------------------------------------------------------------------------------------------
 
 
-def _ask_agency(args: argparse.Namespace, *, hosts: bool) -> None:
-    questions = [("agency", _("Your agency in short, such as scc?")), ("title", _("Its full name?"))]
+def _ask_agency(*, hosts: bool, plan: FoundingPlan) -> None:
+    if plan.agency is None:
+        plan.agency = ask_option("agency", _("Your agency in short, such as scc?"))
+    if plan.title is None and not (plan.key or Path(f"{plan.agency}.key")).exists():  # else the key knows it
+        plan.title = ask_option("title", _("Its full name?"))
     if hosts:
-        questions.append(("network", _("What is the network called?")))
-        questions.append(("count", _("How many agencies found it, yours included?")))
-    for name, question in questions:
-        if name == "title" and (args.key or Path(f"{args.agency}.key")).exists():
-            continue  # the key knows it
-        if getattr(args, name) is None:
-            if not can_ask():
-                raise UsageError(_("{question} Say it with --{name}").format(question=question, name=name))
-            setattr(args, name, needed(question))
-    if hosts:
-        count = str(args.count)
+        if plan.network is None:
+            plan.network = ask_option("network", _("What is the network called?"))
+        if plan.count is None:
+            plan.count = ask_option("count", _("How many agencies found it, yours included?"))
+        count = str(plan.count)
         if not (count.isascii() and count.isdigit() and 1 <= int(count[:4]) <= AGENCIES_MAX):
             raise UsageError("a network is founded by 1 to {most} agencies, not {count}",
                              most=AGENCIES_MAX, count=count)  # fmt: skip
-        args.count = int(count)
-    ask_names(args)
+    ask_names(plan=plan)
 
 
-def _root_key(args: argparse.Namespace) -> tuple[SigningKey, KeyOwner, Path]:
+def _root_key(session: Session, *, plan: FoundingPlan) -> tuple[SigningKey, KeyOwner, Path]:
     """The agency's root key: made, or the one that is there already."""
-    path: Path = args.key or Path(f"{args.agency}.key")
+    path: Path = plan.key or Path(f"{plan.agency}.key")
     if path.exists():
-        return *unlock(args, path, "agency"), path
+        return *session.unlock(path, "agency"), path
     signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
-    card = Card("agency", signer.public, args.title, args.agency)
+    card = Card("agency", signer.public, plan.title or "", plan.agency or "")
     with misuse():
         encode_card_file(card, signer)
-    if not args.json:
+    if not session.json:
         say(_("{path} will be the root key of {agency}: all its certificates rest on it.").format(
-            path=path, agency=args.agency))  # fmt: skip
-    write_key(path, signer, passphrase(args, args.title, new=True), card, card_path(path), COSTS[args.kdf])
-    return signer, KeyOwner(signer.public, "agency", args.title, args.agency, ""), path
+            path=path, agency=plan.agency))  # fmt: skip
+    write_key(path, signer, session.passphrase(card.name, new=True), card, card_path(path), COSTS[plan.kdf])
+    return signer, KeyOwner(signer.public, "agency", card.name, card.agency, ""), path
 
 
 def _is(file: bytes, kind: str) -> bool:

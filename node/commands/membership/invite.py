@@ -1,10 +1,9 @@
-"""`invite`: what a new node needs, as a code to be said on the telephone, as a file, or as a text for a mail.
+"""`hamkor invite`: let a new node in: by a code for the telephone, or a file or text with all it needs.
 
 A code is good for one machine and ten minutes. The running node answers whoever types it there (`hamkor setup`); here
 one sees who it is, and certifies it with the agency's key (SPEC.md 8.9).
 """
 
-import argparse
 import fcntl
 import io
 import socket
@@ -18,13 +17,16 @@ from typing import Any, Final
 from keys.errors import BusyError, HamkorError, UsageError
 from keys.keyfile import KeyOwner
 from keys.signing import SigningKey
-from node.client import Node, open_node, write
+from node.cli.arguments import Parser, add_signing, runs
+from node.client import Node, open_node
 from node.client.visits import PORT, address_of, split_address
 from node.commands.membership.certify import certificate
 from node.home import Home, dialable, whole_address
 from node.i18n import _
 from node.render import note, print_json, say
-from node.session import home_of, misuse, read_card, rewrite, unlock, write_new
+from node.session import Session
+from node.session.files import read_card, rewrite, write_new
+from node.session.misuse import misuse
 from node.session.prompt import agreed, can_ask
 from node.session.store import open_reader, write_bundle
 from protocol.acts import encode_act
@@ -38,26 +40,37 @@ _LOOK_S: Final = 0.5
 _SIOCGIFADDR: Final = 0x8915
 
 
-def invite(args: argparse.Namespace) -> int:
+def declare(parser: Parser) -> None:
+    """The arguments of `invite`."""
+    runs(parser, invite, "hamkor invite --key scc.key")
+    one_of = parser.add_mutually_exclusive_group()
+    one_of.add_argument("-o", "--output", type=Path, metavar="FILE", help=_("write a file instead"))
+    one_of.add_argument("--text", action="store_true", help=_("print a text for a mail instead"))
+    parser.add_argument("--key", metavar="FILE", type=Path, help=_("certify the node that comes with this key"))
+    parser.add_argument("--yes", action="store_true", help=_("certify it without asking whether it is the right one"))
+    add_signing(parser)
+
+
+def invite(session: Session, *, output: Path | None, text: bool, key: Path | None) -> int:
     """`invite`: with -o a file, with --text a text, else a code; exit 1 where nobody came with that in time."""
-    home = home_of(args)
-    if args.output is None and not args.text:
-        return _by_code(args, home)
+    home = session.home
+    if output is None and not text:
+        return _by_code(session, home, key=key)
     invitation, logs = invitation_of(home)
     content = encode_invitation(invitation)
     about = {"bytes": len(content), "logs": logs, "addresses": list(invitation.addresses)}
-    if args.output is None:
-        if args.json:
+    if output is None:
+        if session.json:
             print_json({"text": to_text(content), **about})
         else:
             say(to_text(content).rstrip("\n"))
             note(_("send this text to the new node's steward, who types: hamkor setup -"))
         return 0
-    rewrite(args.output, content)
-    if args.json:
-        print_json({"file": str(args.output), **about})
+    rewrite(output, content)
+    if session.json:
+        print_json({"file": str(output), **about})
     else:
-        say(f"{args.output}: {len(content)} bytes, {logs} logs, {len(invitation.addresses)} addresses")
+        say(f"{output}: {len(content)} bytes, {logs} logs, {len(invitation.addresses)} addresses")
         say(_("hand it to the new node's steward, who types: hamkor setup FILE"))
     return 0
 
@@ -77,29 +90,29 @@ def invitation_of(home: Home) -> tuple[Invitation, int]:
     return Invitation(home.charter_file(), buffer.getvalue(), chosen), len(logs)
 
 
-def _by_code(args: argparse.Namespace, home: Home) -> int:
-    key = unlock(args, args.key, "agency", "admin") if args.key is not None else None  # before anybody is called
+def _by_code(session: Session, home: Home, *, key: Path | None) -> int:
+    certifier = session.unlock(key, "agency", "admin") if key is not None else None  # before anybody is called
     with open_node(home) as node:
         if not node.running:
             raise BusyError("a code needs a running node: hamkor run; or make a file: hamkor invite -o FILE")
         view: Any = node.ask("visit", state="open", file=encode_invitation(invitation_of(home)[0]))
         try:
-            _tell_code(args, home, view)
+            _tell_code(session, home, view)
             brought = _guest(node, view["secret"])
             if brought is None:
                 note(_("nobody came; the code is over"))
                 return 1
-            return _settle(args, home, node, view["secret"], brought, key)
+            return _settle(session, home, node, view["secret"], brought, certifier, key=key)
         except BaseException:
             with suppress(HamkorError):
                 node.ask("visit", secret=view["secret"], state="refused")
             raise
 
 
-def _tell_code(args: argparse.Namespace, home: Home, view: Any) -> None:
+def _tell_code(session: Session, home: Home, view: Any) -> None:
     words = to_words(view["secret"])
     hosts = list(own_hosts(home))
-    if args.json:
+    if session.json:
         print_json({"code": words, "hosts": hosts, "left_s": view["left_s"]})
         return
     say(_("On the new machine, type within {minutes} minutes:").format(minutes=-(-view["left_s"] // 60)))
@@ -130,18 +143,18 @@ def _guest(node: Node, secret: bytes) -> Any:
 
 
 def _settle(
-    args: argparse.Namespace, home: Home, node: Node, secret: bytes, brought: Any,
-    key: tuple[SigningKey, KeyOwner] | None,
+    session: Session, home: Home, node: Node, secret: bytes, brought: Any,
+    certifier: tuple[SigningKey, KeyOwner] | None, *, key: Path | None,
 ) -> int:  # fmt: skip
     """Show who came, and certify them where that is wanted and can be done here."""
     card = decode_card_file(brought["file"])
-    if not args.json:
+    if not session.json:
         told = _("It is here, from {host}: node {name} of {agency}, unit {unit}")
         say(told.format(host=brought["from"], name=card.name, agency=card.agency, unit=card.unit or "-"))
-    if key is None or key[1].agency != card.agency:
-        return _leave(args, node, secret, card)
-    signer, owner = key
-    if not args.yes:
+    if key is None or certifier is None or certifier[1].agency != card.agency:
+        return _leave(session, node, secret, card)
+    signer, owner = certifier
+    if not session.yes:
         if not can_ask():
             raise UsageError("nobody can be asked whether it is the right one: say it with --yes")
         if not agreed(_("Certify it?")):
@@ -149,10 +162,10 @@ def _settle(
             return 1
     with misuse():
         body = encode_act(certificate(card, owner))
-    ids = write(node, signer, args.key, "act", [("act", body, ())], clock_is_right=args.clock_is_right)
+    ids = session.sign(node, signer, key, "act", [("act", body, ())])
     with suppress(HamkorError):  # its time was over meanwhile: the certificate counts all the same
         node.ask("visit", secret=secret, state="done", file=encode_invitation(invitation_of(home)[0]))
-    if args.json:
+    if session.json:
         print_json({"certified": card.key, "name": card.name, "ids": ids})
     else:
         say(_("{agency} has certified {name}; it is let in as soon as it runs").format(
@@ -160,12 +173,12 @@ def _settle(
     return 0
 
 
-def _leave(args: argparse.Namespace, node: Node, secret: bytes, card: Card) -> int:
+def _leave(session: Session, node: Node, secret: bytes, card: Card) -> int:
     """Keep the card for its agency, whose key is not here."""
     view: Any = node.ask("visit", secret=secret, state="waits")
     path = Path(f"{card.name}.card".replace("/", "-"))
     write_new(path, view["brought"][0]["file"])
-    if args.json:
+    if session.json:
         print_json({"card": str(path), "name": card.name, "agency": card.agency})
     else:
         say(_("{agency} certifies it, where its key is:").format(agency=card.agency))

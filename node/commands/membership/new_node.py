@@ -2,8 +2,8 @@
 
 import argparse
 import tempfile
-from collections.abc import Iterable
-from dataclasses import replace
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
 from typing import Final
 
 from keys.entropy import system_entropy
@@ -11,10 +11,14 @@ from keys.errors import HomeError, LocalError, NetworkMismatchError, UsageError
 from keys.keyfile import COSTS, KdfCost, read_owner
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
 from keys.translatable import told
+from node.cli.arguments import add_passphrase
 from node.client import open_node
 from node.home import SETTINGS, Home, Settings, create_home, dialable, open_home, write_settings
+from node.i18n import _
 from node.lost_store import renew
-from node.session import home_path, misuse, passphrase, write_key
+from node.session import Session
+from node.session.files import write_key
+from node.session.misuse import misuse
 from protocol.card import Card, encode_card_file
 from protocol.charter import decode_charter_file, verify_charter
 from protocol.codec import Value
@@ -23,35 +27,62 @@ from protocol.invitation import Invitation
 NO_PASSPHRASE_COST: Final[KdfCost] = COSTS["none"]
 
 
-def refuse_home(args: argparse.Namespace) -> None:
+@dataclass
+class NodePlan:
+    """The node that is to be made. The command asks for what is None, and fills it in."""
+
+    name: str | None = None
+    agency: str | None = None
+    unit: str | None = None
+    listen: list[str] | None = None
+    announce: Sequence[str] = ()
+    no_passphrase: bool = False
+    kdf: str = "moderate"
+
+
+def add_node_options(parser: argparse.ArgumentParser) -> None:
+    """What a new node is."""
+    parser.add_argument("--name", help=_("the node's name"))
+    parser.add_argument("--unit", help=_("where it serves"))
+    parser.add_argument(
+        "--listen", action="append", metavar="ADDRESS", help=_("such as /ip4/0.0.0.0/tcp/4090 (the default)")
+    )
+    parser.add_argument("--announce", action="append", default=[], metavar="ADDRESS", help=_("what others should dial"))
+    parser.add_argument("--no-passphrase", action="store_true", help=_("for a machine that must start unattended"))
+    add_passphrase(parser, creates=True)
+
+
+def refuse_home(session: Session, *, plan: NodePlan) -> None:
     """Raise HomeError where the new home would be one already, and UsageError for addresses that are none."""
-    path = home_path(args)
+    path = session.home_path
     if (path / SETTINGS).exists():
         raise HomeError("{path} is a hamkor home already; nothing was changed", path=path)
-    for address in [*(args.listen or ()), *args.announce]:
+    for address in [*(plan.listen or ()), *plan.announce]:
         if not address.startswith("/"):
             raise UsageError("{address} is no address; one looks like /ip4/192.0.2.7/tcp/4090", address=repr(address))
 
 
-def make_node(args: argparse.Namespace, charter_file: bytes) -> Home:
+def make_node(session: Session, charter_file: bytes, *, plan: NodePlan) -> Home:
     """A home with a key, a card and an empty ledger, as the options of `init` say."""
-    path = home_path(args)
+    path = session.home_path
     charter = verify_charter(decode_charter_file(charter_file))
-    if charter.agency(args.agency) is None:
+    if plan.agency is None or charter.agency(plan.agency) is None:
         names = ", ".join(agency.name for agency in charter.agencies)
         raise LocalError(
-            "{agency} is no agency of this charter; its agencies are {names}", agency=args.agency, names=names
+            "{agency} is no agency of this charter; its agencies are {names}", agency=plan.agency, names=names
         )
     signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
-    settings = Settings(announce=tuple(args.announce))
-    if args.listen:
-        settings = replace(settings, listen=tuple(args.listen))
-    card = Card("node", signer.public, args.name, args.agency, args.unit, (), dialable(settings, signer.public))
+    settings = Settings(announce=tuple(plan.announce))
+    if plan.listen:
+        settings = replace(settings, listen=tuple(plan.listen))
+    card = Card(
+        "node", signer.public, plan.name or "", plan.agency, plan.unit or "", (), dialable(settings, signer.public)
+    )
     with misuse():
         encode_card_file(card, signer)  # refuses bad names before a passphrase is asked for
-    secret = b"" if args.no_passphrase else passphrase(args, told("node {name}", name=args.name), new=True)
+    secret = b"" if plan.no_passphrase else session.passphrase(told("node {name}", name=plan.name), new=True)
     home = create_home(path, charter_file, settings)
-    cost = NO_PASSPHRASE_COST if args.no_passphrase else COSTS[args.kdf]
+    cost = NO_PASSPHRASE_COST if plan.no_passphrase else COSTS[plan.kdf]
     try:
         write_key(home.key_path, signer, secret, card, home.card_path, cost)
         try:

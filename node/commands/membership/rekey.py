@@ -1,6 +1,5 @@
-"""A new key in place of one that was lost, copied, restored or stolen. Keys are never used again."""
+"""`hamkor rekey`: make a new key in place of a node's, or with --key of an officer's or agency's; the old one ends."""
 
-import argparse
 import shlex
 import sys
 from collections.abc import Iterator
@@ -17,45 +16,65 @@ from keys.signing import SEED_BYTES, PublicKey, SigningKey
 from ledger.compartments.key_repair import help_out, lacks_now
 from ledger.compartments.ring import Ring
 from ledger.entries.ledger import Ledger, load
-from node.client import open_node, write
+from node.cli.arguments import Parser, add_passphrase, runs
+from node.client import write
 from node.client.sealed_access import fetch
-from node.commands.running.node import NO_PASSPHRASE_COST
+from node.commands.membership.cards import roles_of
+from node.commands.membership.new_node import NO_PASSPHRASE_COST
 from node.home import Home, dialable, is_alive
 from node.i18n import _
 from node.render import note, print_json, say
 from node.requests.reading_journal import ReadingJournal
-from node.session import card_path, home_of, passphrase, read_card, signer_of, write_key
+from node.session import Session
+from node.session.files import card_path, read_card, write_key
 from node.session.store import open_reader
 from protocol.card import Card
 
-_ROLES = {"admin": ("admin", "officer"), "officer": ("officer",)}
+
+def declare(parser: Parser) -> None:
+    """The arguments of `rekey`."""
+    runs(parser, rekey, "hamkor --home /srv/hamkor rekey")
+    parser.add_argument("--key", metavar="FILE", type=Path, help=_("the old key file, where it is not a node's"))
+    parser.add_argument("-o", "--output", metavar="FILE", type=Path, help=_("the key file to make"))
+    parser.add_argument(
+        "--hand-to", metavar="FILE", type=Path,
+        help=_("an officer's new key, certified by now, that is to open what only the old one does"),
+    )  # fmt: skip
+    parser.add_argument("--no-passphrase", action="store_true", help=_("for a machine that must start unattended"))
+    add_passphrase(parser, creates=True)
 
 
-def rekey(args: argparse.Namespace) -> int:
+def rekey(
+    session: Session, *, key: Path | None, output: Path | None, hand_to: Path | None, no_passphrase: bool, kdf: str
+) -> int:
     """`rekey`: for the node of this home, or with --key for whoever's key file that is."""
-    if args.hand_to is not None:
-        if args.key is None or args.output is not None:
+    if hand_to is not None:
+        if key is None or output is not None:
             raise UsageError(_("give both key files: hamkor rekey --key OLD.key --hand-to NEW.key"))
 
-        return take_over(args, args.key, args.hand_to)
-    if (args.key is None) != (args.output is None):
+        return take_over(session, key, hand_to)
+    if (key is None) != (output is None):
         raise UsageError(_("for a key file give both: hamkor rekey --key OLD.key -o NEW.key"))
-    return _of_node(args) if args.key is None else _of_file(args)
+    return (
+        _of_file(session, key, output, kdf=kdf)
+        if key and output
+        else _of_node(session, no_passphrase=no_passphrase, kdf=kdf)
+    )
 
 
-def _of_node(args: argparse.Namespace) -> int:
-    home = home_of(args)
+def _of_node(session: Session, *, no_passphrase: bool, kdf: str) -> int:
+    home = session.home
     if is_alive(home):
         raise BusyError(_("the node runs with the old key; stop it first"))
     old = _card_of(home.card_path, home.key_path)
     if old.rank != "node":
         raise KeyFileError(_("{file} is not of a node").format(file=home.card_path))
     free = not home.key_path.exists() or read_cost(home.key_path) == NO_PASSPHRASE_COST
-    secret = b"" if free or args.no_passphrase else passphrase(args, old.name, new=True)
-    before = _for_readings(args, home, old.name)
+    secret = b"" if free or no_passphrase else session.passphrase(old.name, new=True)
+    before = _for_readings(session, home, old.name)
     signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
     last = _last_signed(home, old.key, mark_path(home.key_path))
-    cost = NO_PASSPHRASE_COST if not secret else COSTS[args.kdf]
+    cost = NO_PASSPHRASE_COST if not secret else COSTS[kdf]
     card = replace(old, key=signer.public, addresses=dialable(home.settings, signer.public))
     new_key, new_card = home.path / "node.key.new", home.path / "node.card.new"
     for left in (new_key, mark_path(new_key), new_card):  # of a try that was cut short: nothing knows that key
@@ -68,10 +87,10 @@ def _of_node(args: argparse.Namespace) -> int:
     if before is not None:
         with _opened(home) as ledger:
             ReadingJournal(home.journal_path, ledger, signer.public, unseal=before.unseal).next()
-    return _tell(args, card, home.key_path, home.card_path, old.key, last)
+    return _tell(session, card, home.key_path, home.card_path, old.key, last)
 
 
-def _for_readings(args: argparse.Namespace, home: Home, name: str) -> SigningKey | None:
+def _for_readings(session: Session, home: Home, name: str) -> SigningKey | None:
     """The old key, where readings of sealed records wait here that only it opens; None: none do, or they are given up.
 
     The new key takes them over.
@@ -85,11 +104,11 @@ def _for_readings(args: argparse.Namespace, home: Home, name: str) -> SigningKey
         return None
     secret = b""
     if read_cost(home.key_path) != NO_PASSPHRASE_COST:
-        if args.passphrase_fd is None and not sys.stdin.isatty():
+        if session.passphrase_fd is None and not sys.stdin.isatty():
             note(_("{count} readings of sealed records wait for the old key, and are lost with it").format(count=count))
             return None
         what = _("the old key of {name}: {count} readings of sealed records wait for it; Enter gives them up")
-        secret = passphrase(args, what.format(name=name, count=count))
+        secret = session.passphrase(what.format(name=name, count=count))
         if not secret:
             return None
     return load_key_file(home.key_path, secret)[0]
@@ -104,22 +123,21 @@ def _opened(home: Home) -> Iterator[Ledger]:
         storage.close()
 
 
-def _of_file(args: argparse.Namespace) -> int:
-    old_path, path = args.key, args.output
+def _of_file(session: Session, old_path: Path, path: Path, *, kdf: str) -> int:
     old = _card_of(card_path(old_path), old_path)
     for taken in (path, card_path(path)):
         if taken.exists():
             raise KeyFileError(_("{file} exists already; nothing was changed: choose another name").format(file=taken))
-    secret = passphrase(args, old.name, new=True)
+    secret = session.passphrase(old.name, new=True)
     signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
     home = None
     with suppress(HamkorError):  # without a home there is nothing to look the log up in
-        home = home_of(args)
+        home = session.home
     last = _last_signed(home, old.key, mark_path(old_path))
     card = replace(old, key=signer.public)
-    write_key(path, signer, secret, card, card_path(path), COSTS[args.kdf])
+    write_key(path, signer, secret, card, card_path(path), COSTS[kdf])
     _retire(old_path, old.key)
-    return _tell(args, card, path, card_path(path), old.key, last)
+    return _tell(session, card, path, card_path(path), old.key, last)
 
 
 def _card_of(card: Path, key_path: Path) -> Card:
@@ -127,7 +145,7 @@ def _card_of(card: Path, key_path: Path) -> Card:
     if card.exists():
         return read_card(card)
     owner = read_owner(key_path)
-    return Card(owner.rank, owner.public, owner.name, owner.agency, owner.unit, _ROLES.get(owner.rank, ()))
+    return Card(owner.rank, owner.public, owner.name, owner.agency, owner.unit, roles_of(owner.rank, ()))
 
 
 def _put_aside(home: Home, old: PublicKey) -> None:
@@ -164,7 +182,7 @@ def _last_signed(home: Home | None, old: PublicKey, mark: Path) -> bytes | None:
     return max(found)[1] if found else None
 
 
-def _tell(args: argparse.Namespace, card: Card, path: Path, card_file: Path, old: PublicKey, last: bytes | None) -> int:
+def _tell(session: Session, card: Card, path: Path, card_file: Path, old: PublicKey, last: bytes | None) -> int:
     if card.rank == "agency":
         end = last.hex() if last is not None else "none"
         file = shlex.quote(str(card_file))
@@ -176,7 +194,7 @@ def _tell(args: argparse.Namespace, card: Card, path: Path, card_file: Path, old
             f"hamkor certify {shlex.quote(str(card_file))} {signer}",
             f"hamkor revoke {old.hex()} {end} --reason replaced {signer}",
         ]
-    if args.json:
+    if session.json:
         print_json({"key": card.key, "key_file": str(path), "card": str(card_file), "old": old, "last": last,
                     "commands": steps})  # fmt: skip
         return 0
@@ -187,23 +205,23 @@ def _tell(args: argparse.Namespace, card: Card, path: Path, card_file: Path, old
         say("  " + step)
     if card.rank == "officer":
         say(_("then, as only the old key opens what was sealed for you alone, such as TLP RED:"))
-        say(f"  hamkor rekey --key {shlex.quote(str(args.key))} --hand-to {shlex.quote(str(path))}")
+        say(f"  hamkor rekey --key {shlex.quote(str(session.key_option))} --hand-to {shlex.quote(str(path))}")
     return 0
 
 
-def take_over(args: argparse.Namespace, old_path: Path, path: Path) -> int:
+def take_over(session: Session, old_path: Path, path: Path) -> int:
     """The new key, which is a reader as soon as it is certified, seals to itself what the old one opens."""
-    old, (signer, owner) = signer_of(args, old_path)[0], signer_of(args, path)
-    with open_node(home_of(args)) as node:
+    old, (signer, owner) = session.signer(old_path)[0], session.signer(path)
+    with session.node() as node:
         node.ask("prepare", key=signer.public, kind="keys")  # who is not certified yet is told so
-        held, ring = fetch(home_of(args), node).held, Ring(signer)
+        held, ring = fetch(session.home, node).held, Ring(signer)
         ring.take(held, Ring(old))
         drafts = help_out(held, ring, lacks_now(held, ring), system_entropy)
         ids = write(
             node, signer, path, "keys", [(one.kind, one.body, ()) for one in drafts],
             spaces=[one.space for one in drafts],
         )  # fmt: skip
-    if args.json:
+    if session.json:
         print_json({"ids": [known.hex() for known in ids]})
     elif ids:
         say(_("the new key of {name} opens now what the old one does").format(name=owner.name))

@@ -1,6 +1,5 @@
-"""The officer's key, opened once a shift: `unlock`, `lock`, and what `status` says of it. `keys/keeper.py` keeps it."""
+"""`hamkor unlock`: open your key for a shift: no other command asks for its passphrase."""
 
-import argparse
 import json
 import re
 import subprocess
@@ -16,11 +15,12 @@ from keys.locked_memory import close_to_others
 from keys.translatable import told
 from keys.unlocked_key import OpenedKey, opened
 from node.children import python
+from node.cli.arguments import Parser, add_passphrase, runs
 from node.clock import wall_ms
 from node.home import account_folder
 from node.i18n import _
-from node.render import note, print_json, say, when
-from node.session import home_of, passphrase
+from node.render import print_json, say, when
+from node.session import Session
 
 _FOR_S: Final = 8 * 3600
 _FOR_S_MAX: Final = 24 * 3600
@@ -28,12 +28,18 @@ _SPAN: Final = re.compile(r"([0-9]{1,4})([hm])")
 _FILES_MAX: Final = 256  # key files in a folder that are looked at
 
 
-def unlock(args: argparse.Namespace) -> int:
-    """`unlock`: ask for the passphrase, and have a process of this account keep the key until the time is over."""
-    from node.session import own_key  # not above: `status` needs none of what that loads
+def declare(parser: Parser) -> None:
+    """The arguments of `unlock`."""
+    runs(parser, unlock, "hamkor unlock --for 8h")
+    parser.add_argument("--for", dest="duration", metavar="TIME", help=_("such as 90m; at most 24h (default: 8h)"))
+    parser.add_argument("--key", metavar="FILE", type=Path, help=_("your key file (default: HAMKOR_KEY)"))
+    add_passphrase(parser)
 
-    for_s = _seconds(args.duration)
-    path = own_key(args)
+
+def unlock(session: Session, *, duration: str | None) -> int:
+    """`unlock`: ask for the passphrase, and have a process of this account keep the key until the time is over."""
+    for_s = _seconds(duration)
+    path = session.own_key()
     if path is None:
         raise UsageError(_("whose key? give your key file with --key, or in HAMKOR_KEY"))
     path = path.resolve()
@@ -43,35 +49,21 @@ def unlock(args: argparse.Namespace) -> int:
             "{path} holds the key of {rank} {name}; only an officer's key is kept open",
             path=path, rank=told(owner.rank), name=owner.name,
         )  # fmt: skip
-    _refuse_shared(args, path, owner)
+    _refuse_shared(session, path, owner)
     close_to_others()  # this process has the key for a moment
-    signer, _owner = load_key_file(path, passphrase(args, f"{owner.name} ({path})"))
+    signer, _owner = load_key_file(path, session.passphrase(f"{owner.name} ({path})"))
     before = opened()
     if before is not None:
         before.forget()
     about = {"path": str(path), "name": owner.name, "agency": owner.agency, "unit": owner.unit, "for_s": for_s}
     _start(signer.seed + json.dumps(about).encode())
     view = opened_view(opened())
-    if args.json:
+    if session.json:
         print_json({"unlocked": view})
     else:
         for label, text in opened_rows(view):
             say(f"{label}: {text}")
     return 0
-
-
-def lock(args: argparse.Namespace) -> int:
-    """`lock`: forget the opened key; exit 1 where none was open."""
-    found = opened()
-    if found is not None:
-        found.forget()
-    if args.json:
-        print_json({"locked": found is not None})
-    elif found is None:
-        note(_("no key is open for this account"))
-    else:
-        say(_("the key of {name} is closed").format(name=found.owner.name))
-    return 0 if found is not None else 1
 
 
 def opened_view(found: OpenedKey | None) -> dict[str, Any]:
@@ -104,11 +96,11 @@ def _seconds(words: str | None) -> int:
     return seconds
 
 
-def _refuse_shared(args: argparse.Namespace, path: Path, owner: KeyOwner) -> None:
+def _refuse_shared(session: Session, path: Path, owner: KeyOwner) -> None:
     """Raise KeyFileError where another officer uses this account: they would write and read in this one's name."""
     found = opened()
     others = [(found.path, found.owner)] if found is not None else []
-    for file, other in (*others, *_officers(args, path)):
+    for file, other in (*others, *_officers(session, path)):
         if (other.agency, other.name) != (owner.agency, owner.name):
             raise KeyFileError(
                 "the key of {other} is on this account, too ({file}). While one of you had a key open, the other "
@@ -117,13 +109,13 @@ def _refuse_shared(args: argparse.Namespace, path: Path, owner: KeyOwner) -> Non
             )  # fmt: skip
 
 
-def _officers(args: argparse.Namespace, path: Path) -> Iterator[tuple[Path, KeyOwner]]:
+def _officers(session: Session, path: Path) -> Iterator[tuple[Path, KeyOwner]]:
     """Key files of officers that this account has: beside this one, in the node's home and in the account's own."""
     folders = {path.parent}
     with suppress(HamkorError):  # some accounts have none
         folders.add(account_folder())
     with suppress(HamkorError):  # a laptop may have no node
-        folders.add(home_of(args).own_path)
+        folders.add(session.home.own_path)
     for file in (file for folder in sorted(folders) for file in islice(folder.glob("*.key"), _FILES_MAX)):
         with suppress(HamkorError):  # no key file, or not ours to read
             owner = read_owner(file)

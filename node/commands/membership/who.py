@@ -1,16 +1,22 @@
-"""Who a key is, what became of it, and which keys signed twice, as the node tells it."""
+"""`hamkor who`: the certificates from a key or name up to the charter, and what became of it."""
 
-import argparse
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from typing import Any
 
 from keys.errors import UsageError
-from node.client import Node, open_node
+from node.cli.arguments import Parser, runs
+from node.client import Node
 from node.i18n import _
 from node.render import note, print_json, red, say, table, when
-from node.session import home_of
+from node.session import Session
 from protocol.codec import Value
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `who`."""
+    runs(parser, who, "hamkor who tosheva")
+    parser.add_argument("name", help=_("a key's first digits, a name, an agency or a unit"))
 
 
 def ended_words(ended: dict[str, Any] | None) -> str:
@@ -23,12 +29,12 @@ def ended_words(ended: dict[str, Any] | None) -> str:
     return _("after entry {seq} (by {who}, {time})").format(seq=ended["seq"], who=by, time=when(ended["time_ms"]))
 
 
-def who(args: argparse.Namespace) -> int:
+def who(session: Session, *, name: str) -> int:
     """`who`: the chain from a key up to the charter, and what became of it. Exit 1 when nobody fits."""
-    with open_node(home_of(args)) as node:
-        chains = node.ask("who", name=args.name)
-        teams = [] if args.json else [row for row in teams_of(node) if row["unit"] == args.name.casefold()]
-    if args.json:
+    with session.node() as node:
+        chains = node.ask("who", name=name)
+        teams = [] if session.json else [row for row in teams_of(node) if row["unit"] == name.casefold()]
+    if session.json:
         print_json(chains)
         return 0 if chains else 1
     rows: list[tuple[object, ...]] = []
@@ -106,22 +112,3 @@ def team_rows(answer: Mapping[str, Value]) -> list[tuple[str, str]]:
         if isinstance(row, dict) and isinstance(me, dict) and row["by"] == me.get("agency")
     ]  # fmt: skip
     return [(_("team"), line) for line in team_lines(own)]
-
-
-def forks(args: argparse.Namespace) -> int:
-    """`forks`: exit 1 when there is none."""
-    with open_node(home_of(args)) as node:
-        rows = node.ask("forks")
-    listed = [row for row in rows if isinstance(row, dict)] if isinstance(rows, list) else []
-    if args.json:
-        print_json(listed)
-    elif listed:
-        for row in listed:
-            author, ids = row["author"], row["ids"]
-            name = author["name"] or author["key"] if isinstance(author, dict) else "?"
-            say(_("{name} signed two entries with seq {seq}:").format(name=name, seq=row["seq"]))
-            for known in ids if isinstance(ids, list) else []:
-                say(f"  {known}")
-    else:
-        say(_("no key is known to have forked its log"))
-    return 0 if listed else 1

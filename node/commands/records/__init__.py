@@ -1,1 +1,1 @@
-"""Reading and writing records. Begin with `read.py` (find, show, history) and `write.py` (add, amend, tag, link)."""
+"""Reading and writing records. Begin with `find.py` and `add.py`; `write.py` is what all writing commands share."""

@@ -1,17 +1,14 @@
 """What is known already of the plates, phones and persons that a new record names; nothing of that is stored."""
 
-import argparse
 from collections.abc import Iterable, Mapping
 from itertools import islice
 from typing import Final
 
 from ledger.search.selectors import phone_key
-from node.client import open_node
 from node.i18n import _
 from node.render import note, when
-from node.session import home_of
+from node.session import Session
 from node.session.answers import answer_map, answer_rows
-from node.session.purpose import purpose
 from node.values import type_label
 from protocol.codec import Value
 from protocol.schema import happened
@@ -24,15 +21,15 @@ _UNITS_MAX: Final = 4  # that know of somebody, in a line
 LOOKED_UP_MAX: Final = 100  # for one command
 
 
-def known(args: argparse.Namespace, about: str, value: str) -> str:
+def known(session: Session, about: str, value: str) -> str:
     """Whether a plate, phone or person is known here, and to whom."""
-    told = known_as(args, about, value)
+    told = known_as(session, about, value)
     if not told:
         return _("{what}: not known here").format(what=value) if told is not None else ""
     return _("{what}: KNOWN: {told}").format(what=value, told=told)
 
 
-def known_as(args: argparse.Namespace, about: str, value: str) -> str | None:
+def known_as(session: Session, about: str, value: str) -> str | None:
     """What records there are of a plate, phone or person: how many of which type, when, and who wrote them.
 
     None: nothing was asked.
@@ -45,8 +42,7 @@ def known_as(args: argparse.Namespace, about: str, value: str) -> str | None:
         words = f"{about}:{phone_key(value) or value}" if about == "phone" else f"{about}:{value}"
     if not words:
         return None
-    with open_node(home_of(args)) as node:
-        answer = answer_map(node.ask("find", words=words, limit=50, **purpose(args)))
+    answer = answer_map(session.ask("find", words=words, limit=50, **session.purpose()))
     hits = answer_rows(answer["hits"])
     if not hits:
         return ""
@@ -74,12 +70,12 @@ def named_in(fields: Mapping[str, Value]) -> list[tuple[str, str]]:
     return found
 
 
-def tell_known(args: argparse.Namespace, records: Iterable[Mapping[str, Value]], left: int = LOOKED_UP_MAX) -> int:
+def tell_known(session: Session, records: Iterable[Mapping[str, Value]], left: int = LOOKED_UP_MAX) -> int:
     """Say which of them are known here, before they are written; returns how many more may be looked up."""
-    if args.json or not left:
+    if session.json or not left:
         return left
     things = dict.fromkeys(thing for fields in records for thing in named_in(fields))
     for about, value in islice(things, left):
-        if told := known_as(args, about, value):
+        if told := known_as(session, about, value):
             note(_("{what} is also known: {told}").format(what=value, told=told))
     return max(0, left - len(things))

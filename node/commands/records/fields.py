@@ -1,6 +1,5 @@
 """Fields as a person gives them: words of the command line, JSON from a file or standard input, an editor."""
 
-import argparse
 import copy
 import json
 import re
@@ -24,20 +23,20 @@ _PART: Final = re.compile(r"([^.\[\]]+)|\[(\d{0,9})\]")
 _ITEMS_MAX: Final = 1000  # in one array given on the command line
 
 
-def given_fields(args: argparse.Namespace, *, empty: bool) -> list[tuple[str, dict[str, Value]]]:
+def given_fields(*, empty: bool, fields: list[str], file: str | None) -> list[tuple[str, dict[str, Value]]]:
     """(where it stands, fields) of each entry to write: from a file, standard input, or the words of the command.
 
     empty: whether there may be none of these, for one entry without fields.
     """
-    words: list[str] = args.fields
-    source = args.file or ("-" if words == ["-"] else None)
+    words = fields
+    source = file or ("-" if words == ["-"] else None)
     if source is None:
         if not words and not empty:
             raise UsageError(_("no fields; give FIELD=VALUE, or --file FILE"))
         return [("", parse_fields(words))]
     if words and words != ["-"]:
         raise UsageError(_("give fields on the command line or in a file, not both"))
-    found = [(f"{source}, entry {number}", fields) for number, fields in enumerate(read_json(source), 1)]
+    found = [(f"{source}, entry {number}", values) for number, values in enumerate(read_json(source), 1)]
     if not found:
         raise UsageError(_("{source} holds no fields").format(source=source))
     return found

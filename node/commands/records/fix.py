@@ -1,6 +1,5 @@
-"""`fix`: correcting a record. Lists are added to, taken from or replaced, and which of these was done is said."""
+"""`hamkor fix`: correct a record: set fields, add to lists (+=) or take from them (-=)."""
 
-import argparse
 import re
 from collections.abc import Mapping, Sequence
 from typing import Final
@@ -9,14 +8,17 @@ from keys.errors import UsageError
 from ledger.search.folding import fold
 from ledger.search.gazetteer import substance_of
 from node.change_text import change_lines
+from node.cli.arguments import Parser, add_key, add_why, list_of, runs
 from node.clock import wall_ms
+from node.commands.records.amend import amend
 from node.commands.records.fields import amended_fields
 from node.commands.records.fit_to_type import fit
 from node.commands.records.forms import Answers, questions_of
 from node.commands.records.questionnaire import ask_all
-from node.commands.records.write import amend, shown_target, write_changes
+from node.commands.records.write import shown_target, write_changes
 from node.i18n import _
 from node.render import note
+from node.session import Session
 from node.session.prompt import can_ask
 from node.values import value_text
 from protocol.codec import Value
@@ -25,22 +27,33 @@ from protocol.schema import resolve, type_names, type_schema
 _LIST: Final = re.compile(r"([A-Za-z_]\w*)([+-])=(.*)", re.DOTALL)
 
 
-def fix(args: argparse.Namespace) -> int:
+def declare(parser: Parser) -> None:
+    """The arguments of `fix`."""
+    runs(parser, fix, "hamkor fix 3fa9c1d 'suspects+=Karimov Olim' 'items[0].amount=24.410'")
+    parser.add_argument("id", help=_("the first digits of its id"))
+    list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_("as for hamkor add; without any it is asked for"))
+    parser.add_argument("--unset", action="append", metavar="FIELD", help=_("take a field away; may be repeated"))
+    parser.add_argument("--edit", action="store_true", help=_("write the fields in $EDITOR"))
+    add_why(parser)
+    add_key(parser)
+
+
+def fix(session: Session, *, id_: str, fields: list[str], unset: list[str] | None, edit: bool) -> int:
     """`fix`: as `amend`, with `suspects+=NAME` and `suspects-=NAME`; without fields it asks."""
-    if args.edit:
-        return amend(args)
-    target = shown_target(args)
-    if args.fields or args.unset:
-        changed = changes(target.type, args.fields, target.values) | dict.fromkeys(args.unset or [])
+    if edit:
+        return amend(session, edit=edit, id_=id_, fields=fields, unset=unset)
+    target = shown_target(session, id_=id_)
+    if fields or unset:
+        changed = changes(target.type, fields, target.values) | dict.fromkeys(unset or [])
     elif can_ask() and target.type in type_names():
-        changed = _asked(args, target.type, target.values)
+        changed = _asked(session, target.type, target.values)
     else:
         raise UsageError(_("no fields; give FIELD=VALUE, --unset FIELD, or --edit"))
     if not changed:
         raise UsageError(_("nothing was changed; nothing was written"))
     for text in change_lines({name: target.values.get(name) for name in changed}, changed):
         note(text)
-    return write_changes(args, target, "amend", changed)
+    return write_changes(session, target, "amend", changed)
 
 
 def changes(type_name: str, words: Sequence[str], now: Mapping[str, Value]) -> dict[str, Value]:
@@ -109,7 +122,7 @@ def _at(fields: Mapping[str, Value], name: str) -> Value:
     return here
 
 
-def _asked(args: argparse.Namespace, type_name: str, now: Mapping[str, Value]) -> dict[str, Value]:
+def _asked(session: Session, type_name: str, now: Mapping[str, Value]) -> dict[str, Value]:
     """What the person changes in the answers that stand there."""
     questions = [question for question in questions_of(type_name, wall_ms()) if question.name != "photos"]
     asked = {question.name.partition(".")[0] for question in questions}
@@ -122,7 +135,7 @@ def _asked(args: argparse.Namespace, type_name: str, now: Mapping[str, Value]) -
         values = value if question.many and isinstance(value, list) else [value] if value else []
         answers.values[question.name] = list(values)
         answers.lines[question.name] = [question.show(one) for one in values]
-    ask_all(args, questions, answers, again=True)
+    ask_all(session, questions, answers, again=True)
     after = answers.fields(questions)
     changed = {name: value for name, value in after.items() if now.get(name) != value}
     return changed | dict.fromkeys(name for name in now if name not in after)

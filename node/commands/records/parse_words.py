@@ -27,13 +27,11 @@ from ledger.search.moments import moments
 from ledger.search.selectors import plate_key, plates
 from node.i18n import _, language, noted
 from node.session.prompt import choose
-from node.values import item_text as item_text
 from node.values import unit_text
 from protocol.codec import Value
 from protocol.zone import ZONE
 
 Choose: TypeAlias = Callable[[str, Sequence[str]], int]  # a question and its answers -> which of them
-
 _NUMBER: Final = re.compile(r"\d{1,3}(?:[ '\u00a0\u202f]\d{3})+(?!\d)(?:[.,]\d+)*|\d+(?:[.,]\d+)*")
 _COUNTED: Final = ("tablet", "plant", "package")
 UNITS: Final = ("g", "kg", "mg", "l", "ml", "tablet", "plant", "package")
@@ -66,8 +64,6 @@ _LESS: Final = re.compile(
 )
 _MISSPELT: Final = 0.8  # how alike a word and a name are where one is probably the other
 _HOUR: Final = re.compile(r"(\d{1,2})[:.](\d{2})$")
-
-
 # -- numbers ------------------------------------------------------------------------------------------
 
 

@@ -4,48 +4,39 @@ Each answer is checked at once, and kept in a draft (`looked.py`) until the reco
 sealed leaves no draft: it would lie on the disk in plain.
 """
 
-import argparse
-from collections.abc import Callable, Mapping, Sequence
-from functools import partial
-from pathlib import Path
-from textwrap import wrap
-from typing import Any, Final, cast
+from collections.abc import Sequence
+from typing import Final
 
-from keys.errors import HamkorError, KeyFileError, UsageError
-from keys.keyfile import KeyOwner
-from node.client import open_node
-from node.clock import wall_ms
-from node.commands.access.plain_text_rules import is_sealed
+from keys.errors import HamkorError, UsageError
+from node.commands.access.plain_text_rules import Readers, is_sealed
 from node.commands.records.already_known import known
-from node.commands.records.fields import parse_fields, put_field
-from node.commands.records.fit_to_type import derive, fill_record
-from node.commands.records.forms import Answers, Question, photo_of, questions_of, told
+from node.commands.records.fields import put_field
+from node.commands.records.fit_to_type import derive
+from node.commands.records.forms import Answers, Question
 from node.commands.records.parse_words import place_text
-from node.commands.records.record_ids import whole_ids
-from node.commands.records.write import check, tell_ids, write_records
 from node.i18n import _, spoken
-from node.render import alarm, bold, note, room, when
+from node.render import alarm, note
 from node.render import fit as cut
-from node.session import home_of, key_of, misuse
+from node.session import Session
 from node.session.answers import answer_map, answer_rows
 from node.session.officer_files import own_file, read_own, write_own
-from node.session.prompt import agreed, can_ask, line
+from node.session.prompt import line
 from node.values import item_told
-from protocol.body import encode_record
 from protocol.codec import Value
 from protocol.schema import record_problems
 
-_BACK: Final = "<"
+BACK: Final = "<"
 _TAKE: Final = "="
 _DRAFTS_MAX: Final = 20
 _TITLE: Final = 16  # letters
-# -- asking -------------------------------------------------------------------------------------------
 
 
-def ask_all(args: argparse.Namespace, questions: Sequence[Question], answers: Answers, *, again: bool = False) -> None:
+def ask_all(
+    session: Session, questions: Sequence[Question], answers: Answers, *, again: bool = False, readers: Readers = None
+) -> None:
     """Ask what has no answer; again: everything, with the answers there to be changed. Keeps a draft at each step."""
     at = 0
-    offered = {} if again else _offered(args, answers)
+    offered = {} if again else _offered(session, answers)
     while at < len(questions):
         question = questions[at]
         open_one = (
@@ -53,11 +44,11 @@ def ask_all(args: argparse.Namespace, questions: Sequence[Question], answers: An
             or question.name == answers.unfinished
             or (question.name not in answers.values and not _is_given(question, answers))
         )
-        if open_one and not _ask(args, question, answers, offered.get(question.name, "")):
+        if open_one and not _ask(session, question, answers, offered.get(question.name, ""), readers=readers):
             again, at = True, max(0, at - 1)
             continue
         at += 1
-        keep(args, answers)
+        keep(session, answers, readers=readers)
 
 
 def _is_given(question: Question, answers: Answers) -> bool:
@@ -66,7 +57,7 @@ def _is_given(question: Question, answers: Answers) -> bool:
     )
 
 
-def _ask(args: argparse.Namespace, question: Question, answers: Answers, offered: str) -> bool:
+def _ask(session: Session, question: Question, answers: Answers, offered: str, *, readers: Readers = None) -> bool:
     """Ask one question, line by line; False: back to the one before."""
     before, values = answers.lines.get(question.name, []), answers.values.get(question.name, [])
     lines: list[str] = []
@@ -81,7 +72,7 @@ def _ask(args: argparse.Namespace, question: Question, answers: Answers, offered
         shown = wrong or (left.pop(0) if left else "")
         hint = _hint(question, offered) if not lines and not before else ""
         said = line(f"{title if not lines else '':<{_TITLE}}{hint} > ", shown)
-        if said == _BACK:
+        if said == BACK:
             return False
         said = offered if (not said and hint and question.needed) or (said == _TAKE and offered) else said
         wrong = ""
@@ -113,8 +104,8 @@ def _ask(args: argparse.Namespace, question: Question, answers: Answers, offered
                 answers.lines[question.name] = [*lines, *there]
                 answers.values[question.name] = [*read, *(values[before.index(one)] for one in there)]
                 answers.typed = "; ".join(parts[at + 1 :])
-                keep(args, answers)
-            _say_known(args, question, value, part)
+                keep(session, answers, readers=readers)
+            _say_known(session, question, value, part)
         if not question.many and lines:
             break
     answers.lines[question.name], answers.values[question.name] = lines, read
@@ -141,43 +132,40 @@ def _check(question: Question, type_name: str, value: Value) -> None:
             raise UsageError(problem.told)
 
 
-def _say_known(args: argparse.Namespace, question: Question, value: Value, typed: str) -> None:
+def _say_known(session: Session, question: Question, value: Value, typed: str) -> None:
     """What was understood, where it is not what was typed, and whether it is known here, and to whom."""
     text = item_told(value) if question.name == "items" else question.show(value)
     if question.about:
-        note("    " + known(args, question.about, text))
+        note("    " + known(session, question.about, text))
     elif text != typed and question.name != "photos":
         note("    = " + text)
 
 
-def _offered(args: argparse.Namespace, answers: Answers) -> dict[str, str]:
+def _offered(session: Session, answers: Answers) -> dict[str, str]:
     """What the officer is likely to mean: now, where they wrote last, the plate they looked for last."""
     if answers.type != "seizure":
         return {}
     found = {"seized_at": _("now")}
-    owner = key_of(args)[1]
-    with open_node(home_of(args)) as node:
-        hits = answer_rows(answer_map(node.ask("find", words=f'type:seizure by:"{owner.name}"', limit=1))["hits"])
+    owner = session.key[1]
+    hits = answer_rows(answer_map(session.ask("find", words=f'type:seizure by:"{owner.name}"', limit=1))["hits"])
     if hits and not hits[0].get("masked"):
         fields = hits[0]["fields"]
         found["place"] = place_text(fields)
         found["vehicles"] = next(iter(fields.get("vehicles") or ()), "")
-    plate = read_own(own_file(args, "seen")).get("plate")
+    plate = read_own(own_file(session, "seen")).get("plate")
     return found | ({"vehicles": plate} if isinstance(plate, str) else {})
 
 
-# -- drafts -------------------------------------------------------------------------------------------
+def read_drafts(session: Session) -> dict[str, Value]:
+    """The officer's unsent forms, by the time when each was begun."""
+    return read_own(own_file(session, "drafts"))
 
 
-def _drafts(args: argparse.Namespace) -> dict[str, Value]:
-    return read_own(own_file(args, "drafts"))
-
-
-def keep(args: argparse.Namespace, answers: Answers) -> None:
+def keep(session: Session, answers: Answers, *, readers: Readers = None) -> None:
     """Keep what was typed so far, unless it is to be sealed."""
-    if not answers.kept or not (answers.lines or answers.typed) or is_sealed(args, answers.given):
+    if not answers.kept or not (answers.lines or answers.typed) or is_sealed(answers.given, readers=readers):
         return
-    drafts = _drafts(args)
+    drafts = read_drafts(session)
     lines: dict[str, Value] = {name: list(lines) for name, lines in answers.lines.items()}
     values: dict[str, Value] = {name: list(values) for name, values in answers.values.items()}
     drafts[str(answers.began_ms)] = {
@@ -188,128 +176,14 @@ def keep(args: argparse.Namespace, answers: Answers) -> None:
         "unfinished": answers.unfinished,
         "typed": answers.typed,
     }
-    write_own(own_file(args, "drafts"), dict(sorted(drafts.items())[-_DRAFTS_MAX:]))
+    write_own(own_file(session, "drafts"), dict(sorted(drafts.items())[-_DRAFTS_MAX:]))
 
 
-def drop(args: argparse.Namespace, answers: Answers) -> None:
+def drop(session: Session, answers: Answers) -> None:
     """Forget a draft: it is in the ledger now, or nobody wants it."""
-    path, drafts = own_file(args, "drafts"), _drafts(args)
+    path, drafts = own_file(session, "drafts"), read_drafts(session)
     if drafts.pop(str(answers.began_ms), None) is not None:
         if drafts:
             write_own(path, drafts)
         else:
             path.unlink(missing_ok=True)
-
-
-def _resumed(args: argparse.Namespace, questions: Sequence[Question]) -> Answers | None:
-    """The last draft of this type that was not sent, where the officer wants to go on with it."""
-    for began, draft in sorted(_drafts(args).items(), reverse=True):
-        if not isinstance(draft, dict) or draft.get("type") != args.type:
-            continue
-        kept = cast("dict[str, Any]", draft)
-        answers = Answers(args.type, kept["lines"], kept["values"], kept["given"], int(began))
-        answers.unfinished, answers.typed = str(kept.get("unfinished") or ""), str(kept.get("typed") or "")
-        _note_whole(
-            _("Not sent, of {time}: {text}").format(time=when(answers.began_ms), text=told(answers, questions) or "-")
-        )
-        if agreed(_("Go on with it?")):
-            return answers
-        if agreed(_("Throw it away?"), default=False):
-            drop(args, answers)
-    return None
-
-
-# -- the commands -------------------------------------------------------------------------------------
-
-
-def new(args: argparse.Namespace) -> int:
-    """`seizure`, `new`: ask, show what was understood, sign and send. Fields on the line are not asked for."""
-    owner, now_ms = key_of(args)[1], wall_ms()
-    given = parse_fields(args.fields)
-    questions = questions_of(args.type, now_ms)
-    filled = fill_record(args.type, given, owner, now_ms)
-    if not can_ask() or (given and not record_problems(args.type, filled)):
-        return _send(args, args.type, filled, [path.resolve() for path in args.photo])
-    answers = (None if given else _resumed(args, questions)) or Answers(
-        args.type, given=filled if given else {}, began_ms=now_ms
-    )
-    answers.given = {name: value for name, value in answers.given.items() if name != "counting_agency"}
-    if args.photo:
-        answers.lines["photos"] = [str(path) for path in args.photo]
-        answers.values["photos"] = [photo_of(str(path)) for path in args.photo]
-    _note_whole(_("Enter: what is in [ ], else nothing.  =: what is in ( ).  <: back.  Ctrl-C: stop; it is kept."))
-    again = False
-    while True:
-        try:
-            ask_all(args, questions, answers, again=again)
-            note("-" * min(room(), 62))
-            _note_whole(told(answers, questions), strong=True)
-            if not args.yes and not _is_right():
-                again = True
-                continue
-            return _finish(args, answers, questions, owner)
-        except (KeyboardInterrupt, EOFError):
-            note("")
-            keep(args, answers)
-            if (answers.lines or answers.typed) and not is_sealed(args, answers.given):
-                note(_("Kept; to go on: hamkor {command}").format(command=args.typed))
-            return 130
-
-
-def _note_whole(text: str, *, strong: bool = False) -> None:
-    """Text for the person, on as many lines as it needs."""
-    for part in wrap(text, room()):
-        note(bold(part) if strong else part)
-
-
-def _is_right() -> bool:
-    """Whether to sign; False: to change something."""
-    while True:
-        said = line(_("Sign and send? [Enter: yes, <: change, Ctrl-C: later] ")).casefold()
-        if said == _BACK:
-            return False
-        if said in ("", "yes", "ha", "да"):
-            return True
-
-
-def _finish(args: argparse.Namespace, answers: Answers, questions: Sequence[Question], owner: KeyOwner) -> int:
-    """Sign and send; where that fails the draft stays."""
-    fields = fill_record(answers.type, answers.fields(questions), owner, wall_ms())
-    fields = whole_ids(args, answers.type, fields)
-    while True:
-        try:
-            status = _send(args, answers.type, fields, answers.photos(), sent=partial(drop, args, answers))
-        except KeyFileError as error:  # a mistyped passphrase, most of the time
-            alarm(spoken(error.told))
-            if not agreed(_("Once more?")):
-                raise KeyboardInterrupt from None
-            continue
-        except HamkorError:
-            note(_("It is kept, and was not sent; to go on: hamkor {command}").format(command=args.typed))
-            raise
-        return status
-
-
-def _send(
-    args: argparse.Namespace, type_name: str, fields: Mapping[str, Value], photos: Sequence[Path],
-    sent: Callable[[], None] = lambda: None,
-) -> int:  # fmt: skip
-    """Write the record, then attach the files; a file that cannot be attached is named with the command to do so."""
-    check(record_problems(type_name, fields), type_name)
-    with misuse():
-        body = encode_record(type_name, fields)
-    ids = write_records(args, type_name, [(fields, ("record", body, ()))])
-    sent()
-    status = tell_ids(args, ids)
-    for path in photos:
-        from node.commands.records.attachments import attach  # not above: few records have any
-
-        try:
-            status = attach(
-                argparse.Namespace(**vars(args) | {"id": ids[0].hex(), "file": path, "name": None, "quiet": True})
-            )
-        except HamkorError as error:
-            alarm(spoken(error.told))
-            note(_("not attached: {path}; to do so: hamkor attach {id} {path}").format(path=path, id=ids[0].hex()[:10]))
-            status = error.exit_code
-    return status

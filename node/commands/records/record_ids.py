@@ -1,18 +1,16 @@
 """What people give in place of a record's id: its first digits in any field, a plate or a phone on the command line."""
 
-import argparse
 from collections.abc import Mapping
 from typing import Any, Final
 
 from keys.errors import UsageError
 from ledger.search.selectors import phones, plates
-from node.client import Node, open_node
+from node.client import Node
 from node.i18n import _
 from node.render import fit, gist, when
-from node.session import home_of
+from node.session import Session
 from node.session.answers import answer_map, answer_rows, open_reading, tell_left_out, tell_unread
 from node.session.prompt import choose
-from node.session.purpose import purpose
 from protocol.codec import Value
 from protocol.schema import Schema, resolve, type_names, type_schema
 
@@ -20,17 +18,16 @@ _SHOWN: Final = 9  # records to choose from
 _ID_DIGITS: Final = 64
 
 
-def by_selector(args: argparse.Namespace) -> None:
-    """Where a plate or a phone stands in place of an id, put the id of the record that it is in.
+def record_named(session: Session, given: str) -> str:
+    """The id of the record that has this plate or phone; any other text is returned as it is.
 
     Also of a marked one, for a purpose, and of a sealed one that the node or the officer's own key opens.
     """
-    given = str(args.id)
     words = [f"plate:{plate}" for plate in plates(given)] or [f"phone:{phone}" for phone in phones(given)]
     if len(words) != 1:
-        return  # whoever wants an id says what is wrong with it
-    with open_reading(args) as node:
-        answer = answer_map(node.ask("find", words=words[0], limit=_SHOWN, **purpose(args)))
+        return given  # whoever wants an id says what is wrong with it
+    with open_reading(session) as node:
+        answer = answer_map(node.ask("find", words=words[0], limit=_SHOWN, **session.purpose()))
         hits = answer_rows(answer["hits"])
     if not hits:
         tell_unread(answer)
@@ -38,14 +35,14 @@ def by_selector(args: argparse.Namespace) -> None:
         raise UsageError(_("{what}: not known here").format(what=given))
     options = [f"{hit['short']} {hit['type']} {when(hit['time_ms'])[:10]} {fit(gist(hit), 40)}" for hit in hits]
     asked = _("{what}: which record?").format(what=given)
-    args.id = hits[0 if len(hits) == 1 else choose(asked, options)]["id"]
+    return str(hits[0 if len(hits) == 1 else choose(asked, options)]["id"])
 
 
-def whole_ids(args: argparse.Namespace, type_name: str, fields: dict[str, Value]) -> dict[str, Value]:
+def whole_ids(session: Session, type_name: str, fields: dict[str, Value]) -> dict[str, Value]:
     """The fields of a record with whole ids where the first digits of one were given."""
     if type_name not in type_names() or not _short_ones(type_schema(type_name), fields):
         return fields
-    with open_node(home_of(args)) as node:
+    with session.node() as node:
         filled = _filled(node, type_schema(type_name), fields)
     return filled if isinstance(filled, dict) else fields
 

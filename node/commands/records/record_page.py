@@ -20,7 +20,7 @@ from node.render import (
     say_row,
     who_of,
     wrapped,
-)  # fmt: skip
+)
 from node.values import GIST, gist, label, value_text
 from protocol.codec import Value
 
@@ -31,8 +31,6 @@ _STEPS: Final = (  # whatever else a type has is told by its code
     noted("review"),
 )  # fmt: skip
 _ID_DIGITS: Final = 7  # of another record's id
-
-
 # -- pages --------------------------------------------------------------------------------------------
 
 

@@ -6,14 +6,7 @@ from difflib import get_close_matches
 from typing import Final
 
 from keys.errors import LocalError, UsageError
-from ledger.search.gazetteer import (
-    region_codes,
-    region_name,
-    region_of,
-    substance_codes,
-    substance_name,
-    substance_of,
-)  # fmt: skip
+from ledger.search.gazetteer import region_codes, region_name, region_of, substance_codes, substance_name, substance_of
 from ledger.search.query import NAMES
 from node.client import Node
 from node.i18n import _, language

@@ -1,4 +1,4 @@
-"""Completing what is typed in bash, zsh and fish: commands, options, types and their fields, units, ids.
+"""`hamkor completion`: what lets your shell complete commands, units and ids.
 
 The shell's script asks `hamkor completion words -- WORD...` with what stands on the line; the last word is unfinished.
 """
@@ -9,8 +9,11 @@ from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
 from keys.errors import HamkorError
-from node.client import Node, open_node
-from node.session import home_of
+from node.cli.arguments import Parser, list_of, runs
+from node.cli.parser import build_parser
+from node.client import Node
+from node.i18n import _
+from node.session import Session
 from node.session.answers import answer_map, answer_rows
 from protocol.schema import type_names, type_schema
 
@@ -43,20 +46,27 @@ complete -c hamkor -f -k -a '(__hamkor)'
 }
 
 
-def completion(args: argparse.Namespace) -> int:
+def declare(parser: Parser) -> None:
+    """The arguments of `completion`."""
+    runs(parser, completion, "hamkor completion bash >> ~/.bashrc", printing=False)
+    parser.add_argument("shell", choices=("bash", "zsh", "fish", "words"))
+    list_of(parser, "words", str, "WORD", nargs="*", text=_("for the script itself: what stands on the line"))
+
+
+def completion(session: Session, *, shell: str, words: list[str]) -> int:
     """`completion`: the script for a shell, or for that script the words that may stand next."""
-    if args.shell != "words":
-        sys.stdout.write(SCRIPTS[args.shell])
+    if shell != "words":
+        sys.stdout.write(SCRIPTS[shell])
         return 0
-    typed = [*args.words] or [""]
+    typed = [*words] or [""]
     typed = typed[1:] if typed[0] == "hamkor" and len(typed) > 1 else typed
-    found = [word for word in _candidates(args, typed[:-1], typed[-1]) if word.startswith(typed[-1])]
+    found = [word for word in _candidates(session, typed[:-1], typed[-1]) if word.startswith(typed[-1])]
     sys.stdout.write("".join(f"{word}\n" for word in dict.fromkeys(found)))
     return 0 if found else 1
 
 
-def _candidates(args: argparse.Namespace, before: Sequence[str], unfinished: str) -> Iterator[str]:
-    parser: argparse.ArgumentParser = args.build([*before, ""], whole=False)
+def _candidates(session: Session, before: Sequence[str], unfinished: str) -> Iterator[str]:
+    parser: argparse.ArgumentParser = build_parser([*before, ""], whole=False)
     given = 0
     for word in ["", *before]:
         commands: Any = next((one.choices for one in parser._actions if isinstance(one.choices, dict)), {})  # noqa: SLF001
@@ -88,7 +98,7 @@ def _candidates(args: argparse.Namespace, before: Sequence[str], unfinished: str
         yield from (f"{name}=" for name in (type_schema(kind)["properties"] if kind else ()))
     elif place.dest in ("id", "other", "unit", "to", "readers"):
         try:
-            with open_node(home_of(args)) as node:
+            with session.node() as node:
                 yield from _ids(node) if place.dest in ("id", "other") else _units(node)
         except HamkorError:
             return  # no node, nothing to offer: whoever runs the command is told why

@@ -1,37 +1,39 @@
 """The first screen: where am I, as whom, is my node well, what came, what can I do. And words that are no command."""
 
-import argparse
 import os
 import re
 from typing import Final
 
 from keys.errors import UsageError
-from node.client import open_node
+from node.cli.dispatch import dispatch
+from node.cli.front import near
+from node.cli.parser import parse
+from node.cli.table import COMMANDS
 from node.clock import wall_ms
 from node.home import SETTINGS
 from node.i18n import _
 from node.render import bold, red, room, say, when
-from node.session import home_of, home_path
+from node.session import Session
 from node.session.officer_files import clean_mark, officer_of, own_file, read_own, write_own
 from node.session.prompt import can_ask, choose
 
 _ID: Final = re.compile(r"(?=.*\d)[0-9a-f]{7,64}")  # what may be an id, and is no name
 
 
-def here(args: argparse.Namespace) -> int:
+def here(session: Session) -> int:
     """`hamkor` alone."""
-    if not (home_path(args) / SETTINGS).exists():
-        return _nowhere(args)
+    if not (session.home_path / SETTINGS).exists():
+        return _nowhere(session)
     from node.commands.running.status import links, needs_somebody, sentence, troubles
     from node.commands.teamwork.news import Gathered, beside, gathered, say_gathered
 
-    officer = officer_of(args)
-    with open_node(home_of(args)) as node:
+    officer = officer_of(session)
+    with session.node() as node:
         answer = node.ask("status")
-        clean_mark(args, node)
+        clean_mark(session, node)
         assert isinstance(answer, dict)
         try:
-            found: Gathered | None = gathered(args, node, answer)
+            found: Gathered | None = gathered(session, node, answer)
         except UsageError:
             found = None  # a node that was not started again since the upgrade does not know what is new
     me = answer["node"]
@@ -70,10 +72,10 @@ def here(args: argparse.Namespace) -> int:
     return 0
 
 
-def _nowhere(args: argparse.Namespace) -> int:
+def _nowhere(session: Session) -> int:
     say(_("hamkor: a ledger that several agencies keep together and none owns."))
-    if args.home or os.environ.get("HAMKOR_HOME"):
-        say(_("There is no node in {path}. What do you want?").format(path=home_path(args)))
+    if session.home_option or os.environ.get("HAMKOR_HOME"):
+        say(_("There is no node in {path}. What do you want?").format(path=session.home_path))
     else:
         say(_("This machine has no node yet (in ~/.hamkor, or where HAMKOR_HOME says). What do you want?"))
     say()
@@ -89,28 +91,27 @@ def _nowhere(args: argparse.Namespace) -> int:
     return 0
 
 
-def stray(args: argparse.Namespace) -> int:
+def stray(session: Session, *, words: list[str]) -> int:
     """A word that is no command: asked about where it is one letter off one, else looked for."""
-    (word,) = args.words
-    home = ["--home", str(args.home)] if args.home else []
-    if args.near:
-        names = ", ".join(f"hamkor {name}" for name in args.near)
+    (word,) = words
+    home = ["--home", str(session.home_option)] if session.home_option else []
+    similar = near(word, COMMANDS)
+    if similar:
+        names = ", ".join(f"hamkor {name}" for name in similar)
         if not can_ask():
             told = _("there is no command {word}; do you mean: {names}? To look for it: hamkor find {word}")
             raise UsageError(told.format(word=word, names=names))
-        at = choose(_("What do you mean?"), [*(f"hamkor {name}" for name in args.near), f"hamkor find {word}"])
-        if at < len(args.near):
-            return int(args.call(args.parse([*home, args.near[at]])))
+        at = choose(_("What do you mean?"), [*(f"hamkor {name}" for name in similar), f"hamkor find {word}"])
+        if at < len(similar):
+            return dispatch(parse([*home, similar[at]]))
     if _ID.fullmatch(word.lower()):
-        with open_node(home_of(args)) as node:
-            known = node.ask("show", prefix=word.lower()) is not None
+        known = session.ask("show", prefix=word.lower()) is not None
         if known:
-            return int(args.call(args.parse([*home, "show", word])))
+            return dispatch(parse([*home, "show", word]))
     from ledger.search.selectors import plate_key  # not above: with it comes all that searches
 
     plate = plate_key(word)
     if plate is not None and not word.isdigit():
-        path = own_file(args, "seen")
+        path = own_file(session, "seen")
         write_own(path, read_own(path) | {"plate": plate})  # offered when a seizure is written
-    args.run = "records.read:find"
-    return int(args.call(args))
+    return dispatch(parse([*home, "find", word]), session)

@@ -1,18 +1,55 @@
-"""How a node is, in a sentence: whether it needs somebody, and why. `status` and the first screen say it."""
+"""`hamkor status`: whether this node is well."""
 
 from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
 from keys.translatable import joined
+from keys.unlocked_key import opened
+from node.cli.arguments import Parser, runs
 from node.commands.checking.checkpoints import is_alarmed, status_rows
-from node.commands.membership.unlock import opened_rows
+from node.commands.membership.unlock import opened_rows, opened_view
 from node.commands.membership.who import team_rows
+from node.errors import not_understood
 from node.i18n import _, noted, spoken
-from node.render import last_heard
+from node.render import last_heard, print_json, room, say, wrapped
 from node.requests.clock_doubts import clock_rows
+from node.session import Session
 from protocol.codec import Value
 
 _MISSING_SHOWN: Final = 5
+_PARTS = {
+    "disk": noted("disk"), "store": noted("store"), "index": noted("search index"), "own log": noted("signing"),
+    "peers": noted("peers"),
+}  # fmt: skip
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `status`."""
+    runs(parser, status, "hamkor status")
+    parser.add_argument("-v", "--verbose", action="store_true", help=_("what it holds, too"))
+
+
+def status(session: Session, *, verbose: bool) -> int:
+    """`status`: exit 1 when nodes disagree, or a part of this one does not work."""
+    answer = session.ask("status", settle=True)
+    if not isinstance(answer, dict):
+        raise not_understood()
+    open_key = opened_view(opened())
+    if session.json:
+        print_json(answer | {"unlocked": open_key or None})
+        return int(needs_somebody(answer))
+    answer["unlocked"] = open_key
+    session.used_home = None  # what is wrong with its disk is told below
+    needed = needs_somebody(answer)
+    rows = [row for row in troubles(answer) if needed or verbose or row[0] != _("behind")]
+    rows += [*notes(answer), *(details(answer) if verbose else ())]
+    for part in wrapped(sentence(answer) + (":" if needed else ""), room()):
+        say(part)
+    width = max((len(label) + 2 for label, _text in rows), default=0)
+    for label, text in rows:
+        for at, part in enumerate(wrapped(text, room() - width - 2)):
+            say("  " + ("" if at else label).ljust(width) + part)
+    return int(needed)
 
 
 def needs_somebody(answer: Mapping[str, Value]) -> bool:
@@ -123,12 +160,6 @@ def details(answer: Mapping[str, Value]) -> Iterator[tuple[str, str]]:
         yield _("programs"), f"{counts} (hamkor peers)"
     yield from status_rows(answer)[:1]
     yield from team_rows(answer)
-
-
-_PARTS = {
-    "disk": noted("disk"), "store": noted("store"), "index": noted("search index"), "own log": noted("signing"),
-    "peers": noted("peers"),
-}  # fmt: skip
 
 
 def is_unwell(answer: Mapping[str, Value]) -> bool:

@@ -1,27 +1,36 @@
-"""What came since an officer looked, the most pressing first; and the page that a shift leaves to the next one."""
+"""`hamkor news`: what came since you last looked, by arrival."""
 
-import argparse
-import sys
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Any, Final, cast
 
-from node.client import Node, open_node
+from node.cli.arguments import Parser, add_passphrase, add_why, runs
+from node.client import Node
 from node.i18n import _
 from node.render import bold, fit, masked_text, moment, note, print_json, room, say, say_row, time_left, when, wrapped
-from node.session import home_of
-from node.session.answers import answer_map, answer_rows, tell_missing
+from node.session import Session
+from node.session.answers import answer_map, answer_rows
 from node.session.officer_files import clean_mark, last_look, looked, officer_of, saved_searches
-from node.session.purpose import purpose, tell_masked
+from node.session.purpose import tell_masked
 from node.values import in_words, label, type_label
 from protocol.codec import Value
 
 _FIRST_MAX: Final = 3  # of one kind on the first screen
 _SEARCHES_MAX: Final = 20
 _EDGE_CHARS: Final = 118  # of a line, where a command stands at its end
-_CHANGED_MAX: Final = 12  # of a shift, on a screen
 _QUIET: Final = frozenset({"ack", "receipt"})  # steps that need no reading
-_Row = dict[str, Any]
+NewsRow = dict[str, Any]
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `news`."""
+    runs(parser, news, "hamkor news --since 12h")
+    parser.add_argument("--since", metavar="TIME", help=_("from then on: 2026-03-14T22:00, 12h, 3d"))
+    parser.add_argument("--limit", type=int, default=40)
+    add_why(parser)
+    parser.add_argument("--key", metavar="FILE", type=Path, help=_("your key file (default: HAMKOR_KEY)"))
+    add_passphrase(parser)
 
 
 @dataclass(slots=True)
@@ -31,31 +40,30 @@ class Gathered:
     since_ms: int | None
     now_ms: int
     answer: dict[str, Value]
-    happens: list[_Row] = field(default_factory=list)  # in an exercise, what its instructor tells this team
-    alerts: list[_Row] = field(default_factory=list)
-    questions: list[_Row] = field(default_factory=list)  # open ones to us, new or not
-    answers: list[_Row] = field(default_factory=list)
-    mine: list[_Row] = field(default_factory=list)
-    watched: list[tuple[str, _Row]] = field(default_factory=list)
-    others: list[_Row] = field(default_factory=list)
+    happens: list[NewsRow] = field(default_factory=list)  # in an exercise, what its instructor tells this team
+    alerts: list[NewsRow] = field(default_factory=list)
+    questions: list[NewsRow] = field(default_factory=list)  # open ones to us, new or not
+    answers: list[NewsRow] = field(default_factory=list)
+    mine: list[NewsRow] = field(default_factory=list)
+    watched: list[tuple[str, NewsRow]] = field(default_factory=list)
+    others: list[NewsRow] = field(default_factory=list)
     units: list[str] = field(default_factory=list)  # that wrote, the latest first
 
 
-def gathered(args: argparse.Namespace, node: Node, status: Mapping[str, Value]) -> Gathered:
+def gathered(session: Session, node: Node, status: Mapping[str, Value], *, since: str | None = None) -> Gathered:
     """Ask the node for all of it. With `--since` from then on, else since the officer's last look."""
-    officer = officer_of(args)
+    officer = officer_of(session)
     by: dict[str, Value] = {"by": officer[1].public} if officer else {}
-    after, since_ms = last_look(args, _key_of(status))
-    since = getattr(args, "since", None)
+    after, since_ms = last_look(session, _key_of(status))
     from_then: dict[str, Value] = {"since": since} if since else {"after": after}
-    answer = answer_map(node.ask("news", **from_then, **by, **purpose(args)))
-    due = answer_map(node.ask("requests", due=True, **purpose(args)))
+    answer = answer_map(node.ask("news", **from_then, **by, **session.purpose()))
+    due = answer_map(node.ask("requests", due=True, **session.purpose()))
     found = Gathered(None if since else since_ms, int(str(answer["now_ms"])), answer)
-    unit = (officer[1].unit if officer else "") or _unit_of(status)
-    if home_of(args).exercise:
+    unit = (officer[1].unit if officer else "") or unit_of(status)
+    if session.home.exercise:
         found.happens = _told(node, after, since)
     found.questions = [row for row in answer_rows(due["rows"]) if unit and unit in row["to"] and _asked(row, unit)]
-    watched = _watched(args, node, after if not since else -1)
+    watched = _watched(session, node, after if not since else -1)
     for row in answer_rows(answer["rows"]):
         _sort_in(found, row, {one["id"] for one in found.questions}, watched)
     known = [str(row["author"]["unit"]) for row in [*found.questions, *answer_rows(answer["rows"])]]
@@ -63,7 +71,7 @@ def gathered(args: argparse.Namespace, node: Node, status: Mapping[str, Value]) 
     return found
 
 
-def _told(node: Node, after: int, since: str | None) -> list[_Row]:
+def _told(node: Node, after: int, since: str | None) -> list[NewsRow]:
     """What has happened in an exercise, in order; it is sealed for each team."""
     words = f"type:inject since:{since}" if since else "type:inject"
     after = -1 if since else after
@@ -72,7 +80,7 @@ def _told(node: Node, after: int, since: str | None) -> list[_Row]:
     return [hit for hit in fresh if "player" in hit["fields"]]
 
 
-def _sort_in(found: Gathered, row: _Row, asked: set[str], watched: Mapping[str, str]) -> None:
+def _sort_in(found: Gathered, row: NewsRow, asked: set[str], watched: Mapping[str, str]) -> None:
     steps = [step for step in row["steps"] or () if step["type"] not in _QUIET]
     replies = [step for step in steps if step["type"] in ("reply", "refuse", "delay")]
     if row["id"] in asked:
@@ -89,16 +97,16 @@ def _sort_in(found: Gathered, row: _Row, asked: set[str], watched: Mapping[str, 
         found.others.append(row | {"steps": steps})
 
 
-def _watched(args: argparse.Namespace, node: Node, after: int) -> dict[str, str]:
+def _watched(session: Session, node: Node, after: int) -> dict[str, str]:
     """Records that came and fit a saved search -> its name."""
     found: dict[str, str] = {}
-    for name, words in list(saved_searches(home_of(args)).items())[:_SEARCHES_MAX]:
+    for name, words in list(saved_searches(session.home).items())[:_SEARCHES_MAX]:
         answer = answer_map(node.ask("find", words=words, limit=200, after=after))
         found |= {str(hit["id"]): f"@{name}" for hit in answer_rows(answer["hits"])}
     return found
 
 
-def _asked(row: _Row, unit: str) -> bool:
+def _asked(row: NewsRow, unit: str) -> bool:
     return any(one["unit"] == unit and one["state"] not in ("replied", "refused") for one in row["units"])
 
 
@@ -107,25 +115,23 @@ def _key_of(status: Mapping[str, Value]) -> str:
     return str(me["key"])[:16] if isinstance(me, dict) else ""
 
 
-def _unit_of(status: Mapping[str, Value]) -> str:
+def unit_of(status: Mapping[str, Value]) -> str:
+    """The unit in which the node serves, from its status."""
     me = status.get("node")
     return str(me["unit"] or me["name"]) if isinstance(me, dict) else ""
 
 
-# -- lines --------------------------------------------------------------------------------------------
-
-
-def clock_of(row: _Row, now_ms: int) -> str:
+def clock_of(row: NewsRow, now_ms: int) -> str:
     """How long is left for the first answer that is missing."""
     open_ones = [one for one in row["units"] if one["state"] not in ("replied", "refused")]
     return time_left(min(open_ones, key=lambda one: one["due_ms"] or 2**53), now_ms) if open_ones else ""
 
 
-def _of(row: _Row) -> str:
+def _of(row: NewsRow) -> str:
     return str(row["author"]["unit"] or row["author"]["agency"] or "?")
 
 
-def _text(row: _Row) -> str:
+def _text(row: NewsRow) -> str:
     """What to say of a row: the last thing that was added to it, else what it is about."""
     if row.get("masked"):
         return masked_text(row)
@@ -136,7 +142,7 @@ def _text(row: _Row) -> str:
     return str(row.get("question") or in_words(row["summary"]))
 
 
-def step_text(step: _Row) -> str:
+def step_text(step: NewsRow) -> str:
     """What a step says, in a few words."""
     fields = step["fields"]
     for name in ("answer", "text", "reason", "remark", "name"):
@@ -148,9 +154,9 @@ def step_text(step: _Row) -> str:
     return _(str(step["type"]))
 
 
-def _latest(row: _Row) -> _Row:
+def _latest(row: NewsRow) -> NewsRow:
     """Who was heard last on a row, and when."""
-    return cast("_Row", row["steps"][-1]) if row.get("steps") else row
+    return cast("NewsRow", row["steps"][-1]) if row.get("steps") else row
 
 
 def say_gathered(found: Gathered) -> None:
@@ -171,7 +177,7 @@ def say_gathered(found: Gathered) -> None:
     for title, rows, command in kinds:
         for row in rows[:_FIRST_MAX]:
             does = "hamkor " + command.format(id=row["short"])
-            clock = clock_of(row, found.now_ms) if title == _("question") else ""
+            clock = clock_of(row, found.now_ms) if rows is found.questions else ""
             text = f"{_of(_latest(row))}: " + (f"[{clock}] " if clock else "") + _text(row)
             start: str = "  " + bold(f"{title:<{width}}") + "  "
             if clock and len(text) > room() - width - 6 - len(does):  # to be read whole before it is answered
@@ -195,13 +201,13 @@ def beside(text: str, command: str, used: int) -> str:
     return f"{fit(text, left):<{min(left, _EDGE_CHARS - used - len(command))}}  {command}"
 
 
-def news(args: argparse.Namespace) -> int:
+def news(session: Session, *, since: str | None, limit: int) -> int:
     """`news`: exit 1 when nothing came. What is shown is not shown again, unless `--since` asks for it."""
-    with open_node(home_of(args)) as node:
+    with session.node() as node:
         status = answer_map(node.ask("status"))
-        clean_mark(args, node)
-        found = gathered(args, node, status)
-    if args.json:
+        clean_mark(session, node)
+        found = gathered(session, node, status, since=since)
+    if session.json:
         print_json(found.answer)
         return 0 if found.answer["rows"] else 1
     sections = (
@@ -209,12 +215,12 @@ def news(args: argparse.Namespace) -> int:
         (_("on what you wrote"), found.mine), (_("what you watch"), [row for _name, row in found.watched]),
         (_("others"), found.others),
     )  # fmt: skip
-    total, left = sum(len(rows) for _title, rows in sections) + len(found.happens), args.limit
-    since = when(found.since_ms or _meant(args.since, found.now_ms)) if found.since_ms or args.since else None
+    total, left = sum(len(rows) for _title, rows in sections) + len(found.happens), limit
+    start = when(found.since_ms or start_of(since or "", found.now_ms)) if found.since_ms or since else None
     if total:
-        say(_("since {time}:").format(time=since) if since else _("all so far:"))
+        say(_("since {time}:").format(time=start) if start else _("all so far:"))
     else:
-        say(_("nothing new since {time}").format(time=since) if since else _("nothing new"))
+        say(_("nothing new since {time}").format(time=start) if start else _("nothing new"))
     for row in found.happens:
         say(bold(f"{_('it happens')}, {when(row['time_ms'])}"))
         for line in wrapped(str(row["fields"].get("synopsis", "")), room() - 4):
@@ -223,20 +229,20 @@ def news(args: argparse.Namespace) -> int:
         if rows[:left]:
             say(bold(title))
         for row in rows[:left]:
-            clock, named = title == _("questions to you"), title == _("others")
+            clock, named = rows is found.questions, rows is found.others
             say_row(news_line(row, found.now_ms, clock=clock, named=named))
         left = max(0, left - len(rows))
-    if total > args.limit:
-        note(_("{count} of {all}; more: --limit {more}").format(count=args.limit, all=total, more=total))
+    if total > limit:
+        note(_("{count} of {all}; more: --limit {more}").format(count=limit, all=total, more=total))
     if found.answer.get("sealed") and not found.happens:  # which are sealed, and were shown
         note(_("sealed entries that came: {count}; those for you: hamkor find").format(count=found.answer["sealed"]))
     tell_masked(row for _title, rows in sections for row in rows)
-    if not args.since and total <= args.limit:
-        looked(args, _key_of(status), int(str(found.answer["cursor"])), found.now_ms)
+    if not since and total <= limit:
+        looked(session, _key_of(status), int(str(found.answer["cursor"])), found.now_ms)
     return 0 if total else 1
 
 
-def news_line(row: _Row, now_ms: int, *, clock: bool = False, named: bool = True) -> str:
+def news_line(row: NewsRow, now_ms: int, *, clock: bool = False, named: bool = True) -> str:
     """What came, in a line: when, from whom, of which type, what. clock: with the time left to answer."""
     last = _latest(row)
     start = f"  {moment(last['time_ms'], now_ms):<5}  {fit(_of(last), 8):<8}  "
@@ -244,81 +250,8 @@ def news_line(row: _Row, now_ms: int, *, clock: bool = False, named: bool = True
     return "  " + bold(row["short"]) + start + fit(said + _text(row), room() - len(start) - len(row["short"]) - 2)
 
 
-# -- the end of a shift -------------------------------------------------------------------------------
-
-
-def handover(args: argparse.Namespace) -> int:
-    """`handover`: one page for those who come next."""
-    with open_node(home_of(args)) as node:
-        status = answer_map(node.ask("status"))
-        said = purpose(args)
-        changed = answer_map(node.ask("news", since=args.since, **said))
-        asked = answer_map(node.ask("requests", due=True, **said))
-        operations = answer_map(node.ask("operations", all=False, **said))
-        exhibits = answer_map(node.ask("custody", **said))
-    officer = officer_of(args)
-    unit = (officer[1].unit if officer else "") or _unit_of(status)
-    now_ms = int(str(changed["now_ms"]))
-    open_ones = [row for row in answer_rows(asked["rows"]) if unit in row["to"] or row["author"]["unit"] == unit]
-    held = [row for row in answer_rows(exhibits["rows"]) if holder(row) == unit]
-    changes = [row for row in answer_rows(changed["rows"]) if row["ours"] or row["for_us"] or row["new"]]
-    if args.json:
-        told: Value = {
-            "unit": unit, "questions": list(open_ones), "operations": operations["rows"], "exhibits": list(held),
-            "changed": list(changes), "now_ms": now_ms, "not_heard": changed.get("not_heard"),
-        }  # fmt: skip
-        print_json(told)
-        return 0
-    name = f", {officer[1].name}" if officer else ""
-    say(bold(_("{unit}, end of shift, {time}").format(unit=unit or "-", time=when(now_ms)) + name))
-    _section(_("open questions"), (_question(row, unit, now_ms) for row in open_ones))
-    _section(_("operations now"), map(_operation, answer_rows(operations["rows"])))
-    _section(_("exhibits in hand"), map(_exhibit, held))
-    began = when(_meant(args.since, now_ms))
-    shown = changes[:_CHANGED_MAX] if sys.stdout.isatty() else changes  # on paper there is room for all
-    _section(_("what changed since {time}").format(time=began), (news_line(row, now_ms) for row in shown))
-    if len(shown) < len(changes):
-        more = f"hamkor news --since {args.since} --limit {len(changes)}"
-        say("  " + _("and {count} more: {command}").format(count=len(changes) - len(shown), command=more))
-    tell_masked([*open_ones, *held, *changes])
-    tell_missing(status.get("not_heard"))
-    return 0
-
-
-def _meant(since: str, now_ms: int) -> int:
+def start_of(since: str, now_ms: int) -> int:
     """The time that 12h or 3d means."""
     from ledger.search.moments import span  # not above: the first screen needs no dates
 
     return span("since", since, now_ms)[0]
-
-
-def holder(row: _Row) -> str:
-    """The unit that has an exhibit, by both sides' word."""
-    taken = [move for move in row["moves"] or () if move["take"] is not None]
-    return str(taken[-1]["give"]["to"] if taken else row["author"]["unit"])
-
-
-def _section(title: str, lines: Iterable[str]) -> None:
-    say(bold(title))
-    shown = list(lines)
-    for line in shown or ["  -"]:
-        say_row(line)
-
-
-def _question(row: _Row, unit: str, now_ms: int) -> str:
-    to: Sequence[str] = row["to"]
-    where = _("to us") if unit in to else _("to {units}").format(units=", ".join(to))
-    said = masked_text(row) or row["question"] or ""
-    return fit(f"  {row['short']}  {where}  [{clock_of(row, now_ms)}]  {said}", room())
-
-
-def _exhibit(row: _Row) -> str:
-    sealed = _("seal {seal}, {grams} g").format(seal=row["seal_no"] or "-", grams=row["net_mass_g"] or "-")
-    return fit(f"  {row['short']}  " + (masked_text(row) or f"{row['exhibit_no']}  {row['object']}  {sealed}"), room())
-
-
-def _operation(row: _Row) -> str:
-    window = row["window"] or {}
-    what = masked_text(row) or f"{row['kind']}  {str(window.get('from'))[:16]} – {str(window.get('to'))[11:16]}"
-    met = "  " + _("MEETS ANOTHER") if row["meets"] else ""
-    return fit(f"  {row['short']}  {row['lead_unit']}  {what}" + met, room())

@@ -1,21 +1,21 @@
-"""Looking at records again in time: which are due, keeping one for a reason, and after how long each type is due."""
+"""`hamkor review`: records that their agency must look at again: keep them for a reason, or let them go."""
 
-import argparse
 from typing import Any
 
 from keys.errors import UsageError
 from ledger.records.document import REVIEWED
 from ledger.search.moments import span
 from ledger.search.reviews import CLOSED_DAYS, MONTH_MS, day_of
-from node.client import open_node
+from node.cli.arguments import Parser, add_key, add_own_key, add_why, command, list_of, runs
 from node.clock import wall_ms
-from node.commands.records.write import Target, check, sign_and_write, target_of, tell_ids, write_record, write_steps
+from node.commands.records.write import Target, check, target_of, tell_ids, write_record, write_steps
 from node.i18n import _
 from node.render import masked_text, note, print_json, table, when, who_of
-from node.session import home_of, key_of, misuse
+from node.session import Session
 from node.session.answers import answer_map, answer_rows, open_reading, tell_limit, tell_unread
+from node.session.misuse import misuse
 from node.session.officer_files import clean_mark, officer_of
-from node.session.purpose import purpose, tell_masked
+from node.session.purpose import tell_masked
 from node.values import in_words
 from protocol.body import encode_step
 from protocol.codec import Value
@@ -24,68 +24,113 @@ from protocol.frame import Draft
 from protocol.schema import step_problems, type_names
 
 
-def due(args: argparse.Namespace) -> int:
+def declare(parser: Parser) -> None:
+    """The subcommands of `review`."""
+    runs(parser, due, "hamkor review")
+    parser.add_argument("--all", action="store_true", help=_("those of all agencies"))
+    parser.add_argument("--limit", type=int, default=40)
+    add_why(parser)
+    add_own_key(parser)
+    commands = parser.add_subparsers(metavar="COMMAND", required=False)
+
+    sub = command(commands, "due", due, _("those that are due now, the longest first"), "hamkor review due")
+    sub.add_argument("--all", action="store_true", help=_("those of all agencies"))
+    sub.add_argument("--limit", type=int, default=40)
+    add_why(sub)
+    add_own_key(sub)
+
+    sub = command(
+        commands, "keep", keep, _("they stay until they are due again"),
+        "hamkor review keep 3fa9c1d --reason 'the case is open'",
+    )  # fmt: skip
+    sub.add_argument("--until", metavar="DAY", help=_("such as 2031-05 (default: as the type has it)"))
+    list_of(sub, "ids", str, "ID")
+    sub.add_argument("--reason", required=True, metavar="TEXT", help=_("why"))
+    add_key(sub)
+
+    sub = command(
+        commands, "erase", erase, _("let them go, as hamkor erase does; a second key of the agency confirms"),
+        "hamkor review erase 3fa9c1d --reason 'no ground is left'",
+    )  # fmt: skip
+    sub.add_argument("--yes", action="store_true", help=_("do not ask"))
+    list_of(sub, "ids", str, "ID")
+    sub.add_argument("--reason", required=True, metavar="TEXT", help=_("why"))
+    add_key(sub)
+
+    sub = command(
+        commands, "terms", terms, _("after how long records of a type are due; or set it for your agency"),
+        "hamkor review terms person --months 36 --reason 'order 114'",
+    )  # fmt: skip
+    sub.add_argument("type", nargs="?", help=_("such as person; see: hamkor types"))
+    sub.add_argument("--months", type=int, metavar="N", help=_("until a record is looked at again"))
+    sub.add_argument(
+        "--closed-days", type=int, metavar="N", help=_("days after which searches leave it out (default: 90)")
+    )
+    sub.add_argument("--reason", metavar="TEXT")
+    add_key(sub)
+
+
+def due(session: Session, *, all_: bool, limit: int) -> int:
     """`review` and `review due`: exit 1 when none is."""
-    officer = officer_of(args)
-    agency = "*" if args.all else officer[1].agency if officer is not None else None
-    with open_reading(args) as node:
-        answer = answer_map(node.ask("review", agency=agency, **purpose(args)))
-        clean_mark(args, node)
+    officer = officer_of(session)
+    agency = "*" if all_ else officer[1].agency if officer is not None else None
+    with open_reading(session) as node:
+        answer = answer_map(node.ask("review", agency=agency, **session.purpose()))
+        clean_mark(session, node)
     rows = answer_rows(answer["rows"])
-    if args.json:
+    if session.json:
         print_json(answer)
         return 0 if rows else 1
     tell_unread(answer)
     if not rows:
         note(_("no record is to be reviewed now"))
         return 1
-    shown = rows[: args.limit]
+    shown = rows[:limit]
     table((_("id"), _("due since"), _("type"), _("who"), _("what")), [
         (row["short"], when(row["due_ms"])[:10] + (f" [{_('closed')}]" if row["closed"] else ""), row["type"],
          who_of(row), masked_text(row) or in_words(row["summary"]))
         for row in shown
     ])  # fmt: skip
     tell_masked(shown)
-    tell_limit(len(shown), args.limit)
+    tell_limit(len(shown), limit)
     note(_("keep one: {command}").format(command="hamkor review keep ID --reason TEXT"))
     note(_("let it go: {command}").format(command="hamkor review erase ID --reason TEXT"))
     return 0
 
 
-def keep(args: argparse.Namespace) -> int:
+def keep(session: Session, *, until: str | None, ids: list[str], reason: str) -> int:
     """`review keep`: they are looked at again, and stay until the next time."""
-    now_ms, agency = wall_ms(), key_of(args)[1].agency
-    until_ms = span("until", args.until, now_ms)[0] if args.until else None
+    now_ms, agency = wall_ms(), session.key[1].agency
+    until_ms = span("until", until, now_ms)[0] if until else None
     if until_ms is not None and until_ms <= now_ms:
-        raise UsageError(_("{day} is no day to come").format(day=args.until))
-    targets = [target_of(args, known) for known in args.ids]
-    for known, target in zip(args.ids, targets, strict=True):
+        raise UsageError(_("{day} is no day to come").format(day=until))
+    targets = [target_of(session, known) for known in ids]
+    for known, target in zip(ids, targets, strict=True):
         if target.agency != agency:
             raise UsageError(_("{id} is reviewed by {agency}, whose record it is").format(
                 id=known, agency=target.agency or "–"))  # fmt: skip
     plain: list[Draft] = []
     days = set()
-    ids: list[EntryId] = []
+    written: list[EntryId] = []
     for target in targets:
-        day = day_of(until_ms if until_ms is not None else now_ms + _months(args, target) * MONTH_MS)
+        day = day_of(until_ms if until_ms is not None else now_ms + _months(session, target) * MONTH_MS)
         days.add(day)
-        fields: dict[str, Value] = {"reason": args.reason, "review_at": day}
+        fields: dict[str, Value] = {"reason": reason, "review_at": day}
         check(step_problems(target.type, "review", fields), f"{target.type} review")
         with misuse():
             draft = ("step", encode_step(target.record, "review", fields), target.refs([REVIEWED]))
         if target.mine is None:
             plain.append(draft)
         else:
-            ids += write_steps(args, target, [draft])
-    ids += sign_and_write(args, "step", plain) if plain else []
-    if not args.json:
+            written += write_steps(session, target, [draft])
+    written += session.write("step", plain) if plain else []
+    if not session.json:
         note(_("to be looked at again on {days}").format(days=", ".join(sorted(days))))
-    return tell_ids(args, ids)
+    return tell_ids(session, written)
 
 
-def _months(args: argparse.Namespace, target: Target) -> int:
-    with open_node(home_of(args)) as node:
-        answer = answer_map(node.ask("review", agency=target.agency))
+def _months(session: Session, target: Target) -> int:
+    answer = answer_map(session.ask("review", agency=target.agency))
     return months_of(answer, target.agency, target.type)
 
 
@@ -96,35 +141,34 @@ def months_of(answer: dict[str, Value], agency: str, type_name: str) -> int:
     return said.get((agency, type_name), int(months.get(type_name, months[""])))
 
 
-def erase(args: argparse.Namespace) -> int:
+def erase(session: Session, *, ids: list[str], reason: str) -> int:
     """`review erase`: as `erase`, on the ground that the time is over."""
     from node.commands.access.erase import erase as let_go  # not above: most of what is reviewed stays
 
-    args.ground, args.undo, args.void = "expired", False, None
-    return let_go(args)
+    return let_go(session, ground="expired", undo=False, void=None, ids=ids, reason=reason)
 
 
-def terms(args: argparse.Namespace) -> int:
+def terms(
+    session: Session, *, type_: str | None, months: int | None, closed_days: int | None, reason: str | None
+) -> int:
     """`review terms`: after how long each type is due; with a type and --months it is set for one's own agency."""
-    if args.type is None and args.months is None:
-        return _show_terms(args)
-    if args.type is None or args.months is None:
+    if type_ is None and months is None:
+        return _show_terms(session)
+    if type_ is None or months is None:
         raise UsageError(_("give a type and --months, such as: hamkor review terms person --months 36"))
-    if args.type not in type_names():
-        raise UsageError(_("there is no type {type}; see: hamkor types").format(type=repr(args.type)))
-    fields: dict[str, Value] = {"record_type": args.type, "review_months": args.months}
-    fields |= {"closed_days": args.closed_days} if args.closed_days is not None else {}
-    fields |= {"narrative": args.reason} if args.reason else {}
-    args.readers = None
-    return write_record(args, "retention", fields)
+    if type_ not in type_names():
+        raise UsageError(_("there is no type {type}; see: hamkor types").format(type=repr(type_)))
+    fields: dict[str, Value] = {"record_type": type_, "review_months": months}
+    fields |= {"closed_days": closed_days} if closed_days is not None else {}
+    fields |= {"narrative": reason} if reason else {}
+    return write_record(session, "retention", fields)
 
 
-def _show_terms(args: argparse.Namespace) -> int:
-    with open_node(home_of(args)) as node:
-        answer = answer_map(node.ask("review"))
+def _show_terms(session: Session) -> int:
+    answer = answer_map(session.ask("review"))
     said = answer_rows(answer["said"])
     months: Any = answer["months"]
-    if args.json:
+    if session.json:
         print_json({"months": months, "said": said})
         return 0
     every = _("every agency")

@@ -1,28 +1,35 @@
-"""`copy`: a home as it is at one moment, without its key: to be audited elsewhere, to be searched, or to be kept."""
+"""`hamkor copy`: copy this home as it is now, without its key; the node may run."""
 
-import argparse
 from pathlib import Path
 from shutil import copytree, rmtree
 
 from keys.errors import LocalError
 from keys.files import owned_folder, replace_file, sync_folder
+from node.cli.arguments import Parser, add_why, runs
 from node.commands.running.bundles import write_down
 from node.home import SETTINGS, Home
 from node.i18n import _
 from node.render import note, print_json, say
-from node.session import home_of
+from node.session import Session
 from node.session.settled_store import settled_view
 from node.session.store import open_reader
 
 
-def copy(args: argparse.Namespace) -> int:
+def declare(parser: Parser) -> None:
+    """The arguments of `copy`."""
+    runs(parser, copy, "hamkor copy /media/stick/hq-copy")
+    parser.add_argument("folder", type=Path, help=_("a new folder: to audit, to search, or to keep"))
+    add_why(parser)
+
+
+def copy(session: Session, *, folder: Path) -> int:
     """`copy`: the node may run meanwhile."""
-    home, folder = home_of(args), args.folder
+    home = session.home
     if folder.exists():
         raise LocalError("{path} exists already; nothing was changed", path=folder)
     with open_reader(home) as ledger:
         logs = {head.key: 0 for head in ledger.heads}
-    write_down(args, logs)
+    write_down(session, logs)
     try:
         settled = _copy(home, folder)
     except OSError as error:
@@ -33,7 +40,7 @@ def copy(args: argparse.Namespace) -> int:
         raise
     with open_reader(Home(folder)) as ledger:
         entries, root = ledger.entries, ledger.root()
-    if args.json:
+    if session.json:
         print_json({"folder": str(folder), "entries": entries, "root": root})
     else:
         held = _("{folder}: {entries} entries, ledger root {root}; it has no key, and is no node")

@@ -1,10 +1,5 @@
-"""`import`: finds out what a file is and takes it in: a bundle, a table, JSON, or what hamkor exported.
+"""`hamkor import`: take in a bundle, a table (CSV, xlsx, ods) or JSON: it finds out which it is."""
 
-Where no map is given, the one of the last table with the same header is taken, else one is proposed, and shown with the
-first rows as they would be signed.
-"""
-
-import argparse
 import csv
 import json
 import tempfile
@@ -17,9 +12,17 @@ from pathlib import Path
 from typing import Final
 
 from keys.errors import UsageError
-from node.client import open_node
+from node.cli.arguments import Parser, runs
 from node.commands.import_export.column_maps import FieldSource, Map, parse_map, read_map, written_map
-from node.commands.import_export.import_rows import check_rows, named_file, show_first, take, write_all
+from node.commands.import_export.import_rows import (
+    ImportOptions,
+    add_import_options,
+    check_rows,
+    named_file,
+    show_first,
+    take,
+    write_all,
+)
 from node.commands.import_export.own_exports import exported_objects, exported_rows, is_export, with_records
 from node.commands.import_export.propose_map import Proposal, likeliest
 from node.commands.import_export.sheet import Sheet, is_workbook, sheet_of
@@ -28,7 +31,7 @@ from node.commands.records.fields import read_json, without_nothing
 from node.commands.records.parse_words import UNITS
 from node.i18n import _
 from node.render import note, print_json, say
-from node.session import home_of, key_of
+from node.session import Session
 from node.session.officer_files import own_file, read_own, write_own
 from node.session.prompt import agreed, can_ask, choose
 from node.session.purpose import to_write
@@ -45,18 +48,33 @@ _TOGETHER: Final = 5000
 _AMOUNT: Final = "items[0].amount"
 
 
-def import_file(args: argparse.Namespace) -> int:
-    """`import`."""
-    if args.undo is not None:
-        return undo(args, args.undo)
-    if args.file is None:
-        raise UsageError(_("which file? give its name, or - for standard input"))
-    if _is_ours(args.file):
-        from node.commands.running.node import import_bundle  # it starts a node, where none runs
+def declare(parser: Parser) -> None:
+    """The arguments of `import`."""
+    runs(parser, import_file, "hamkor import seizures.xlsx")
+    parser.add_argument("file", type=Path, nargs="?", metavar="FILE", help=_("- reads standard input"))
+    parser.add_argument("--type", help=_("such as seizure; else it is found out from the columns"))
+    parser.add_argument("--map", type=Path, metavar="MAPFILE", help=_("which column is which field (TOML)"))
+    add_import_options(parser)
+    parser.add_argument("--undo", metavar="NAME", help=_("retract all records that came from the file of this name"))
+    parser.add_argument("--yes", action="store_true", help=_("do not ask"))
 
-        return import_bundle(args)
-    with named_file(args.file) as (path, name):
-        return _json(args, path, name) if _is_json(path) else _table(args, path, name)
+
+def import_file(session: Session, *, file: Path | None, undo: str | None, options: ImportOptions) -> int:
+    """`import`."""
+    if undo is not None:
+        return undo_import(session, undo, options=options)
+    if file is None:
+        raise UsageError(_("which file? give its name, or - for standard input"))
+    if _is_ours(file):
+        from node.commands.running.bundles import import_bundle  # it starts a node, where none runs
+
+        return import_bundle(session, file=file)
+    with named_file(file) as (path, name):
+        return (
+            _json(session, path, name, options=options)
+            if _is_json(path)
+            else _table(session, path, name, options=options)
+        )
 
 
 def _is_ours(path: Path) -> bool:
@@ -80,20 +98,20 @@ def _is_json(path: Path) -> bool:
 # -- JSON ---------------------------------------------------------------------------------------------
 
 
-def _json(args: argparse.Namespace, path: Path, name: str) -> int:
+def _json(session: Session, path: Path, name: str, *, options: ImportOptions) -> int:
     found = list(read_json(str(path)))
     if found and (is_export(list(found[0])) or found[0].get("type") == "FeatureCollection"):
         brought = list(exported_objects(iter(found)))
-        return take(args, brought, (), len(brought), name)
-    if found and (args.map is not None or (args.type is None and likeliest(list(found[0])))):
-        return _as_table(args, found, name)
-    if args.type is None:
+        return take(session, brought, (), len(brought), name, options=options)
+    if found and (options.map is not None or (options.type is None and likeliest(list(found[0])))):
+        return _as_table(session, found, name, options=options)
+    if options.type is None:
         raise UsageError(_("which type of record is it? say --type; see: hamkor types"))
-    type_schema(args.type)
-    return take(args, _objects(found, name), (), len(found), name)
+    type_schema(options.type)
+    return take(session, _objects(found, name), (), len(found), name, options=options)
 
 
-def _as_table(args: argparse.Namespace, found: Sequence[dict[str, Value]], name: str) -> int:
+def _as_table(session: Session, found: Sequence[dict[str, Value]], name: str, *, options: ImportOptions) -> int:
     """Objects whose names are those of columns, as other programs export them."""
     columns = list(dict.fromkeys(column for one in found for column in one))
     with tempfile.NamedTemporaryFile("w", encoding="utf-8", newline="", prefix="hamkor-", suffix=".csv") as file:
@@ -102,7 +120,7 @@ def _as_table(args: argparse.Namespace, found: Sequence[dict[str, Value]], name:
         for one in found:
             writer.writerow(["" if one.get(column) is None else str(one[column]) for column in columns])
         file.flush()
-        return _table(args, Path(file.name), name)
+        return _table(session, Path(file.name), name, options=options)
 
 
 def _objects(found: Sequence[dict[str, Value]], name: str) -> Iterator[Brought]:
@@ -118,22 +136,22 @@ def _objects(found: Sequence[dict[str, Value]], name: str) -> Iterator[Brought]:
 # -- tables -------------------------------------------------------------------------------------------
 
 
-def _table(args: argparse.Namespace, path: Path, name: str) -> int:
-    given = read_map(args.map) if args.map is not None else None
+def _table(session: Session, path: Path, name: str, *, options: ImportOptions) -> int:
+    given = read_map(options.map) if options.map is not None else None
     sheet = sheet_of(path, name, *([given.option(one) for one in ("encoding", "delimiter", "sheet")] if given else []))
     check_rows(sheet)
-    header = _header(sheet, args.type or "")
+    header = _header(sheet, options.type or "")
     if is_export(header) and given is None:
-        return take(args, exported_rows(sheet), (), sum(1 for _row in sheet.rows()) - 1, name)
-    type_name, found, sure = _map(args, header, given, name)
+        return take(session, exported_rows(sheet), (), sum(1 for _row in sheet.rows()) - 1, name, options=options)
+    type_name, found, sure = _map(session, header, given, name, options=options)
     table = Table(sheet, found, type_name, by_0_1=True)
-    args.type = type_name
+    options.type = type_name
     if (unit := _missing_unit(table, found)) is not None:
         found, sure = replace(found, sources=(*found.sources, unit)), False
         table = Table(sheet, found, type_name, by_0_1=True)
-    if not sure and not args.dry_run:
-        show_first(args, table, name)
-        if not args.yes:
+    if not sure and not options.dry_run:
+        show_first(session, table, name, options=options)
+        if not session.yes:
             if not can_ask():
                 told = _("nobody can be asked whether this is right: give --yes, or a map of your own with --map")
                 raise UsageError(told)
@@ -141,8 +159,8 @@ def _table(args: argparse.Namespace, path: Path, name: str) -> int:
                 note(_("nothing was written; change the map, and give it with --map:"))
                 say(written_map(found).rstrip())
                 return 1
-        _keep(args, header, type_name, found)
-    return take(args, with_records(table), table.names, table.rows, name, left_out=table.total)
+        _keep(session, header, type_name, found)
+    return take(session, with_records(table), table.names, table.rows, name, left_out=table.total, options=options)
 
 
 def _missing_unit(table: Table, found: Map) -> FieldSource | None:
@@ -168,18 +186,20 @@ def _header(sheet: Sheet, type_name: str) -> list[str]:
     return first[0] if is_export(first[0]) else max(first, key=known)
 
 
-def _map(args: argparse.Namespace, header: list[str], given: Map | None, name: str) -> tuple[str, Map, bool]:
+def _map(
+    session: Session, header: list[str], given: Map | None, name: str, *, options: ImportOptions
+) -> tuple[str, Map, bool]:
     """(type, map, whether a person has seen it before)."""
-    kept = read_own(own_file(args, "maps")).get(_name_of(header))
-    if given is None and isinstance(kept, dict) and args.type in (None, kept.get("type")):
+    kept = read_own(own_file(session, "maps")).get(_name_of(header))
+    if given is None and isinstance(kept, dict) and options.type in (None, kept.get("type")):
         note(_("read as the last table with these columns"))
         return str(kept["type"]), parse_map(str(kept["map"]), name), True
-    found = likeliest(header, args.type or "")
-    if args.type is None and len(found) > 1:
+    found = likeliest(header, options.type or "")
+    if options.type is None and len(found) > 1:
         names = [one.type for one in found]
         found = [found[choose(_("which type of record is it?"), names)]]
     if given is not None:
-        type_name = args.type or (found[0].type if found else "")
+        type_name = options.type or (found[0].type if found else "")
         if not type_name:
             raise UsageError(_("which type of record is it? say --type; see: hamkor types"))
         return type_name, given, True
@@ -194,8 +214,8 @@ def _name_of(header: Sequence[str]) -> str:
     return sha256("\x1f".join(map(same_name, header)).encode("utf-8", "replace")).hexdigest()[:16]
 
 
-def _keep(args: argparse.Namespace, header: Sequence[str], type_name: str, found: Map) -> None:
-    path = own_file(args, "maps")
+def _keep(session: Session, header: Sequence[str], type_name: str, found: Map) -> None:
+    path = own_file(session, "maps")
     kept = read_own(path) | {_name_of(header): {"type": type_name, "map": written_map(found)}}
     write_own(path, dict(list(kept.items())[-_MAPS_MAX:]))
 
@@ -212,21 +232,20 @@ def _tell(found: Proposal) -> None:
 # -- back ---------------------------------------------------------------------------------------------
 
 
-def undo(args: argparse.Namespace, name: str) -> int:
+def undo_import(session: Session, name: str, *, options: ImportOptions) -> int:
     """`import --undo`: retract all that the officer's agency wrote from a file of that name."""
-    owner = key_of(args)[1]
-    with open_node(home_of(args)) as node:
-        answer = node.ask("imported", file=name, agency=owner.agency, **to_write(args))
+    owner = session.key[1]
+    answer = session.ask("imported", file=name, agency=owner.agency, **to_write(session))
     records = [EntryId(bytes.fromhex(str(one))) for one in answer] if isinstance(answer, list) else []
-    if records and not args.yes and can_ask():
+    if records and not session.yes and can_ask():
         question = _("Take back {count} records that came from {file}?").format(count=len(records), file=name)
         records = records if agreed(question, default=False) else []
     reason = f"import of {name} undone"
     drafts: list[Draft] = [("step", encode_step(one, "retract", {"reason": reason}), (one,)) for one in records]
-    if not args.dry_run:
+    if not options.dry_run:
         for start in range(0, len(drafts), _TOGETHER):
-            write_all(args, "step", drafts[start : start + _TOGETHER])
-    if args.json:
+            write_all(session, "step", drafts[start : start + _TOGETHER])
+    if session.json:
         print_json({"file": name, "retracted": len(drafts)})
     else:
         say(_("{count} records from {file} are taken back").format(count=len(drafts), file=name))

@@ -1,23 +1,34 @@
-"""Who read which marked records, when, what for, and through which node. Looking at that is itself not written down."""
+"""`hamkor consultations`: who read marked records, when, what for, and through which node."""
 
-import argparse
 from typing import Any
 
+from node.cli.arguments import Parser, runs
 from node.i18n import _
 from node.render import note, print_json, red, say, when
+from node.session import Session
 from node.session.answers import answer_map, answer_rows, open_reading
 
 _RECORDS_SHOWN = 8  # of one consultation, in a line
 
 
-def consultations(args: argparse.Namespace) -> int:
+def declare(parser: Parser) -> None:
+    """The arguments of `consultations`."""
+    runs(parser, consultations, "hamkor consultations tosheva --since 7d")
+    parser.add_argument(
+        "about", nargs="?", metavar="ID_OR_OFFICER",
+        help=_("a record, by its id's first digits, or an officer or account (default: all)"),
+    )  # fmt: skip
+    parser.add_argument("--since", metavar="TIME", help=_("from then on: 2026-03-14T22:00, 3d"))
+    parser.add_argument("--until", metavar="TIME", help=_("up to then"))
+    parser.add_argument("--limit", type=int, default=100)
+
+
+def consultations(session: Session, *, about: str | None, since: str | None, until: str | None, limit: int) -> int:
     """`consultations`: exit 1 when none is known here."""
-    with open_reading(args) as node:
-        answer = answer_map(
-            node.ask("consultations", about=args.about, since=args.since, until=args.until, limit=args.limit)
-        )
+    with open_reading(session) as node:
+        answer = answer_map(node.ask("consultations", about=about, since=since, until=until, limit=limit))
     rows, waiting = answer_rows(answer["rows"]), answer_rows(answer["pending"])
-    if args.json:
+    if session.json:
         print_json(answer)
         return 0 if rows or waiting else 1
     for row in waiting:

@@ -1,0 +1,99 @@
+"""From the words of a command line to its arguments."""
+
+import argparse
+from collections.abc import Sequence
+from importlib import import_module
+from pathlib import Path
+
+from node.cli.arguments import Commands, Parser, add_parser
+from node.cli.front import Chosen, Front, alone
+from node.cli.table import COMMANDS
+from node.i18n import LANGUAGES, _
+
+
+def parse(words: Sequence[str]) -> argparse.Namespace:
+    """The arguments. Where a command takes a list, options may stand between its items: argparse stops there."""
+    word = command_in(words)
+    parser = build_parser(words, whole=False)
+    if word is not None and word not in (known := names_of(parser)):
+        if not alone(words, word):
+            from difflib import get_close_matches  # not above: it is needed for mistakes only
+
+            begun = [name for name in known if name.startswith(word)]
+            nearest = (begun or get_close_matches(word, known, 1, 0.0))[0]
+            told = _("there is no command {word}; the nearest is: hamkor {name}")
+            parser.error(told.format(word=repr(word), name=nearest))
+        at = len(words) - 1 - words[::-1].index(word)
+        args = parse([*words[:at], "find", *words[at:]])  # as if that had been asked
+        args.run = "running.first_screen:stray"
+        return args
+    args, rest = parser.parse_known_args(words)
+    more: tuple[str, type] | None = getattr(args, "more", None)
+    if rest and (more is None or any(word.startswith("-") and word != "-" for word in rest)):
+        parser.error(_("unrecognized arguments: %s") % " ".join(rest), args.typed)
+    if more is not None:
+        name, kind = more
+        setattr(args, name, [*getattr(args, name), *map(kind, rest)])
+    return args
+
+
+def build_parser(words: Sequence[str] = (), *, whole: bool = True) -> Parser:
+    """The parser. words: the command line, so that only the extra command it names is loaded.
+
+    whole: with the parsers of all other commands, too.
+    """
+    parser = Front(prog="hamkor")
+    parser.register("action", "parsers", Chosen)
+    parser.add_argument(
+        "--home", metavar="DIR", type=Path, help=_("the node's home (default: HAMKOR_HOME, else ~/.hamkor)")
+    )
+    parser.add_argument("--lang", choices=LANGUAGES, help=_("the language to speak (default: by LANG)"))
+    told = _("show program's version number and exit")
+    parser.add_argument("--version", action="version", version="hamkor 0.2.0", help=told)
+    commands: Commands = parser.add_subparsers(metavar="COMMAND", required=False, parser_class=Parser)
+    parser.set_defaults(run="running.first_screen:here", typed="", json=False)
+    chosen = command_in(words)
+    if not whole:
+        commands.only = chosen or ""  # type: ignore[attr-defined]  # of `Chosen`
+    for name in COMMANDS:
+        add_command(commands, name, extra=name == chosen)
+    return parser
+
+
+def add_command(commands: Commands, name: str, *, extra: bool = False) -> None:
+    """Have a command's file declare it. extra: also where that must be found by entry point, which is slow."""
+    row = COMMANDS[name]
+    if row.module:
+        parser: object = add_parser(commands, name, _(row.summary))
+        if isinstance(parser, argparse.ArgumentParser):  # else another command was chosen
+            import_module(f"node.commands.{row.module}").declare(parser)
+    elif extra:
+        from importlib.metadata import entry_points
+
+        from keys.errors import LocalError
+
+        points = entry_points(group="hamkor.commands", name=name)
+        if not points:
+            raise LocalError("hamkor was installed here before it had the command {name}: install it again", name=name)
+        for point in points:
+            point.load()(commands)
+    else:
+        commands.add_parser(name, help=_(row.summary), add_help=False)
+
+
+def names_of(parser: argparse.ArgumentParser) -> dict[str, str]:
+    """Every command, and what it does."""
+    actions = [action for action in parser._actions if isinstance(action, Chosen)]  # noqa: SLF001
+    told = {item.dest: str(item.help) for action in actions for item in action._choices_actions}  # noqa: SLF001
+    return {name: told.get(name, "") for action in actions for name in action.choices}
+
+
+def command_in(words: Sequence[str]) -> str | None:
+    """The command among `words`: the first that is neither an option nor the folder after --home."""
+    rest = iter(words)
+    for word in rest:
+        if word in ("--home", "--lang"):
+            next(rest, None)
+        elif not word.startswith("-"):
+            return word
+    return None

@@ -1,0 +1,55 @@
+"""`hamkor erased`: by whom and why a text went, and from which nodes."""
+
+from collections.abc import Iterable
+from typing import Any
+
+from node.cli.arguments import Parser, runs
+from node.commands.access.erasure_state import STATES, erasure_rows, tell_old_nodes
+from node.i18n import _, spoken
+from node.render import entry_head, print_json, say, say_row, when, who_of
+from node.session import Session
+from protocol.sentences import GROUNDS_TOLD
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `erased`."""
+    runs(parser, erased, "hamkor erased 3fa9c1d")
+    parser.add_argument("id", metavar="ID")
+
+
+def gone_page(found: dict[str, Any]) -> None:
+    """`show` of a text that was erased, or is closed until it is: what is left of it, and who said so."""
+    state = found["gone"]["state"]
+    entry_head({**found, "status": state, "sealed": None} | ({"told": None, "note": ""} if state == "closed" else {}))
+    _say_words(found["gone"]["words"])
+    if state == "erased":
+        say("  " + _("that it stood there can be proved: hamkor prove {id} -o FILE").format(id=found["short"]))
+
+
+def _say_words(words: Iterable[dict[str, Any]]) -> None:
+    """By whom and why a text goes."""
+    for word in words:
+        ground = spoken(GROUNDS_TOLD[word["ground"]]) if word["ground"] else _("taken back")
+        say_row(f"  {when(word['time_ms'])}  {who_of(word)}  {ground}: {word['reason']}")
+
+
+def erased(session: Session, *, id_: str) -> int:
+    """`erased`: by whom and why a text went, and from which nodes. Exit 1 where it is here."""
+    (row,) = erasure_rows(session, [id_])
+    if session.json:
+        print_json(row)
+        return 0 if row["state"] == "erased" else 1
+    say_row(f"{row['short']}  {STATES[row['state']]()}")
+    _say_words(row["words"])
+    nodes = row["nodes"]
+    if row["state"] == "erased":
+        gone = sum(one["state"] == "gone" for one in nodes)
+        say(_("gone on {gone} of {count} nodes").format(gone=gone, count=len(nodes)))
+        for one in nodes:
+            if one["state"] == "unheard" and one["last_ms"] is None:
+                say("  " + _("{node} has said nothing yet").format(node=one["node"]["name"]))
+            elif one["state"] == "unheard":
+                told = _("{node} has not said yet that it is gone there; it last wrote {time}")
+                say("  " + told.format(node=one["node"]["name"], time=when(one["last_ms"])))
+    tell_old_nodes(row)
+    return 0 if row["state"] == "erased" else 1

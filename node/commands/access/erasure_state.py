@@ -1,0 +1,48 @@
+"""Whether a text is here, closed or erased: what `erase` and `erased` both show."""
+
+from typing import Any, cast
+
+from keys.errors import UsageError
+from node.client import Node
+from node.i18n import _
+from node.render import note
+from node.session import Session
+from node.session.misuse import digits
+from node.session.officer_files import clean_mark
+from protocol.codec import Value
+
+STATES = {
+    "kept": lambda: _("is here"),
+    "closed": lambda: _("closed; a second key of the agency erases it by the same command"),
+    "erased": lambda: _("erased"),
+}
+
+
+def erasure_rows(session: Session, ids: list[str], key: bytes | None = None) -> list[dict[str, Any]]:
+    """What the node knows of each of these texts. Raises UsageError for an unknown id."""
+    with session.node() as node:
+        clean_mark(session, node)
+        found = [(known, _with_sealed_steps(session, node, digits(known), key)) for known in ids]
+    for known, row in found:
+        if row is None:
+            raise UsageError(_("there is no entry {id} here").format(id=known))
+    return [cast("dict[str, Any]", row) for _known, row in found]
+
+
+def _with_sealed_steps(session: Session, node: Node, prefix: str, key: bytes | None) -> Value:
+    """What stands around a text; whoever lets it go also learns which sealed steps on it their key opens."""
+    request: dict[str, Value] = {"op": "erasure", "prefix": prefix, "key": key}
+    row = node.ask("erasure", prefix=prefix, key=key)
+    if key is None or not isinstance(row, dict) or row["kind"] != "sealed":
+        return row
+    from node.session.sealed import with_mine  # not above: most of what goes is in plain
+
+    return with_mine(session, node, request, row)
+
+
+def tell_old_nodes(row: dict[str, Any]) -> None:
+    """Name the nodes whose program is too old to erase the text."""
+    old = ", ".join(one["node"]["name"] for one in row["nodes"] if one["state"] == "keeps")
+    if old:
+        keeps = _("{names}: runs 0.1. It keeps the text if it has it; if not, it gets nothing more by that author")
+        note(keeps.format(names=old))

@@ -1,0 +1,86 @@
+"""New keys and their cards: what `agency` and `officer` share."""
+
+from collections.abc import Iterable
+from pathlib import Path
+
+from keys.entropy import system_entropy
+from keys.errors import KeyFileError
+from keys.keyfile import COSTS, MAGIC, load_key_file, read_owner
+from keys.signing import SEED_BYTES, SigningKey
+from keys.translatable import told
+from node.cli.arguments import Commands, add_passphrase, command
+from node.i18n import _
+from node.render import print_json, say
+from node.session import Session
+from node.session.files import card_path, read_card, write_key, write_new
+from node.session.misuse import misuse
+from node.session.received import begins
+from protocol.card import Card, encode_card_file
+from protocol.text_form import to_text
+
+
+def new_key(
+    session: Session, path: Path, rank: str, name: str, agency: str, unit: str = "", roles: tuple[str, ...] = (), *,
+    kdf: str,
+) -> int:  # fmt: skip
+    """Make a key file and its card, and say where they are."""
+    signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
+    card = Card(rank, signer.public, name, agency, unit, roles)
+    with misuse():
+        card_file = encode_card_file(card, signer)  # refuses bad names before a passphrase is asked for
+    for taken in (path, card_path(path)):
+        if taken.exists():
+            raise KeyFileError("{taken} exists already; nothing was changed: choose another name", taken=taken)
+    write_key(path, signer, session.passphrase(name, new=True), card, card_path(path), COSTS[kdf])
+    answer = {"key": signer.public.hex(), "key_file": str(path), "card": str(card_path(path))}
+    if session.json:
+        print_json(answer)
+    else:
+        say(_("key of {name}: {path} (keep it; it is never copied)").format(name=card.name, path=path))
+        whom = _("the other founders") if card.rank == "agency" else card.agency
+        say(_("its card: {path} (hand it to {whom}; or send this text)").format(path=card_path(path), whom=whom))
+        say(f"\n{to_text(card_file)}")
+    return 0
+
+
+def add_card(named: Commands, example: str) -> None:
+    """The command `card` of those who have one."""
+    summary = _("show what a card says; make it again where it is lost")
+    parser = command(named, "card", show_card, summary, example)
+    parser.add_argument("card", type=Path, metavar="FILE", help=_("a card, or the key file that it lies beside"))
+    add_passphrase(parser)
+
+
+def show_card(session: Session, *, card: Path) -> int:
+    """`agency card`, `officer card`: takes a card, or the key file it lies beside; makes a lost card again."""
+    path: Path = card
+    if begins(path, MAGIC):
+        if not card_path(path).exists():
+            _make_card_again(session, path)
+        path = card_path(path)
+    content = read_card(path)
+    if session.json:
+        print_json(
+            {name: getattr(content, name) for name in ("rank", "key", "name", "agency", "unit", "roles", "addresses")}
+        )
+    else:
+        say(f"{content.rank} {content.name}, {content.agency}{', ' + content.unit if content.unit else ''}")
+        say(f"key {content.key.hex()}")
+        if content.roles:
+            say(_("asks for the roles {roles}").format(roles=", ".join(content.roles)))
+    return 0
+
+
+def _make_card_again(session: Session, path: Path) -> None:
+    """From the key file, which knows all but the roles that were asked for and a node's addresses."""
+    owner = read_owner(path)
+    signer, _ = load_key_file(
+        path, session.passphrase(told("{name} ({path}), to make its card again", name=owner.name, path=path))
+    )
+    card = Card(owner.rank, signer.public, owner.name, owner.agency, owner.unit, roles_of(owner.rank, ()))
+    write_new(card_path(path), encode_card_file(card, signer))
+
+
+def roles_of(rank: str, roles: Iterable[str]) -> tuple[str, ...]:
+    """The roles that a rank has beside those asked for."""
+    return tuple(sorted({*{"admin": ("admin", "officer"), "officer": ("officer",)}.get(rank, ()), *roles}))

@@ -1,0 +1,26 @@
+"""`hamkor lock`: close your key before its time."""
+
+from keys.unlocked_key import opened
+from node.cli.arguments import Parser, runs
+from node.i18n import _
+from node.render import note, print_json, say
+from node.session import Session
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `lock`."""
+    runs(parser, lock, "hamkor lock")
+
+
+def lock(session: Session) -> int:
+    """`lock`: forget the opened key; exit 1 where none was open."""
+    found = opened()
+    if found is not None:
+        found.forget()
+    if session.json:
+        print_json({"locked": found is not None})
+    elif found is None:
+        note(_("no key is open for this account"))
+    else:
+        say(_("the key of {name} is closed").format(name=found.owner.name))
+    return 0 if found is not None else 1

@@ -1,0 +1,205 @@
+"""`hamkor stolen`: what a key could read, what it signed, and what revoking it would change; signs nothing."""
+
+import shlex
+from collections import Counter
+from collections.abc import Iterable
+from typing import Any, Final
+
+from keys.signing import PublicKey
+from ledger.authority import Authority, Standing
+from ledger.entries.ledger import Ledger
+from ledger.entries.what_if import if_root_ended, moved, with_acts
+from ledger.records.view import entry_view, plain, short_id, standing_view
+from ledger.search.marked_records import record_marks
+from ledger.search.moments import span
+from ledger.search.stolen_keys import changed_records, entries_of
+from node.cli.arguments import Parser, add_why, runs
+from node.client.direct import up_to_date
+from node.clock import wall_ms
+from node.commands.membership.council import entry_of, moved_view, returning_view, say_moved, say_returning
+from node.commands.membership.revoke import key_named
+from node.commands.membership.who import became
+from node.i18n import _
+from node.render import entry_line, print_json, say, say_row, table, when
+from node.requests.masking import hide, record_id_of
+from node.session import Session
+from node.session.purpose import consult, tell_masked
+from node.session.store import open_reader
+from protocol.acts import Revoke
+from protocol.body import time_of
+from protocol.entry import Entry, EntryId
+
+_NEWEST: Final = 20
+_RECORDS_SHOWN: Final = 20
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `stolen`."""
+    runs(parser, stolen, "hamkor stolen tosheva --since 2026-03-14T22:00")
+    parser.add_argument("name", metavar="KEY_OR_NAME")
+    one_of = parser.add_mutually_exclusive_group()
+    one_of.add_argument("--since", metavar="TIME", help=_("since when it may be in other hands: 2026-03-14T22:00, 3d"))
+    one_of.add_argument("--last", metavar="ENTRY", help=_("the last entry that is to count"))
+    add_why(parser)
+
+
+def stolen(session: Session, *, name: str, since: str | None, last: str | None) -> int:
+    """`stolen`: what a key could read, what it signed, and what a revocation would change. Signs nothing."""
+    home = session.home
+    with open_reader(home) as ledger:
+        search = up_to_date(home, ledger)
+        subject = key_named(ledger, name)
+        since_ms = span("since", since, wall_ms())[0] if since else None
+        seq, last_id = _proposed_end(ledger, subject, since_ms, last=last)
+        answer = _signed(ledger, subject, since_ms if since_ms is not None else 0)
+        answer |= {
+            "key": standing_view(ledger, subject),
+            "chain": [standing_view(ledger, step) for step in ledger.authority.chain(subject.key)],
+            "could_read": {"records": sum(count for one, count in search.counts().items() if one),
+                           "files": len(search.attached(ledger, -1))},
+            "cutoff": {"seq": seq if last_id is not None else None, "id": last_id},
+            "command": _command(subject, last_id),
+        }  # fmt: skip
+        after = _if_ended(ledger, subject, seq, last_id)
+        ended = moved(ledger, after)
+        answer["void"] = [moved_view(ledger, row) for row in ended]
+        answer["would_return"] = returning_view(ledger, after)
+        lost = [entry for row in ended for entry in entries_of(ledger, row)]
+        changes, more = changed_records(ledger, search, lost)
+        answer["records"] = [
+            {"id": change.record.hex(), "short": short_id(ledger, change.record), "type": change.type,
+             "gone": change.gone, "steps": change.steps,
+             "fields": {one: {"now": plain(now), "then": plain(then)} for one, (now, then) in change.fields.items()}}
+            for change in changes
+        ]  # fmt: skip
+        answer["more_records"] = more
+        rows = [row for row in answer["newest"] if row["kind"] in ("record", "step")] + answer["records"]
+        marks = record_marks(ledger, search, [bytes(record_id_of(row)) for row in rows])
+        for row in rows:
+            row["marked"] = marks[bytes(record_id_of(row))]
+    marked = [row for row in rows if row["marked"]]
+    if not consult(session, {record_id_of(row) for row in marked}):
+        _hide(answer)
+    if session.json:
+        print_json(answer)
+    else:
+        _say_stolen(answer)
+        tell_masked(marked)
+    return 0
+
+
+def _hide(answer: dict[str, Any]) -> None:
+    """Take the content of marked records out of it: what changes is named, and not what it says."""
+    for row in answer["newest"]:
+        if row["marked"]:
+            hide(row)
+    for row in answer["records"]:
+        if row["marked"]:
+            row |= {"fields": {name: {"now": "", "then": ""} for name in row["fields"]}, "masked": True}
+
+
+def _proposed_end(
+    ledger: Ledger, subject: Standing, since_ms: int | None, *, last: str | None
+) -> tuple[int, EntryId | None]:
+    """(seq, id) of the last entry that would count: as given, or the last before `since_ms`, or the last held.
+
+    One dated later than now was signed by a wrong clock: what follows it tells whether it was before `since_ms`.
+    """
+    if last:
+        entry = entry_of(ledger, subject.key, last)
+        return entry.seq, entry.id
+    found: tuple[int, EntryId | None] = (0, None)
+    now_ms = wall_ms()
+    for entry in _log_of(ledger, subject.key):
+        if since_ms is not None and since_ms <= (at_ms := time_of(entry)):
+            if at_ms <= now_ms:
+                break
+            continue
+        found = entry.seq, entry.id
+    return found
+
+
+def _log_of(ledger: Ledger, key: PublicKey) -> Iterable[Entry]:
+    """What counts of a log, in order."""
+    size, seq = ledger.heads.get(key).size, 0
+    while seq < size:
+        page = ledger.log_entries(key, seq, min(1000, size - seq))
+        yield from (item.entry for item in page)
+        seq += len(page) or size
+
+
+def _signed(ledger: Ledger, subject: Standing, since_ms: int) -> dict[str, Any]:
+    """What was signed since then: by day and kind, and the newest entries."""
+    days: Counter[tuple[str, str]] = Counter()
+    newest: list[Entry] = []
+    count = 0
+    for entry in _log_of(ledger, subject.key):
+        at_ms = time_of(entry)
+        if at_ms >= since_ms:
+            days[(when(at_ms)[:10], entry.kind)] += 1
+            newest = [*newest[-_NEWEST + 1 :], entry]
+            count += 1
+    return {
+        "signed": count, "since_ms": since_ms,
+        "by_day": [{"day": day, "kind": kind, "count": count} for (day, kind), count in sorted(days.items())],
+        "newest": [entry_view(ledger, entry) for entry in reversed(newest)],
+    }  # fmt: skip
+
+
+def _if_ended(ledger: Ledger, subject: Standing, seq: int, last: EntryId | None) -> Authority:
+    """The authority if the log ended there."""
+    if subject.rank == "agency":
+        return if_root_ended(ledger, subject.key, seq, last)
+    root = ledger.authority.chain(subject.key)[-1].key
+    return with_acts(ledger, [(root, Revoke(subject.key, seq, last, ""))])
+
+
+def _command(subject: Standing, last: EntryId | None) -> str:
+    if subject.rank == "agency":
+        end = f" --last {last.hex()}" if last is not None else " --last none"
+        return f"hamkor council propose rekey {subject.agency} NEW.card{end} --key ROOT.key"
+    end = f"--last {last.hex()}" if last is not None else "--all"
+    return f"hamkor revoke {subject.key.hex()} {end} --reason {shlex.quote('stolen')} --key {subject.agency}.key"
+
+
+def _say_stolen(answer: dict[str, Any]) -> None:
+    key = answer["key"]
+    say(_("{name}, {rank} of {agency}, key {key}").format(
+        name=key["name"], rank=key["rank"], agency=key["agency"], key=key["key"]))  # fmt: skip
+    for step in answer["chain"][1:]:
+        say("  " + _("certified by ") + f"{step['name']} ({step['rank']}, {step['key'][:12]})")
+    for line in became(key):
+        say("  " + line)
+    told = _(
+        "It could read all that is here in plain ({records} records, {files} files), and all that was sealed for it."
+    )
+    say(told.format(**answer["could_read"]))
+    since = when(answer["since_ms"]) if answer["since_ms"] else _("the beginning")
+    say(_("It signed {count} entries since {since}.").format(count=answer["signed"], since=since))
+    if answer["by_day"]:
+        rows = [(row["day"], row["kind"], row["count"]) for row in answer["by_day"]]
+        table((_("day"), _("kind"), _("entries")), rows)
+        for entry in answer["newest"]:
+            entry_line(entry)
+    cutoff = answer["cutoff"]
+    end = _("nothing counts") if cutoff["seq"] is None else _("counts up to entry {seq}").format(seq=cutoff["seq"])
+    say(_("If it is ended so that of its log {where}:").format(where=end))
+    say_moved(answer["void"])
+    say_returning(answer["would_return"])
+    _say_records(answer)
+    say(_("Nothing was signed. To revoke it so:"))
+    say("  " + answer["command"])
+
+
+def _say_records(answer: dict[str, Any]) -> None:
+    gone = [row for row in answer["records"] if row["gone"]]
+    changed = [row for row in answer["records"] if row["fields"]]
+    told = _("{gone} records would not count any longer, {changed} would say something else, {steps} steps would fall")
+    say(told.format(
+        gone=len(gone), changed=len(changed), steps=sum(row["steps"] for row in answer["records"])))  # fmt: skip
+    for row in [*gone, *changed][:_RECORDS_SHOWN]:
+        say_row(f"  {row['short']}  {row['type']}" + (f"  {_('void')}" if row["gone"] else ""))
+        for name, values in row["fields"].items():
+            say_row(f"      {name}: {values['now']} → {values['then']}")
+    if answer["more_records"] or len(gone) + len(changed) > _RECORDS_SHOWN:
+        say("  " + _("and more; --json lists them"))

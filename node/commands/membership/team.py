@@ -1,0 +1,57 @@
+"""`hamkor team`: name the agencies of a joint team: whom your agency's people mean by --to and its name."""
+
+from collections.abc import Mapping
+from pathlib import Path
+
+from keys.errors import UsageError
+from ledger.compartments.people import People
+from node.cli.arguments import Parser, add_signing, runs
+from node.client import open_node
+from node.client.sealed_access import fetch, team_words
+from node.i18n import _
+from node.render import print_json, say
+from node.session import Session
+from node.session.misuse import misuse
+from protocol.team import encode_team
+from protocol.team import team as made
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `team`."""
+    runs(parser, team, "hamkor team imt-4 mia scc --key mia.key")
+    parser.add_argument("unit")
+    parser.add_argument("agency", nargs="+", help=_("all of them; it replaces what your agency said before"))
+    parser.add_argument(
+        "--key", metavar="FILE", type=Path, required=True, help=_("the agency's root key, or an admin's")
+    )
+    add_signing(parser)
+
+
+def team(session: Session, *, unit: str, agency: list[str], key: Path) -> int:
+    """`team`: sign of which agencies a team is made; it replaces all that the agency has said of it so far."""
+    home = session.home
+    signer, owner = session.unlock(key, "agency", "admin")
+    with open_node(home) as node:
+        sealed = fetch(home, node)
+        who = sealed.held.people
+        named = {code: who.member(code) for code in agency}
+        _check(who, named)
+        before = [said.id for said in team_words(sealed, node, signer.public).get(unit, ())]
+        with misuse():
+            body = encode_team(made(unit, [root for root in named.values() if root is not None], before))
+        ids = session.sign(node, signer, key, "team", [("team", body, ())])
+    if session.json:
+        print_json({"ids": ids})
+    else:
+        means = _("{id}  whoever of {agency} writes to {unit} with --to means the people there of: {agencies}")
+        say(means.format(id=ids[0].hex()[:10], agency=owner.agency, unit=unit, agencies=", ".join(sorted(named))))
+    return 0
+
+
+def _check(who: People, named: Mapping[str, object]) -> None:
+    unknown = [code for code, key in named.items() if key is None]
+    if unknown:
+        raise UsageError(
+            _("no member of the council is called {name}; its members are: {names}").format(
+                name=", ".join(unknown), names=", ".join(sorted(who.authority.council.members)))
+        )  # fmt: skip

@@ -1,0 +1,119 @@
+"""`hamkor add`: write a record, or many from a file."""
+
+import sys
+from collections.abc import Mapping
+from io import BufferedReader
+from pathlib import Path
+from typing import Final, cast
+
+from keys.errors import FormatError, UsageError
+from keys.keyfile import KeyOwner
+from node.cli.arguments import Parser, add_fields_from, list_of, runs
+from node.clock import wall_ms
+from node.commands.access.plain_text_rules import Readers, is_sealed, refuse_editor
+from node.commands.records.fields import edited_fields, given_fields
+from node.commands.records.fit_to_type import fill_record
+from node.commands.records.record_ids import whole_ids
+from node.commands.records.write import check, editor_hints, tell_ids, write_record, write_records
+from node.i18n import _
+from node.render import note
+from node.session import Session
+from node.session.editor import Typed, typed
+from protocol.body import encode_record
+from protocol.codec import Value
+from protocol.frame import Draft
+from protocol.schema import record_problems, type_schema
+
+_TABLES: Final = (".csv", ".tsv", ".xlsx", ".xls", ".ods")
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `add`."""
+    runs(
+        parser,
+        add,
+        "hamkor add seizure seized_at=now region=Surxondaryo 'items[0].substance=geroin'"
+        " 'items[0].form=powder' 'items[0].amount=2.5' 'items[0].unit=kg'",
+    )
+    parser.add_argument("type", help=_("such as seizure, intel, alert, rfi; see: hamkor types"))
+    list_of(
+        parser, "fields", str, "FIELD=VALUE", nargs="*",
+        text=_("name=text, a.b=text, a[0]=text, a[]=text (one more item), a:=JSON; - reads JSON"),
+    )  # fmt: skip
+    parser.add_argument(
+        "--to", dest="readers", action="append", metavar="NAME,...",
+        help=_("seal it: only these units, agencies or persons can read it, and your own people there"),
+    )  # fmt: skip
+    parser.add_argument("--yes", action="store_true", help=_("do not ask whether these are the right readers"))
+    add_fields_from(parser)
+    parser.add_argument("--edit", action="store_true", help=_("write the fields in $EDITOR"))
+
+
+def add(
+    session: Session, *, type_: str, fields: list[str], readers: Readers = None, file: str | None, edit: bool
+) -> int:
+    """`add`: one record, or many from a file; nothing is written when any is wrong."""
+    type_schema(type_)
+    owner = session.key[1]
+    if _is_table(file=file, fields=fields):
+        return _add_table(session, readers=readers, file=file, type_=type_)
+    if edit:
+        template = _template(type_=type_, fields=fields, file=file)
+        refuse_editor(sealed=is_sealed(template, readers=readers))
+        with typed(session, type_) as text:
+            return write_record(session, type_, _edited(type_, template, owner, text), readers=readers)
+    now_ms = wall_ms()
+    records: list[tuple[Mapping[str, Value], Draft]] = []
+    for where, values in given_fields(empty=False, fields=fields, file=file):
+        filled = whole_ids(session, type_, fill_record(type_, values, owner, now_ms))
+        problems = record_problems(type_, filled)
+        if problems and where:
+            note(f"{where}:")
+        check(problems, type_)
+        try:
+            records.append((filled, ("record", encode_record(type_, filled), ())))
+        except FormatError as error:
+            if not where:
+                raise UsageError(error.told) from None
+            raise FormatError("{where}: {why}; nothing was written", where=where, why=error) from None
+    from node.commands.records.already_known import tell_known  # it asks as a reader does
+
+    tell_known(session, [values for values, _draft in records])
+    return tell_ids(session, write_records(session, type_, records, readers=readers))
+
+
+def _is_table(*, fields: list[str], file: str | None) -> bool:
+    """Whether the fields come as a table. What is on standard input is looked at and stays there."""
+    if file == "-" or (file is None and fields == ["-"]):
+        start = cast("BufferedReader", sys.stdin.buffer).peek().lstrip(b"\xef\xbb\xbf\xff\xfe\x00 \t\r\n")
+        return start[:1] not in (b"", b"{", b"[")
+    return file is not None and Path(file).suffix.lower() in _TABLES
+
+
+def _add_table(session: Session, *, type_: str, readers: Readers = None, file: str | None) -> int:
+    """`add TYPE --file TABLE`, which is `import TABLE --type TYPE`."""
+    from node.commands.import_export.import_ import import_file  # few files are tables
+    from node.commands.import_export.import_rows import ImportOptions
+
+    if readers:
+        raise UsageError(_("rows of a table are written in plain; to seal records, give them as JSON"))
+    return import_file(session, file=Path(file or "-"), undo=None, options=ImportOptions(type=type_))
+
+
+def _edited(type_name: str, fields: dict[str, Value], owner: KeyOwner, text: Typed) -> dict[str, Value]:
+    """The fields from an editor, to which they go back with their mistakes named until they are right."""
+    mistakes: list[str] = []
+    while True:
+        fields = edited_fields(fields, [*mistakes, *editor_hints(type_name)], text)
+        text.before = ""
+        problems = record_problems(type_name, fill_record(type_name, fields, owner, wall_ms()))
+        if not problems or not sys.stdin.isatty():
+            return fields
+        mistakes = [">>> " + _(one.template).format(**one.values) for one in problems]
+
+
+def _template(*, type_: str, fields: list[str], file: str | None) -> dict[str, Value]:
+    """What an editor starts from: the fields given, then the required ones, empty."""
+    given = given_fields(empty=True, fields=fields, file=file)[0][1]
+    required: list[str] = type_schema(type_)["required"]
+    return given | {name: "" for name in required if name not in given and name != "counting_agency"}

@@ -1,0 +1,56 @@
+"""`hamkor amend`: set fields of a record anew; by an officer of another agency it is a proposal."""
+
+import json
+from hashlib import sha256
+
+from keys.errors import UsageError
+from node.change_text import dropped
+from node.cli.arguments import Parser, add_id, add_key, add_why, list_of, runs
+from node.commands.access.plain_text_rules import refuse_editor
+from node.commands.records.fields import amended_fields, edited_fields
+from node.commands.records.write import editor_hints, shown_target, target_of, write_changes
+from node.i18n import _
+from node.render import note
+from node.session import Session
+from node.session.editor import typed
+from protocol.schema import type_names
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `amend`."""
+    runs(parser, amend, "hamkor amend 3fa9c1d 'items[0].amount=24.410' place='Sariosiyo posti'")
+    add_id(parser)
+    list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_("as for hamkor add"))
+    parser.add_argument("--unset", action="append", metavar="FIELD", help=_("take a field away; may be repeated"))
+    parser.add_argument("--edit", action="store_true", help=_("write the fields in $EDITOR"))
+    add_why(parser)
+    add_key(parser)
+
+
+def amend(session: Session, *, id_: str, fields: list[str], unset: list[str] | None, edit: bool) -> int:
+    """`amend`: set fields anew; by an officer of another agency it is a proposal."""
+    target = shown_target(session, id_=id_) if edit else target_of(session, id_, content=True)
+    if edit:
+        refuse_editor(sealed=target.mine is not None)
+        stands = sha256(json.dumps(target.values, sort_keys=True, default=str).encode()).hexdigest()[:8]
+        with typed(
+            session, f"{target.record.hex()[:10]}-{stands}"
+        ) as text:  # it is of no use where others changed that
+            edited = edited_fields(
+                target.values, editor_hints(target.type) if target.type in type_names() else [], text
+            )
+            changed = {name: value for name, value in edited.items() if target.values.get(name) != value}
+            changed |= dict.fromkeys(set(target.values) - set(edited))
+            if not changed:
+                text.forget()
+                raise UsageError(_("nothing was changed; nothing was written"))
+            return write_changes(session, target, "amend", changed)
+    else:
+        changed = amended_fields(fields, target.values)
+        for name, count in dropped(target.values, changed).items():
+            told = _("{name}: {count} that stood there are replaced; to add to them: hamkor fix {id} '{name}+=...'")
+            note(told.format(name=name, count=count, id=id_))
+        changed |= dict.fromkeys(unset or [])
+    if not changed:
+        raise UsageError(_("no fields; give FIELD=VALUE, --unset FIELD, or --edit"))
+    return write_changes(session, target, "amend", changed)

@@ -1,0 +1,45 @@
+"""`hamkor attach`: attach a file of up to 64 MiB to a record."""
+
+import mimetypes
+from pathlib import Path
+
+from keys.entropy import system_entropy
+from keys.errors import UsageError
+from node.cli.arguments import Parser, add_id, add_key, runs
+from node.commands.records.attachments import open_chunks
+from node.commands.records.write import step_draft, target_of, tell_ids, write_steps
+from node.i18n import _
+from node.session import Session
+from protocol.codec import Value
+from protocol.entry import EntryId
+from protocol.sealed_file import FILE_KEY_BYTES
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `attach`."""
+    runs(parser, attach, "hamkor attach 3fa9c1d foto.jpg")
+    add_id(parser)
+    parser.add_argument("file", type=Path, metavar="FILE")
+    parser.add_argument("--name", help=_("instead of the file's own name"))
+    add_key(parser)
+
+
+def attach(session: Session, *, id_: str, file: Path, name: str | None) -> int:
+    """`attach`: keep the file here, and name it in a step on the record."""
+    return tell_ids(session, attach_file(session, id_, file, name or file.name))
+
+
+def attach_file(session: Session, prefix: str, path: Path, name: str) -> list[EntryId]:
+    """Attach a file to the record whose id begins with `prefix`; returns the id of the step."""
+    if name != name.encode("utf-8", "replace").decode():
+        raise UsageError(_("the name of {file} is not UTF-8; say it with --name").format(file=repr(name)))
+    target = target_of(session, prefix)
+    key = None if target.readers is None else system_entropy(FILE_KEY_BYTES)
+    with open_chunks(session.home) as store:
+        list_hash, size, whole = store.add_file(path, key)
+    fields: dict[str, Value] = {
+        "name": name, "size": size, "sha256": whole.hex(), "chunks": list_hash.hex(),
+        "media": mimetypes.guess_type(name)[0] or "application/octet-stream",
+        **({"key": key.hex()} if key is not None else {}),
+    }  # fmt: skip
+    return write_steps(session, target, [step_draft(target, "attach", fields)])

@@ -1,0 +1,36 @@
+"""`hamkor comment`: add a remark to a record."""
+
+from keys.errors import UsageError
+from node.cli.arguments import Parser, add_id, add_key, list_of, runs
+from node.commands.access.plain_text_rules import refuse_editor
+from node.commands.records.fields import edited_fields
+from node.commands.records.write import Target, target_of, write_step
+from node.i18n import _
+from node.session import Session
+from node.session.editor import typed
+from protocol.codec import Value
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `comment`."""
+    runs(parser, comment, "hamkor comment 3fa9c1d 'Two more packages in the spare wheel'")
+    add_id(parser)
+    list_of(parser, "text", str, "WORD", nargs="*")
+    parser.add_argument("--edit", action="store_true", help=_("write it in $EDITOR"))
+    add_key(parser)
+
+
+def comment(session: Session, *, id_: str, text: list[str], edit: bool) -> int:
+    """`comment`."""
+    target = target_of(session, id_)
+    if edit:
+        refuse_editor(sealed=target.mine is not None)
+        with typed(session, f"{target.record.hex()[:10]}-comment") as kept:
+            return _comment(session, target, edited_fields({"text": " ".join(text)}, [], kept).get("text"))
+    return _comment(session, target, " ".join(text))
+
+
+def _comment(session: Session, target: Target, text: Value) -> int:
+    if not text:
+        raise UsageError(_("a comment needs words, or --edit"))
+    return write_step(session, target, "comment", {"text": text})

@@ -1,0 +1,213 @@
+"""`hamkor fetch`: get a record's files from the nodes that have them, and write them."""
+
+import re
+import time
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from keys.errors import BusyError, HamkorError, LocalError, UsageError
+from node.cli.arguments import Parser, add_id, add_own_key, add_why, runs
+from node.client import Node
+from node.commands.records.attachments import open_chunks
+from node.files import FileStore, is_file
+from node.files.names import Named, names_here, safe_name
+from node.i18n import _, spoken
+from node.progress import ProgressBar
+from node.render import note, print_json, say
+from node.session import Session
+from node.session.answers import answer_map, answer_rows, open_reading, tell_missing, tell_nothing
+from node.session.misuse import digits
+from node.session.purpose import read_one
+from protocol.codec import Value
+
+_POLL_S = 0.2
+_HASH = re.compile("[0-9a-fA-F]{64}")  # a key is as long
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `fetch`."""
+    runs(parser, fetch, "hamkor fetch 3fa9c1d -o .")
+    add_id(parser)
+    parser.add_argument(
+        "-o", "--output", type=Path, metavar="DIR", help=_("write them there (default: only fetch them)")
+    )
+    parser.add_argument("--name", help=_("only the file of this name"))
+    parser.add_argument("--wait", type=int, default=60, metavar="SECONDS", help=_("how long to wait (default: 60)"))
+    add_why(parser)
+    add_own_key(parser)
+
+
+@dataclass(slots=True)
+class _File:
+    """An attachment, and how far it has come. here: its name in a folder."""
+
+    name: str
+    here: str
+    agency: str
+    list_hash: bytes
+    whole: bytes  # its SHA-256
+    size: int
+    key: bytes | None = None  # of a sealed one
+    missing: int = 1  # chunks, of `chunks`; at first the list of them
+    chunks: int = 1
+    path: Path | None = None  # where it stands now
+    problem: HamkorError | None = None
+
+    @property
+    def status(self) -> int:
+        """What it adds to the command's exit status."""
+        return self.problem.exit_code if self.problem is not None else int(self.missing > 0)
+
+
+def fetch(session: Session, *, id_: str, output: Path | None, name: str | None, wait: int) -> int:
+    """`fetch`: exit 1 when some part could not be had in time; what came is kept, and the next fetch goes on.
+
+    What cannot be written does not end the rest; the exit status is then that of the error.
+    """
+    home = session.home
+    if output is not None and not output.is_dir():
+        raise LocalError(_("there is no folder {folder}; make it first").format(folder=output))
+    with open_reading(session) as node, open_chunks(home) as store:
+        found = read_one(session, node, "show", prefix=digits(id_))
+        if not isinstance(found, dict):
+            tell_nothing(node, as_json=session.json)
+            return 1
+        if "gone" in found:
+            told = _("the text of {id} was erased, or is to be: hamkor erased {id}")
+            raise UsageError(told.format(id=found["short"]))
+        if found.get("kind") == "sealed":
+            from node.session.sealed import closed  # not above: most files are in plain
+
+            raise closed(str(found["id"]))
+        files = [file for file in _attached(found) if name in (None, file.name, file.here)]
+        if not files:
+            raise UsageError(_("{id} has no such file").format(id=id_))
+        _bring(node, store, files, wait)
+        missing = answer_map(node.ask("status")).get("not_heard") if any(file.missing for file in files) else None
+        there = [file for file in files if output and not file.missing and _is_there(file, output)]
+        for file in files:
+            if output and not file.missing and file not in there:
+                _write_out(store, file, output, 0o600 if found.get("marked") or file.key else 0o666)
+    if session.json:
+        _print_files(files, there)
+    else:
+        _tell_files(files, there, name)
+        tell_missing(missing)
+    return max(file.status for file in files)
+
+
+def _attached(record: Mapping[str, Value]) -> list[_File]:
+    """A record's files, the oldest first, each with a name of its own; one that several attached alike is one."""
+    rows = [row for row in answer_rows(record.get("files", [])) if _is_described(row)]
+    rows.sort(key=lambda row: (row["time_ms"], row["sha256"]))
+    agency = answer_map(record.get("author", {})).get("agency")
+    named = [
+        Named(row["name"], row["sha256"].lower(), row["by"]["agency"] == agency, row["time_ms"]) for row in rows
+    ]  # fmt: skip
+    files: dict[str, _File] = {}
+    for row, here in zip(rows, names_here(named), strict=True):
+        chunks, whole = bytes.fromhex(row["chunks"]), bytes.fromhex(row["sha256"])
+        key = bytes.fromhex(row["key"]) if "key" in row else None
+        files.setdefault(here, _File(row["name"], here, row["by"]["agency"], chunks, whole, row["size"], key))
+    return list(files.values())
+
+
+def _is_described(row: Mapping[str, Any]) -> bool:
+    """Whether an attachment says what is needed to have it: others write these steps, with any program."""
+    whole = row.get("sha256")
+    known = all(isinstance(one, str) and _HASH.fullmatch(one) for one in (whole, row.get("key", whole)))
+    return known and isinstance(row.get("name"), str) and isinstance(row.get("size"), int)
+
+
+def _bring(node: Node, store: FileStore, files: Sequence[_File], wait_s: int) -> None:
+    """Have the files come, until all are here, or for `wait_s` nothing has, or for that time and each file."""
+    start = moved = time.perf_counter()
+    before, bar = -1, ProgressBar(shown=node.running)
+    while True:
+        looked = time.perf_counter()
+        for file in reversed([file for file in files if file.missing and file.problem is None]):  # the first last:
+            _ask(node, store, file)  # it is what the node asks for first
+        missing = sum(file.missing for file in files if file.problem is None)
+        now = time.perf_counter()
+        if missing != before:
+            before, moved = missing, now
+        count = sum(file.chunks for file in files)
+        bar.count(count - missing, count)
+        if not missing or not node.running or now - moved > wait_s or now - start > wait_s * len(files):
+            bar.clear()
+            return
+        time.sleep(max(_POLL_S, now - looked))
+
+
+def _ask(node: Node, store: FileStore, file: _File) -> None:
+    """Want a file, and note how much of it is missing."""
+    try:
+        if node.running:
+            answer = answer_map(node.ask("fetch", chunks=file.list_hash))
+            file.missing, file.chunks = int(str(answer["missing"])), int(str(answer["chunks"]))
+        else:
+            file.missing = len(store.missing(file.list_hash))
+    except BusyError:
+        raise
+    except HamkorError as error:  # no list of chunks, or no room on the disk
+        file.problem = error
+
+
+def _is_there(file: _File, folder: Path) -> bool:
+    """Whether the folder has that file already."""
+    if not is_file(folder / file.here, file.size, file.whole):
+        return False
+    file.path = folder / file.here
+    return True
+
+
+def _write_out(store: FileStore, file: _File, folder: Path, mode: int) -> None:
+    try:
+        store.write_out(file.list_hash, file.whole, folder / file.here, mode=mode, key=file.key)
+    except HamkorError as error:
+        file.problem = error
+    else:
+        file.path = folder / file.here
+
+
+def _print_files(files: Sequence[_File], there: Sequence[_File]) -> None:
+    rows = [
+        {
+            "name": file.name, "here": file.here, "agency": file.agency, "sha256": file.whole, "missing": file.missing,
+            "path": str(file.path) if file.path else None, "problem": str(file.problem) if file.problem else None,
+        }
+        for file in files
+    ]  # fmt: skip
+    print_json({"files": rows, "written": [str(file.path) for file in files if file.path and file not in there]})
+
+
+def _tell_files(files: Sequence[_File], there: Sequence[_File], name: str | None) -> None:
+    """The names of the files that are here, one a line; beside them, what is not as one would think."""
+    if len(files) > 1 and name is not None:
+        note(_("{count} files are called {name}").format(count=len(files), name=_line(name)))
+    for file in files:
+        if file.here != file.name and safe_name(file.name) == file.here:
+            note(_("{name} is not a safe file name; here it is called {here}").format(
+                name=_line(file.name), here=file.here))  # fmt: skip
+        elif file.here != file.name:
+            note(_("several files are called {name}; this one, of {agency}, is called {here}").format(
+                name=_line(file.name), agency=file.agency, here=file.here))  # fmt: skip
+        if file.problem is not None:
+            note(f"{file.here}: {spoken(file.problem.told)}")
+        elif file.missing:
+            note(_("{name}: {count} parts are not to be had now; ask again later").format(
+                name=file.here, count=file.missing))  # fmt: skip
+        else:
+            say(file.here)
+        if file in there:
+            note(_("{path} exists already, with the same content").format(path=file.path))
+    done = sum(not file.status for file in files)
+    if done < len(files) > 1:
+        note(_("{done} of {count} files are done, the others are not").format(done=done, count=len(files)))
+
+
+def _line(name: str) -> str:
+    """A name that others gave, on one line."""
+    return " ".join(name.splitlines())

@@ -1,0 +1,40 @@
+"""`hamkor history`: who set what when, and what that replaced."""
+
+from node.cli.arguments import Parser, add_id, add_own_key, add_why, runs
+from node.clock import wall_ms
+from node.render import print_json, say
+from node.session import Session
+from node.session.answers import answer_rows, open_reading, tell_nothing
+from node.session.misuse import digits
+from node.session.purpose import read_one
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `history`."""
+    runs(parser, history, "hamkor history 3fa9c1d")
+    add_id(parser)
+    add_why(parser)
+    add_own_key(parser)
+
+
+def history(session: Session, *, id_: str) -> int:
+    """`history`: who set what when, and what that replaced."""
+    with open_reading(session) as node:
+        found = read_one(session, node, "history", prefix=digits(id_))
+        if not isinstance(found, dict):
+            tell_nothing(node, as_json=session.json)
+            return 1
+        if "history" not in found:
+            from node.session.sealed import closed
+
+            raise closed(str(found["sealed"]))
+    if session.json:
+        print_json(found)
+        return 0
+    from node.commands.records.record_page import history_lines, starts
+
+    rows = answer_rows(found["history"])
+    for row, start in zip(rows, starts(rows, wall_ms()), strict=True):
+        for line in history_lines(row, start):
+            say(line)
+    return 0

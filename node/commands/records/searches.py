@@ -1,0 +1,67 @@
+"""`hamkor searches`: the saved searches."""
+
+import json
+from collections.abc import Mapping
+from typing import Final
+
+from keys.errors import LocalError, UsageError
+from keys.files import replace_file
+from node.cli.arguments import Parser, runs
+from node.home import Home
+from node.i18n import _
+from node.render import print_json, table
+from node.session import Session
+from node.session.officer_files import saved_searches
+
+_SAVED_MAX: Final = 200
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `searches`."""
+    runs(parser, searches, "hamkor searches")
+    parser.add_argument("--forget", metavar="NAME")
+
+
+def with_saved(home: Home, words: str) -> str:
+    """The query with each @NAME replaced by the search that was saved so."""
+    if "@" not in words:
+        return words
+    known = saved_searches(home)
+    parts = []
+    for word in words.split(" "):
+        if word.startswith("@") and word[1:] not in known:
+            raise UsageError(_("there is no saved search {name}; see: hamkor searches").format(name=word))
+        parts.append(known[word[1:]] if word.startswith("@") else word)
+    return " ".join(parts)
+
+
+def save_search(home: Home, name: str, words: str) -> None:
+    """Keep a query, to be used as @NAME."""
+    known = saved_searches(home)
+    if not name.isidentifier() or len(name) > 40 or len(known) >= _SAVED_MAX:
+        raise UsageError(_("a saved search has a short name of letters and digits, such as surxon"))
+    _write_saved(home, known | {name: words})
+
+
+def _write_saved(home: Home, known: Mapping[str, str]) -> None:
+    try:
+        text = json.dumps(dict(sorted(known.items())), ensure_ascii=False, indent=1)
+        replace_file(home.searches_path, (text + "\n").encode())
+    except OSError as error:
+        raise LocalError("{searches_path}: {strerror}", searches_path=home.searches_path, strerror=error) from None
+
+
+def searches(session: Session, *, forget: str | None) -> int:
+    """`searches`: the saved ones."""
+    home = session.home
+    known = saved_searches(home)
+    if forget:
+        if forget not in known:
+            raise UsageError(_("there is no saved search {name}; see: hamkor searches").format(name=forget))
+        _write_saved(home, {name: words for name, words in known.items() if name != forget})
+        return 0
+    if session.json:
+        print_json(known)
+    else:
+        table((_("name"), _("search")), [(f"@{name}", words) for name, words in sorted(known.items())])
+    return 0 if known else 1

@@ -1,0 +1,17 @@
+"""`hamkor seizure`: write a seizure, question by question."""
+
+from pathlib import Path
+
+from node.cli.arguments import Parser, add_key, list_of, runs
+from node.commands.records.new import new
+from node.i18n import _
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `seizure`."""
+    runs(parser, new, "hamkor seizure")
+    parser.set_defaults(type="seizure")
+    list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_("what need not be asked; as for hamkor add"))
+    parser.add_argument("--photo", action="append", default=[], type=Path, metavar="FILE", help=_("attach it"))
+    parser.add_argument("--yes", action="store_true", help=_("sign without asking whether it is right"))
+    add_key(parser)

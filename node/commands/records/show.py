@@ -1,0 +1,62 @@
+"""`hamkor show`: show a record as it stands, and what happened to it."""
+
+from node.cli.arguments import Parser, add_id, add_own_key, add_why, runs
+from node.client import open_node
+from node.clock import wall_ms
+from node.files import FileStore
+from node.home import Past, is_closed, open_home
+from node.i18n import _
+from node.render import entry_page, note, print_json
+from node.session import Session
+from node.session.answers import answer_map, answer_rows, open_reading, tell_nothing
+from node.session.misuse import digits
+from node.session.purpose import read_one
+from protocol.codec import Value
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `show`."""
+    runs(parser, show, "hamkor show 3fa9c1d")
+    add_id(parser)
+    add_why(parser)
+    add_own_key(parser)
+
+
+def show(session: Session, *, id_: str) -> int:
+    """`show`: exit 1 when nothing is known."""
+    home = session.home
+    with open_reading(session) as node:
+        found = read_one(session, node, "show", prefix=digits(id_))
+        if not isinstance(found, dict):
+            from node.commands.records.suggestions import nearest_ids
+
+            tell_nothing(node, as_json=session.json)
+            if not session.json and (near := nearest_ids(node, digits(id_))):
+                note(_("the nearest id is {ids}").format(ids=near))
+            return 1
+        if found.get("kind") == "sealed" and "gone" not in found:
+            found |= {"note": _("only its readers see what it says"), "told": None}
+        if "gone" in found and home.past is not None:
+            found["gone"] = _gone_since(home.past, str(found["id"]))
+    store = FileStore(home.files_path)
+    for item in answer_rows(found.get("files", [])):
+        item["here"] = None if is_closed(home) else store.is_whole(bytes.fromhex(item["chunks"]))
+    if session.json:
+        print_json(found)
+    elif "gone" in found:
+        from node.commands.access.erased import gone_page
+
+        gone_page(found)
+    elif found.get("kind") == "record" and found.get("fields") and found.get("status") != "malformed":
+        from node.commands.records.record_page import record_page
+
+        record_page(found, wall_ms())
+    else:
+        entry_page(found)
+    return 0
+
+
+def _gone_since(past: Past, known: str) -> Value:
+    """Who let a text go that was there at a moment of the past: they said so later."""
+    with open_node(open_home(past.of)) as node:
+        return answer_map(node.ask("show", prefix=known))["gone"]

@@ -1,0 +1,42 @@
+"""`hamkor step`: add to a record: any step that its type has."""
+
+from keys.errors import UsageError
+from node.cli.arguments import Parser, add_fields_from, add_id, list_of, runs
+from node.clock import wall_ms
+from node.commands.records.fields import given_fields
+from node.commands.records.fit_to_type import fill_step
+from node.commands.records.write import check, target_of, tell_ids, write_step, write_steps
+from node.i18n import _
+from node.render import note
+from node.session import Session
+from protocol.body import encode_step
+from protocol.frame import Draft
+from protocol.schema import step_problems
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `step`."""
+    runs(parser, step, "hamkor step 3fa9c1d grade source_grade=A info_grade=1 reason='two more sources'")
+    add_id(parser)
+    parser.add_argument("step", help=_("such as reply, ack, comment; see: hamkor types TYPE"))
+    list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_("as for hamkor add; an ack needs none"))
+    add_fields_from(parser)
+
+
+def step(session: Session, *, id_: str, step: str, fields: list[str], file: str | None) -> int:
+    """`step`: any step that the record's type has."""
+    target = target_of(session, id_)
+    if step in ("amend", "accept", "tag", "link", "retract", "attach"):
+        raise UsageError(_("for this there is a command of its own: hamkor {step} --help").format(step=step))
+    given = given_fields(empty=True, fields=fields, file=file)
+    if len(given) == 1:
+        return write_step(session, target, step, given[0][1])
+    drafts: list[Draft] = []
+    for where, values in given:
+        filled = fill_step(target.type, step, values, wall_ms())
+        problems = step_problems(target.type, step, filled)
+        if problems:
+            note(f"{where}:")
+        check(problems, f"{target.type} {step}")
+        drafts.append(("step", encode_step(target.record, step, filled), (target.record,)))
+    return tell_ids(session, write_steps(session, target, drafts))

@@ -1,0 +1,70 @@
+"""`hamkor run`: run the node until it is told to stop."""
+
+from functools import partial
+
+from keys.errors import HamkorError, LocalError
+from keys.keyfile import load_key_file
+from keys.signing import SigningKey
+from keys.translatable import told
+from node.cli.arguments import Parser, add_signing, runs
+from node.commands.membership.new_node import NO_PASSPHRASE_COST
+from node.home import Home
+from node.requests.write_check import is_read_only, why_closed
+from node.session import Session
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `run`."""
+    runs(parser, run, "hamkor --home /srv/hamkor run", printing=False)
+    add_signing(parser)
+
+
+def run(session: Session) -> int:
+    """`run`."""
+    home = session.home
+    home.charter()
+    if is_read_only(home.path):
+        raise LocalError(why_closed(home.path))
+    signer, secret = _unlock_node(session, home)
+    import trio
+
+    from keys.locked_memory import close_to_others
+    from node.daemon import run as run_daemon
+    from node.restart import begin_again_where_unreadable
+
+    if secret:
+        close_to_others()  # this process has the key, and answers about what is sealed for it
+    begin_again_where_unreadable(home, secret, ("--clock-is-right",) if session.clock_is_right else ())
+    try:
+        trio.run(partial(run_daemon, home, signer, clock_is_right=session.clock_is_right))
+    except BaseExceptionGroup as group:
+        raise _only_error(group) from None
+    return 0
+
+
+def _unlock_node(session: Session, home: Home) -> tuple[SigningKey, bytes]:
+    """The node's key, and its passphrase."""
+    from keys.errors import KeyFileError
+    from keys.keyfile import read_cost
+
+    if session.passphrase_fd is None and read_cost(home.key_path) == NO_PASSPHRASE_COST:
+        return load_key_file(home.key_path, b"")[0], b""
+    secret = session.passphrase(told("the node in {path}", path=home.path))
+    signer, owner = load_key_file(home.key_path, secret)
+    if owner.rank != "node":
+        raise KeyFileError(
+            "{key_path} holds the key of {rank} {name}, not of a node",
+            key_path=home.key_path,
+            rank=owner.rank,
+            name=owner.name,
+        )
+    return signer, secret
+
+
+def _only_error(group: BaseExceptionGroup[BaseException]) -> BaseException:
+    """What to tell of a group of tasks that ended together: our own error, if there is one, else the only one."""
+    ours, _ = group.split(HamkorError)
+    found: BaseException = ours or group
+    while isinstance(found, BaseExceptionGroup) and (ours is not None or len(found.exceptions) == 1):
+        found = found.exceptions[0]
+    return found

@@ -1,0 +1,29 @@
+"""`hamkor unlink`: have no links with the nodes of an agency, also after a restart."""
+
+from node.cli.arguments import Parser, runs
+from node.i18n import _
+from node.render import print_json, say
+from node.session import Session
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `unlink`."""
+    runs(parser, unlink, "hamkor unlink scc")
+    parser.add_argument("agency")
+    parser.add_argument("--undo", action="store_true", help=_("link with them again"))
+
+
+def unlink(session: Session, *, agency: str, undo: bool) -> int:
+    """`unlink`."""
+    answer = session.ask("unlink", agency=agency, undo=undo)
+    if session.json:
+        print_json(answer)
+    elif undo:
+        say(_("links with the nodes of {agency} are open to both sides again").format(agency=agency))
+    else:
+        told = _(
+            "no links with the nodes of {agency} until: hamkor unlink {agency} --undo\n"
+            "What its people write still comes by way of others; hamkor revoke ends a key."
+        )
+        say(told.format(agency=agency))
+    return 0

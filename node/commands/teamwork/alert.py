@@ -1,0 +1,107 @@
+"""`hamkor alert`: alerts to units, and how far each has come."""
+
+from ledger.records.workflow import names
+from node.cli.arguments import (
+    Each,
+    Parser,
+    add_id,
+    add_key,
+    add_more_fields,
+    add_sealed,
+    add_why,
+    command,
+    list_of,
+    subcommands,
+)
+from node.commands.access.plain_text_rules import Readers
+from node.commands.records.write import target_of, write_record, write_step
+from node.commands.teamwork.boards import given_values, read_board, tell_others
+from node.i18n import _
+from node.render import fit, masked_text, red, room, say_row, table, when, who_of
+from node.session import Session
+from node.session.answers import tell_missing
+
+
+def declare(parser: Parser) -> None:
+    """The subcommands of `alert`."""
+    commands = subcommands(parser)
+
+    sub = command(
+        commands, "send", alert_send, _("alert units"),
+        "hamkor alert send --to imt-1 --to imt-3 --target 01B204CA 'Stop and search; fuel tanks.'",
+    )  # fmt: skip
+    list_of(sub, "instruction", str, "WORD")
+    sub.add_argument("--to", action=Each, default=[], metavar="UNIT,...")
+    sub.add_argument("--headline")
+    sub.add_argument("--status", choices=("actual", "exercise", "test"))
+    sub.add_argument("--target", action="append", default=[], metavar="TEXT", help=_("a plate, phone or name"))
+    sub.add_argument("--until", metavar="TIME", help=_("valid until then; a time, or +2d, +8h from now"))
+    one_of = sub.add_mutually_exclusive_group()
+    one_of.add_argument("--update", metavar="ID", help=_("in place of this alert"))
+    one_of.add_argument("--cancel", metavar="ID", help=_("to end this alert"))
+    sub.set_defaults(fields=[])
+    add_sealed(sub)
+    add_key(sub)
+
+    sub = command(commands, "ack", alert_ack, _("say that your unit has understood"), "hamkor alert ack 3fa9c1d")
+    add_id(sub)
+    add_more_fields(sub)
+
+    sub = command(commands, "list", alert_list, _("by unit: delivered, read, acknowledged"), "hamkor alert list")
+    add_why(sub)
+
+
+def alert_send(
+    session: Session, *, instruction: list[str], to: list[str], headline: str | None, status: str | None,
+    target: list[str], until: str | None, update: str | None, cancel: str | None, sealed: bool, fields: list[str],
+) -> int:  # fmt: skip
+    """`alert send`: to units; with --update or --cancel, about an earlier one."""
+    status = status or ("exercise" if session.home.exercise else "actual")
+    values = given_values(
+        fields, to=list(to), instruction=" ".join(instruction), headline=headline, status=status,
+        valid_until=until, targets=list(target), kind="alert",
+    )  # fmt: skip
+    readers: Readers = None
+    earlier = update or cancel
+    if earlier:
+        before = target_of(session, earlier, "alert", content=not to)
+        relation = "updates" if update else "cancels"
+        values |= {"kind": "update" if update else "cancel"}
+        values["links"] = [{"to": before.record.hex(), "relation": relation}]
+        values.setdefault("to", before.values.get("to"))
+        if before.mine is not None:  # it names a sealed one: for the same people, if for no others
+            readers = list(to) or before.readers
+    if sealed and readers is None:
+        readers = names(values.get("to"))  # without any, nothing is written
+    return write_record(session, "alert", values, to_units=True, readers=readers)
+
+
+def alert_ack(session: Session, *, id_: str, fields: list[str]) -> int:
+    """`alert ack`."""
+    return write_step(session, target_of(session, id_, "alert"), "ack", given_values(fields))
+
+
+def alert_list(session: Session) -> int:
+    """`alert list`: each alert, and how far it has come with each unit. Exit 1 when there is none."""
+    answer, rows = read_board(session, "alerts")
+    if session.json:
+        return 0 if answer["rows"] else 1
+    for row in rows:
+        state = red(f"  [{_('expired')}]") if row.get("ended_ms") else ""
+        kind = f"{_(row['kind'] or '')}, {_(row['status'] or '')}"
+        say_row(f"{row['short']}  {when(row['time_ms'])}  {who_of(row)}  {kind}" + state)
+        say_row(fit(f"    {masked_text(row) or row['headline'] or row['instruction'] or ''}", room()))
+        units = [
+            (unit["unit"], *(_moment(unit[name]) for name in ("delivered_ms", "read_ms", "acknowledged_ms")))
+            for unit in row["units"]
+        ]
+        table(("    " + _("unit"), _("delivered"), _("read"), _("acknowledged")), [
+            ("    " + name, *rest) for name, *rest in units
+        ])  # fmt: skip
+        tell_others(row)
+    tell_missing(answer.get("not_heard") if rows else None)
+    return 0 if rows else 1
+
+
+def _moment(time_ms: object) -> str:
+    return when(time_ms) if isinstance(time_ms, int) else "-"

@@ -1,0 +1,88 @@
+"""`hamkor op`: operations, and whether two meet in place and time."""
+
+from keys.errors import UsageError
+from ledger.records.workflow import time_ms
+from node.cli.arguments import Each, Parser, add_more_fields, add_why, command, subcommands
+from node.clock import wall_ms
+from node.commands.records.fit_to_type import local_time
+from node.commands.records.write import write_record
+from node.commands.teamwork.boards import given_values, read_board
+from node.i18n import _
+from node.render import masked_text, note, red, say_row
+from node.session import Session
+from node.session.answers import tell_missing
+
+
+def declare(parser: Parser) -> None:
+    """The subcommands of `op`."""
+    commands = subcommands(parser)
+
+    sub = command(
+        commands, "add", op_add, _("announce an operation; says at once whether another meets it"),
+        "hamkor op add --kind search --from '2026-03-14 22:00' --to '2026-03-15 06:00' --at 38.41,67.96 --radius 2000",
+    )  # fmt: skip
+    sub.add_argument("--kind", required=True, choices=("controlled_delivery", "surveillance", "search", "checkpoint"))
+    sub.add_argument("--from", dest="from_time", required=True, metavar="TIME")
+    sub.add_argument("--to", dest="to_time", required=True, metavar="TIME")
+    sub.add_argument("--at", required=True, metavar="LATITUDE,LONGITUDE")
+    sub.add_argument("--radius", required=True, type=int, metavar="METRES")
+    sub.add_argument("--unit", help=_("the unit that leads (default: yours)"))
+    sub.add_argument("--participant", action=Each, default=[], metavar="UNIT,...")
+    add_more_fields(sub)
+
+    sub = command(
+        commands, "list", op_list, _("operations, which of them meet, and how sure that is"), "hamkor op list"
+    )
+    sub.add_argument("--all", action="store_true", help=_("those that have ended too"))
+    add_why(sub)
+
+
+def op_add(
+    session: Session, *, kind: str, from_time: str, to_time: str, at: str, radius: int, unit: str | None,
+    participant: list[str], fields: list[str],
+) -> int:  # fmt: skip
+    """`op add`: then say at once whether another unit's operation meets it."""
+    latitude, comma, longitude = at.partition(",")
+    if not comma:
+        raise UsageError(_("--at takes LATITUDE,LONGITUDE, such as 38.4147,67.9589"))
+    values = given_values(
+        fields, kind=kind, window={"from": from_time, "to": to_time}, lead_unit=unit,
+        area={"point": {"latitude": latitude.strip(), "longitude": longitude.strip()}, "radius_m": radius},
+        participants=list(participant),
+    )  # fmt: skip
+    now_ms = wall_ms()
+    begin, end = (time_ms(local_time(text, now_ms)) for text in (from_time, to_time))
+    if begin is not None and end is not None and end < begin:
+        raise UsageError(_("the operation ends before it begins: {begin} – {end}").format(
+            begin=from_time, end=to_time))  # fmt: skip
+    status = write_record(session, "operation", values)
+    if not session.json:
+        op_list(session, all_=False)
+    return status
+
+
+def op_list(session: Session, *, all_: bool) -> int:
+    """`op list`: operations, which of them meet, and how sure that is. Exit 1 when there is none."""
+    answer, rows = read_board(session, "operations", all=all_)
+    if session.json:
+        return 0 if answer["rows"] else 1
+    for row in rows:
+        window, area = row["window"] or {}, row["area"] or {}
+        point = area.get("point", {})
+        what = masked_text(row) or (
+            f"{row['kind']}  {window.get('from')} – {window.get('to')}  "
+            f"{point.get('latitude')},{point.get('longitude')} ± {area.get('radius_m')} m"
+        )
+        say_row(f"{row['short']}  {row['lead_unit']}  {what}")
+        for other in row["meets"]:
+            met = _("meets {id} of {unit} in place and time").format(id=other["short"], unit=other["lead_unit"])
+            say_row("    " + red(met))
+    if rows:
+        verdict = {
+            "conflict": _("operations meet: talk to the other unit before you move"),
+            "unknown": _("UNKNOWN whether others meet these: not heard from"),
+            "none": _("no operation known here meets another; every node is heard"),
+        }  # fmt: skip
+        note(verdict[str(answer["answer"])])
+        tell_missing(answer.get("not_heard"))
+    return 0 if rows else 1

@@ -1,0 +1,19 @@
+"""`hamkor reply`: answer a question that another unit asked."""
+
+from node.cli.arguments import Parser, add_key, list_of, runs
+from node.commands.teamwork.rfi import rfi_reply
+from node.i18n import _
+from node.session import Session
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `reply`."""
+    runs(parser, reply, "hamkor reply 3fa9c1d 'A. Rahimov, Denov; crossed twice in January'")
+    parser.add_argument("id", help=_("the first digits of its id"))
+    list_of(parser, "answer", str, "TEXT")
+    add_key(parser)
+
+
+def reply(session: Session, *, id_: str, answer: list[str]) -> int:
+    """`reply`."""
+    return rfi_reply(session, fields=[], id_=id_, answer=answer)

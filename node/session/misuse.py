@@ -1,0 +1,28 @@
+"""What a person typed wrongly becomes a UsageError."""
+
+import re
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Final
+
+from keys.errors import FormatError, UsageError
+from node.i18n import _
+
+_ID: Final = re.compile(r"[0-9a-f]{1,64}")
+
+
+@contextmanager
+def misuse() -> Iterator[None]:
+    """What breaks a rule of the protocol here was typed by a person: FormatError becomes UsageError."""
+    try:
+        yield
+    except FormatError as error:
+        raise UsageError(error.told) from None
+
+
+def digits(prefix: str) -> str:
+    """The first digits of an id, as a person may have copied them. Raises UsageError."""
+    found = prefix.strip().lower()
+    if _ID.fullmatch(found) is None:
+        raise UsageError(_("{id} is no id: an id is up to 64 of 0-9 and a-f").format(id=repr(prefix)))
+    return found

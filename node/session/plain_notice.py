@@ -1,0 +1,24 @@
+"""The notice that an officer gets before their first plain record."""
+
+from contextlib import suppress
+
+from keys.files import owned_file
+from keys.signing import PublicKey
+from node.home import Home
+from node.i18n import _
+from node.render import note
+
+
+def tell_plain(home: Home, officer: PublicKey) -> None:
+    """Tell an officer, once at each machine, who reads what is written in plain: before it is signed."""
+    known = ""
+    with suppress(OSError):
+        known = home.told_path.read_text(encoding="ascii", errors="replace")
+    if officer.hex() in known.split():
+        return
+    note(_("what you write is in plain: every agency of this network can read it, and keeps it. For some only:"
+           " hamkor add --to, rfi new --sealed, alert send --sealed"))  # fmt: skip
+    with suppress(OSError):  # then it is told again
+        owned_file(home.told_path)
+        with home.told_path.open("a", encoding="ascii") as file:
+            file.write(f"{officer.hex()}\n")
