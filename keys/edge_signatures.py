@@ -1,7 +1,7 @@
-"""Signatures at the edge, about which verifiers differ: libsodium must take and refuse them as it always has.
+"""Edge-case signatures on which Ed25519 verifiers differ: libsodium must keep judging them as it always has.
 
-One that verifies with the cofactor would take the third and fourth. Then this node would hold entries that all others
-refuse, and nobody would notice. So this is looked at before anything is verified: it takes half a millisecond.
+A verifier that uses the cofactor would accept the third and fourth. This node would then hold entries that all others
+refuse, and nobody would notice. So the cases are tried before anything is verified (half a millisecond).
 """
 
 from collections.abc import Callable
@@ -10,7 +10,7 @@ from typing import Final
 from keys.errors import LocalError
 
 _MESSAGE: Final = b"hamkor"
-_EDGES: Final = (  # what it is, key, signature, whether it holds
+_EDGES: Final = (  # description, key, signature, whether it is valid
     (
         "an ordinary signature",
         "e858d139da89943bee1a10bb67d3be018dc6965234bba702f5a79cf8b10e25f9",

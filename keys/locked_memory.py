@@ -1,6 +1,6 @@
 """Memory that is neither swapped nor dumped, for a process that keeps a secret for long.
 
-Where the machine does not grant that, `why` says so, for people; the secret is then as safe as the machine's disk.
+If the system refuses, `why` has the reason for the user. The secret is then only as safe as the disk.
 """
 
 import ctypes
@@ -30,7 +30,7 @@ def close_to_others() -> str:
 
 
 class Guarded:
-    """One page of memory. libsodium is given its address, so that what stands in it is never copied by Python."""
+    """One page of locked memory. libsodium gets its address, so Python never copies its content."""
 
     def __init__(self) -> None:
         self._page = mmap(-1, PAGESIZE)  # of its own, not a part of the heap

@@ -2,7 +2,7 @@
 
 One verifier decides everywhere, because verifiers that disagree would split the ledger. libsodium refuses
 small-order and non-canonical public keys and R, and non-canonical S; which of the published edge cases it
-accepts is pinned in tests/unit/test_signing.py, and the telling ones are tried when this is imported
+accepts is pinned in tests/unit/test_signing.py, and the decisive ones are tried when this is imported
 (`edge_signatures.py`).
 """
 
@@ -74,7 +74,7 @@ class SigningKey:
         return sign
 
     def unseal(self, box: bytes) -> bytes | None:
-        """What libsodium's sealed box holds, where it is for the X25519 pair that follows from this key; else None."""
+        """Open a libsodium sealed box with this key's X25519 pair; None if it does not open."""
         own = crypto_sign_ed25519_pk_to_curve25519(self.public)
         try:
             return bytes(crypto_box_seal_open(box, own, crypto_sign_ed25519_sk_to_curve25519(self._secret)))

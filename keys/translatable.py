@@ -1,9 +1,9 @@
-"""Sentences that know what was filled into them, so that they can be told in another language.
+"""Sentences that keep their template and values, so that they can be translated later.
 
     told("{path} is no hamkor home", path=path)
 
-is the English text, as any `str`. Its `template` is what is translated; then its `values` are filled in again, as they
-are. A value that is such a sentence itself, or an error, is translated too; mere text never is.
+returns the English text as a `str`. To translate it, its `template` is looked up and its `values` are filled in again.
+A value that is itself such a sentence, or an error, is translated too. Plain text never is.
 """
 
 import re
@@ -68,7 +68,7 @@ def filled(template: str, values: Mapping[str, str]) -> str:
 
 def _text(value: object) -> str:
     if isinstance(value, OSError) and value.strerror:
-        return Told(value.strerror)  # the system's words alone: which file it was about is said beside them
+        return Told(value.strerror)  # without the file name, which the sentence gives separately
     if isinstance(value, Exception) and value.args and isinstance(value.args[0], Told):
         return value.args[0]
     return value if isinstance(value, str) else str(value)

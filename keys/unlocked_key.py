@@ -1,4 +1,4 @@
-"""The key that an officer has opened for a shift (`hamkor unlock`): where it is kept, and how it is used from there.
+"""Finds and uses the key that an officer has unlocked for a shift (`hamkor unlock`).
 
     key = opened()          # None: none is open for this account
     key.sign(message)       # as with any SigningKey; the secret stays in the keeper's process (`keys/keeper.py`)
@@ -43,12 +43,12 @@ class OpenedKey(SigningKey):
         about = json.loads(self._ask(b"w"))
         self.public = PublicKey(bytes.fromhex(about["public"]))
         self.owner = KeyOwner(self.public, "officer", about["name"], about["agency"], about["unit"])
-        self.path = Path(about["path"])  # its file, beside which the mark lies
+        self.path = Path(about["path"])  # the key file; the mark is next to it
         self.left_s = float(about["left_s"])
         self.why = tuple(map(str, about["why"]))  # what this machine does not grant
 
     def __del__(self) -> None:
-        """Whoever has no use for the key any longer has none for the way to it."""
+        """Close the connection to the keeper."""
         self._stream.close()
 
     def signing(self) -> Callable[[bytes], Signature]:
@@ -56,11 +56,11 @@ class OpenedKey(SigningKey):
         return lambda message: Signature(self._ask(b"s" + message))
 
     def unseal(self, box: bytes) -> bytes | None:
-        """What a box holds that is for this key."""
+        """Open a box; None if it is not for this key."""
         return self._ask(b"o" + box) or None
 
     def forget(self) -> None:
-        """Close it: whoever wants to use it after this gives the passphrase."""
+        """Lock the key: the next use needs the passphrase."""
         self._ask(b"e")
 
     def _ask(self, request: bytes) -> bytes:
@@ -107,7 +107,7 @@ def uid_of(stream: socket.socket) -> int:
 
 
 def _folders() -> Iterator[Path]:
-    """Where the socket may be: what the system keeps for this account while it is logged in, else beside others'."""
+    """The folders that may hold the socket: the account's runtime folder, then one among the temporary files."""
     if runtime := os.environ.get("XDG_RUNTIME_DIR"):
         yield Path(runtime) / "hamkor"
     yield Path(gettempdir()) / f"hamkor-{os.getuid()}"

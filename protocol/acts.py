@@ -42,7 +42,7 @@ class Certify:
 
 @dataclass(frozen=True, slots=True)
 class Cutoff:
-    """Of `key`'s log only entries up to `seq`, which has id `id`, count. id None: none counts, and seq is 0."""
+    """Only the entries of `key`'s log up to `seq`, whose id is `id`, count. id None: none counts, and seq is 0."""
 
     key: PublicKey
     seq: int
@@ -55,15 +55,15 @@ class Cutoff:
 
     @property
     def order(self) -> tuple[int, bytes]:
-        """Of two cutoffs of a key the lower counts: none before any, then the smaller seq, then the smaller id."""
+        """The sort key; the lowest cutoff counts: one that keeps no entry, then the smaller seq, then id."""
         return self.end, self.id or b""
 
 
 @dataclass(frozen=True, slots=True)
 class Revoke:
-    """Of this key's log, only entries up to `seq` (with id `id`) count. id None: none counts, and seq is 0.
+    """Ends a key's log at `seq`, whose id is `id`. id None: no entry counts, and seq is 0.
 
-    Where the log forks at or below `seq`, this endorses the branch on which `id` lies.
+    If the log forks at or below `seq`, this endorses the branch that has `id`.
     """
 
     subject: PublicKey
@@ -131,7 +131,7 @@ class Approve:
 
 
 Act: TypeAlias = Certify | Revoke | Unit | Propose | Approve
-# What version 0.1 reads. Whatever is added has its name among the words of `protocol/version.py`
+# The acts that version 0.1 reads. Each new one needs a capability word in `protocol/version.py`
 _RELEASED: Final = frozenset({"certify", "revoke", "unit", "propose", "approve"})
 _RELEASED_CHANGES: Final = frozenset({"admit", "rekey", "remove", "threshold"})
 

@@ -1,9 +1,9 @@
 """Bodies of the other kinds: records, steps on them, and what nodes write (SPEC.md 4.5). Shapes only.
 
-A record or step may have fields and even top-level names that this program does not know: a newer peer wrote
-them; the bytes are kept as they came, names inside `fields` are shown, others are ignored. Two are known: `time_ms`
-says when it was written, where the dates of its log had run ahead of that; `_salt` is random, so that the hash of the
-body, which stays when that is erased, tells nobody who guesses what it said.
+A newer peer may write fields, and even top-level names, that this program does not know. The bytes are kept as they
+came; names inside `fields` are shown, and others are ignored. Two top-level names are known. `time_ms` is the time of
+writing, if the log's dates had run ahead. `_salt` is random, so that nobody can confirm a guess at an erased body from
+its hash.
 """
 
 import re
@@ -243,7 +243,7 @@ def search_of(value: Value) -> Consultation:
 
 
 def _read_by(fields: Mapping[str, Value], what: str, *more: str) -> Consultation:
-    """Who read, with what, and what for; `more` is in the same body."""
+    """Parse a reading's reader, command and purpose. more: the other fields that the body must have."""
     signed = reading_of(fields) if "signature" in fields else None
     exactly(fields, ("command", "officer", "user", "why", *more, *(_READING if signed is not None else ())), what)
     officer = None if fields["officer"] is None else public_key(fields, "officer")
@@ -265,7 +265,7 @@ def reading_of(fields: Mapping[str, Value]) -> Reading:
 
 
 def _time(fields: Mapping[str, Value]) -> int | None:
-    """What stands under `time_ms`, where it can be a time: anything else is ignored, as other names are."""
+    """The value of `time_ms` if it is a valid time. Anything else is ignored, like unknown names."""
     value = fields.get("time_ms")
     return value if type(value) is int and 0 <= value <= TIME_MS_MAX else None
 

@@ -1,10 +1,10 @@
-"""Bundles: entries in a file, for a link made of a stick in a pocket (SPEC.md 8).
+"""Bundles: entries in a file, to carry between nodes on a stick (SPEC.md 8).
 
     bundle = "hamkor bundle 1" LF  network_id(32)  (u32 length, message)*  u32 0  SHA-256 of all before it
 
-The messages are `frame` and `fork` messages, as on a link; frames are left uncompressed, so that damage can be
-pinned to one entry. The end mark proves that the file is whole. Nothing in a bundle is believed for being
-there: it goes through the same admission as a peer's frames.
+The messages are `frame` and `fork` messages, as on a link; frames are left uncompressed, so that damage can be pinned
+to one entry. The end mark proves that the file is whole. A bundle is not trusted: it goes through the same admission as
+a peer's frames.
 """
 
 from collections.abc import Callable, Iterator
@@ -116,7 +116,7 @@ def is_bundle(stream: BinaryIO) -> bool:
 
 
 def is_damaged(stream: BinaryIO) -> bool:
-    """Whether a bundle is not as it was written: what is wrong in it then says nothing about anybody. Reads it all."""
+    """Whether a bundle fails its checksum; if so, its faults are no evidence against anybody. Reads it all."""
     left, digest = stream.seek(0, SEEK_END) - _DIGEST_BYTES, sha256()
     stream.seek(0)
     while left > 0 and (part := stream.read(min(_PART_BYTES, left))):

@@ -4,7 +4,7 @@
     signature = Ed25519(key, "hamkor/card/1" 00 card)
     consent = Ed25519(key, "hamkor/consent/1" 00 agency)
 
-Whoever makes a key hands its card to the agency that certifies it. The signature proves only that the card's
+A key's owner hands its card to the agency that certifies it. The signature proves only that the card's
 maker holds the key; the certificate is what counts. The consent goes into the certificate: no other agency can
 certify the key as its own against its holder's will.
 """
@@ -27,7 +27,7 @@ ROLES: Final = ("admin", "auditor", "coordinator", "officer")
 
 @dataclass(frozen=True, slots=True)
 class Card:
-    """Whose key it is, by their own word. `name` is an agency's title, a node's name or a person's."""
+    """A key's owner, as they describe themselves. `name` is an agency's title, a node's name or a person's."""
 
     rank: str
     key: PublicKey
@@ -39,7 +39,7 @@ class Card:
     consent: Signature = field(default=Signature(b""), compare=False)  # 64 bytes, made when the card is signed
 
     def value(self) -> dict[str, object]:
-        """The map that is signed, and stands in the file."""
+        """The map that is signed and stored in the file."""
         return {
             "addresses": self.addresses, "agency": self.agency, "consent": self.consent, "key": self.key,
             "name": self.name, "rank": self.rank, "roles": self.roles, "unit": self.unit, "version": 1,
@@ -74,7 +74,7 @@ def decode_card_file(raw: bytes) -> Card:
 
 
 def consent_bytes(agency: str) -> bytes:
-    """What a key signs to say that it is of that agency."""
+    """The bytes that a key signs to consent to belonging to `agency`."""
     return CONSENT + agency.encode("utf-8", "replace")
 
 

@@ -29,7 +29,7 @@ from protocol.shape import code, exactly, fixed_bytes, mapping, number, public_k
 CONTEXT: Final = b"hamkor/charter/1\x00"
 NONCE_BYTES: Final = 16
 EXERCISE: Final = "EXERCISE"  # the first word in the name of a network that was founded for a training
-CONTROL: Final = "control"  # the agency, and the unit, of whoever leads it
+CONTROL: Final = "control"  # the instructor's agency and unit
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,7 +43,7 @@ class Agency:
 
 @dataclass(frozen=True)  # no slots: its hash is kept
 class Charter:
-    """What the founders agreed on. Agencies are in ascending order of name."""
+    """The founders' agreement. Agencies are in ascending order of name."""
 
     network: str
     agencies: tuple[Agency, ...]
@@ -52,7 +52,7 @@ class Charter:
     nonce: bytes  # makes two networks of the same founders different
 
     def value(self) -> dict[str, object]:
-        """The map that is hashed and signed, and stands in the file."""
+        """The map that is hashed, signed and stored in the file."""
         agencies = [{"key": agency.key, "name": agency.name, "title": agency.title} for agency in self.agencies]
         return {
             "agencies": agencies, "founded_ms": self.founded_ms, "network": self.network, "nonce": self.nonce,

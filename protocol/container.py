@@ -1,6 +1,6 @@
 """The files that people pass by hand (SPEC.md 8.1).
 
-Each is one line that says what it is, `hamkor <kind> 1`, then one canonical value.
+Each starts with the line `hamkor <kind> 1`, followed by one canonical value.
 """
 
 from typing import Final

@@ -1,6 +1,6 @@
-"""Erasures: the entries by which an agency lets texts go that it must no longer keep (SPEC.md 14). Shapes only.
+"""Erasures: the entries by which an agency erases texts that it must no longer keep (SPEC.md 14). Shapes only.
 
-The header keeps a text's hash, so every signature, proof and checkpoint stands without it.
+The header keeps the text's hash, so every signature, proof and checkpoint stays valid.
 """
 
 from dataclasses import dataclass
@@ -24,7 +24,7 @@ class Erasure:
     """One key's word that texts are to go."""
 
     entries: tuple[EntryId, ...]  # ascending
-    ground: str | None  # one of GROUNDS; None: it takes back what it said of them before
+    ground: str | None  # one of GROUNDS; None cancels this author's earlier erasure of these texts
     reason: str
 
 

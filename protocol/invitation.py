@@ -1,7 +1,7 @@
 """The invitation: all that a new node needs to find the network and be let in (SPEC.md 8.3).
 
 It holds the charter, a bundle of the logs that certify (and of the nodes' addresses), and addresses to try
-first. Nothing in it is secret, and nothing in it is believed: the bundle goes through admission.
+first. Nothing in it is secret, and nothing in it is trusted: the bundle goes through admission.
 """
 
 from dataclasses import dataclass
@@ -14,7 +14,7 @@ from protocol.shape import exactly, mapping, texts
 
 @dataclass(frozen=True, slots=True)
 class Invitation:
-    """What is in the file."""
+    """The content of an invitation file."""
 
     charter_file: bytes
     bundle: bytes

@@ -1,7 +1,7 @@
 """Every bound the protocol knows, each with its unit and its reason.
 
-A bound is part of validity where it says so: two nodes with different values would disagree on what is an
-entry. The others are local and may be tightened by a node's settings.
+Some bounds are marked as part of validity: nodes with different values would disagree on which entries are valid. The
+others are local and may be tightened by a node's settings.
 """
 
 from typing import Final
@@ -34,13 +34,13 @@ CODE_CHARS_MAX: Final = 24  # short names of agencies and units, types of record
 REASON_BYTES_MAX: Final = 2000  # why a key was revoked
 REGIONS_MAX: Final = 64  # regions of one unit
 
-# Compartments: part of what makes a definition, a change of readers, a sealed key and a sealed body (SPEC.md 13).
+# Compartments: part of the validity of definitions, changes of readers, sealed keys and sealed bodies (SPEC.md 13).
 COMPARTMENT_READERS_MAX: Final = 256  # circles and persons in one list: each may cost a box in every epoch
 NAMED_ENTRIES_MAX: Final = 1024  # removals that an addition names, places that a key's maker names: one or two a log
 PADDED_BYTES_MIN: Final = 256  # of a sealed text: most comments, acknowledgements and short reports look alike
 PADDED_BYTES_MAX: Final = 252 * 1024  # the largest padded size that fits in a body beside 89 bytes
 
-# Checkpoints and proofs: part of what makes one.
+# Checkpoints and proofs: part of their validity.
 CHECKPOINT_HEADS_MAX: Final = 3600  # heads in one checkpoint entry: 72 bytes each, so that they fit in a body
 CONSULTED_MAX: Final = 500  # records in one consultation: a page of results
 PROOF_BYTES_MAX: Final = 16 * 1024 * 1024  # a proof's file: a record with a few hundred steps, its files left out
@@ -49,16 +49,16 @@ PROOF_ITEMS_MAX: Final = 4096  # acts, entries, and paths of one attestation, in
 PROOF_ATTESTATIONS_MAX: Final = 256  # two for each agency, and room
 PROOF_HASHES_MAX: Final = 64  # in one path: trees of 2^64 leaves
 
-# What a node says that it runs. Released programs keep to these for ever: a longer list would be none to them.
+# A node's version statement. These can never grow: released programs would reject a longer list.
 PROGRAM_BYTES_MAX: Final = 64  # a program's name and version: a cell of a table
-CAN_WORDS_MAX: Final = 256  # what it can, a word for each thing
+CAN_WORDS_MAX: Final = 256  # capabilities, one word each
 
 ERASED_AT_ONCE_MAX: Final = 4096  # entries that one erasure names: as in any array
 
 # Clocks: no part of validity. What a writer's program holds its clock to before it signs (SPEC.md 4.12).
-CLOCK_OFF_MS: Final = 3_600_000  # 1 hour: less is nobody's mistake, and moves no deadline much; more is told
+CLOCK_OFF_MS: Final = 3_600_000  # 1 hour: a smaller error hardly moves a deadline; a larger one is reported
 CLOCK_WRONG_MS: Final = 86_400_000  # 1 day: a clock set to another zone is off by less, and is no reason to stay silent
-CLOCK_QUIET_MS: Final = 30 * 86_400_000  # nothing newer is here: a node may have been off for so long; more is told
+CLOCK_QUIET_MS: Final = 30 * 86_400_000  # a node may be off this long; a longer silence is reported
 CLOCK_ASLEEP_MS: Final = 366 * 86_400_000  # a ledger is hardly ever silent for a year: a wrong year is likelier
 CLOCK_FIRST_MS: Final = 1_735_689_600_000  # 2025-01-01: no network is older than the protocol
 CLOCK_SAID_MS_MIN: Final = 1_000_000  # a smaller number in a ping is a count, and no time

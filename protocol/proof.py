@@ -1,4 +1,4 @@
-"""The proof of a record: one HTML file, a page for a person that carries what a program checks (SPEC.md 8.6).
+"""The proof of a record: one HTML file, with a page for people and a payload for programs (SPEC.md 8.6).
 
 raw = write_proof(page, proof)          # page: HTML in which BEGIN END stands once, with nothing between
 proof, page = read_proof(raw)           # size, form and order; `ledger/proof/verdict.py` checks the rest
@@ -8,8 +8,8 @@ item        = [header, signature, body, rest]       attestation = [item, [path, 
 path        = [entry, size, [hash, ...], leaf, [hash, ...]]
 
 Where an entry that is shown was sealed, the payload is of version 2, and each item of `entries` ends with nil or [key,
-definition]: the key of that one body, and for whom it was sealed. Programs that know version 1 alone say that it is the
-version which they do not know.
+definition]: the key of that one body, and for whom it was sealed. Programs that know only version 1 report an unknown
+version.
 
 Version 3 is about a text that was erased: the first entry has no body, and among the others are the erasures.
 """
@@ -38,7 +38,7 @@ _NOT_ONE: Final = "this is no hamkor proof; give a file that hamkor prove wrote"
 
 @dataclass(frozen=True, slots=True)
 class Seal:
-    """What shows one sealed body to whoever is given it, and opens no other (SPEC.md 13.4)."""
+    """The key that opens one sealed body and no other, with the compartment's definition (SPEC.md 13.4)."""
 
     key: bytes = field(repr=False)  # 32 bytes: the body's own
     definition: bytes  # for whom it was sealed; the `space` that was signed is its hash
@@ -46,7 +46,7 @@ class Seal:
 
 @dataclass(frozen=True, slots=True)
 class Item:
-    """An entry as it stands in a proof: nothing of it is checked but types and sizes."""
+    """An entry in a proof. Only its types and sizes are checked."""
 
     header: bytes
     signature: Signature
@@ -73,7 +73,7 @@ class Path:
 
 @dataclass(frozen=True, slots=True)
 class Attestation:
-    """A checkpoint, and what it attests of the proof's entries. Paths ascend by entry."""
+    """A checkpoint, with paths to the proof's entries. Paths ascend by entry."""
 
     item: Item
     paths: tuple[Path, ...]
@@ -81,7 +81,7 @@ class Attestation:
 
 @dataclass(frozen=True, slots=True)
 class Proof:
-    """What a program checks."""
+    """The payload that a program checks."""
 
     network: NetworkId
     record: EntryId
@@ -129,7 +129,7 @@ def read_proof(raw: bytes) -> tuple[Proof, bytes]:
 
 
 def _unwrapped(content: bytes) -> bytes:
-    """What the lines of base64 say."""
+    """Decode the lines of base64."""
     *lines, last = content.split(b"\n")
     text = b"".join(lines)
     if last or not lines or any(len(line) != _LINE_CHARS for line in lines[:-1]) or len(lines[-1]) > _LINE_CHARS:

@@ -1,8 +1,8 @@
-"""A reader's signature on what they read at once (SPEC.md 4.11).
+"""A reader's signature on a batch of consultations (SPEC.md 4.11).
 
-They sign before they are told what was found: a root over all of it, from which nobody learns anything. Nodes of 0.1
-know exactly the fields of a consultation. So its signature has an entry of its own, which they carry unread, right
-before it in the same log. A sealed consultation, and a search that found nothing, have it within.
+The reader signs before seeing the results: a Merkle root over them, which reveals nothing. Nodes of 0.1 accept no extra
+field in a consultation. So the signature goes into an entry of its own, directly before the consultation, which they
+pass on unread. A sealed consultation, and a search that found nothing, contain the signature themselves.
 """
 
 from collections.abc import Sequence
@@ -21,12 +21,12 @@ _READING: Final = b"hamkor/reading/1\x00"
 
 
 def read_leaf(salt: bytes, records: Sequence[EntryId]) -> bytes:
-    """What stands in the tree for one consultation."""
+    """The Merkle leaf of one consultation."""
     return sha256(b"\x00" + salt + b"".join(records)).digest()
 
 
 def statement(network_id: NetworkId, node: PublicKey, time_ms: int, root: bytes, command: str, why: str) -> bytes:
-    """What a reader signs. root: over what was found. The account is the node's word, not theirs."""
+    """The bytes that a reader signs. root: over the results. The account is left out: the node states it."""
     return _READING + network_id + encode(
         {"command": command, "node": node, "read": root, "time_ms": time_ms, "why": why}
     )  # fmt: skip

@@ -1,7 +1,7 @@
-"""Whether a value fits a schema for sure, told in a fiftieth of the time that JSON Schema's own program takes.
+"""Confirms that a value fits a schema, fifty times faster than the `jsonschema` library.
 
-It knows the words that the types use. Of a schema with another word, and of a value that does not fit, it says nothing:
-then that program decides, which can also say what is wrong, and takes 0.1 s to load.
+It knows only the keywords that the types use. For any other keyword, or a value that does not fit, the library decides.
+The library also explains the fault, but takes 0.1 s to load.
 """
 
 import re
@@ -58,7 +58,7 @@ def _all(tests: list[Fits]) -> Fits:
 
 
 def _parts(properties: Mapping[str, Any] | None, required: list[str] | None, others: object) -> Fits:
-    """Of an object."""
+    """The test for an object's properties."""
     known = {name: fits(schema) for name, schema in (properties or {}).items()}
     other = _nothing if others is False else fits(others) if isinstance(others, Mapping) else _all([])
     needed = frozenset(required or ())

@@ -1,6 +1,6 @@
 """Files of sealed records (SPEC.md 13.7): each piece encrypted under a key that the sealed `attach` step has.
 
-What comes of it is a file like any other to whoever keeps it or hands it on.
+To the nodes that store and forward it, the result is an ordinary file.
 """
 
 from typing import Final

@@ -14,7 +14,7 @@ from protocol.codec import Value, encode
 from protocol.limits import CODE_CHARS_MAX, NAME_BYTES_MAX
 
 _CODE_LETTERS = frozenset(ascii_lowercase + digits + "-")
-# What could move a terminal's cursor or turn its text round: C0, DEL, C1, line and paragraph separators, bidi.
+# Characters that can move a cursor or reverse text: C0, DEL, C1, line and paragraph separators, bidi.
 _CONTROLS = frozenset(map(chr, [*range(0x20), *range(0x7F, 0xA0), 0x061C, 0x200E, 0x200F, *range(0x2028, 0x202F)]))
 _ISOLATES = frozenset(map(chr, range(0x2066, 0x206A)))
 

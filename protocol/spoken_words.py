@@ -1,4 +1,4 @@
-"""Bytes as words that can be said on the telephone in any language, and typed by who hears them (SPEC.md 8.8).
+"""Bytes as words that can be dictated on the telephone in any language (SPEC.md 8.8).
 
 Two bytes are a word of five letters, consonants and vowels in turn: 127.0.0.1 is "lusab-babad". These are the
 proquints of D. S. Wilkerson (arXiv:0901.4016).
@@ -23,7 +23,7 @@ def to_words(raw: bytes) -> str:
 
 
 def from_words(text: str) -> bytes:
-    """The inverse, of whatever stands between the words. Raises UsageError that names the word that is none."""
+    """The bytes of these words, with any separators. Raises UsageError naming an invalid word."""
     words = [word for word in _BETWEEN.split(text.casefold().translate(_CYRILLIC)) if word]
     return b"".join(_value(word).to_bytes(2, "big") for word in words)
 

@@ -1,4 +1,4 @@
-"""Of which agencies a joint team is made, by the word of one agency: the bodies of `team` entries (SPEC.md 13.6)."""
+"""The bodies of `team` entries: one agency's list of the agencies in a joint team (SPEC.md 13.6)."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -19,7 +19,7 @@ class Team:
 
     unit: str
     agencies: tuple[PublicKey, ...]  # their first root keys, ascending
-    saw: tuple[EntryId, ...] = ()  # what the agency has said of the unit before, and this replaces; ascending
+    saw: tuple[EntryId, ...] = ()  # the agency's earlier entries on this unit, which this replaces; ascending
 
 
 def team(unit: str, agencies: Iterable[PublicKey], saw: Iterable[EntryId] = ()) -> Team:
@@ -33,7 +33,7 @@ def encode_team(said: Team) -> bytes:
 
 
 def parse_team(body: bytes) -> Team:
-    """What a `team` entry says. Raises FormatError."""
+    """Parse the body of a `team` entry. Raises FormatError."""
     fields = mapping(decode(body, size_max=BODY_BYTES_MAX), "a team")
     exactly(fields, ("agencies", "saw", "unit"), "a team")
     listed = fields["agencies"]

@@ -1,11 +1,11 @@
-"""The text form of a card, a charter or an invitation: what survives a mail, a chat, a paste (SPEC.md 8.7).
+"""The text form of a card, a charter or an invitation: it survives a mail, a chat, a paste (SPEC.md 8.7).
 
     BEGIN HAMKOR CARD
     base32 of the file ‖ the first 5 bytes of its SHA-256, in lines of 64
     END HAMKOR CARD
 
-Letters and digits carry it, of either case; nothing else does. So quoting marks, changed line ends, spaces of any kind,
-another encoding of the whole, and whatever stands before or after it do no harm. What was lost or changed is noticed.
+Only letters and digits matter, in either case. So quoting marks, changed line ends, spaces, another encoding and
+surrounding text do no harm. The checksum detects lost or changed characters.
 """
 
 import re
@@ -40,7 +40,7 @@ def to_text(file: bytes) -> str:
 def from_text(raw: bytes, kind: str) -> list[bytes]:
     """The files of that kind that a text holds, each once, in order; none where it mentions none.
 
-    Raises FormatError where all that there is of that kind is cut short or damaged.
+    Raises FormatError if every block of that kind is cut short or damaged.
     """
     found: dict[bytes, None] = {}
     problem: FormatError | None = None
@@ -55,19 +55,19 @@ def from_text(raw: bytes, kind: str) -> list[bytes]:
 
 
 def is_over(raw: bytes) -> bool:
-    """Whether a text form has come to its end: for whoever reads a paste line by line."""
+    """Whether a text form has reached its END line; for reading a paste line by line."""
     marks = _MARK.findall(_decoded(raw))
     return bool(marks) and marks[-1][0].upper() == "END"
 
 
 def _decoded(raw: bytes) -> str:
-    """As text, whatever program saved it: only ASCII letters matter."""
+    """Decode text saved by any program. Only ASCII letters matter."""
     text = raw.decode("utf-16" if raw.startswith((BOM_UTF16_BE, BOM_UTF16_LE)) else "utf-8", "replace")
     return _QUOTED_PRINTABLE.sub(lambda found: "" if found[1].isspace() else " ", text.replace("\0", ""))
 
 
 def _blocks(text: str, kind: str) -> Iterator[str | None]:
-    """What stands between the marks of each text form of that kind; None: one of the two marks is missing."""
+    """Yield the text between each BEGIN and END of that kind; None if one of the two is missing."""
     begun = None
     for mark in _MARK.finditer(text):
         if mark[2].lower() != kind:

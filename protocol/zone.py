@@ -1,6 +1,6 @@
 """The zone in which people write and read times: Uzbekistan's, all over the country, all the year.
 
-Whatever zone the machine is in, what was shown can be typed back. On the wire and in `--json` a time has no zone, or
+A time that was shown can be typed back, whatever the machine's zone. On the wire and in `--json` a time has no zone, or
 names it.
 """
 

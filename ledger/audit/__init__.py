@@ -4,7 +4,7 @@ It shares no code with admission: it reads entries through `protocol/`, checks s
 its own small rules for the rest. The checks, in the order in which they are made, and the kind of a fault:
 
  1. `charter`      the charter in the store is complete, signed by every founder
- 2. `network`      and the bundle or store is of the network that the auditor was told
+ 2. `network`      and the bundle or store is of the network that the auditor named
  3. `container`    the bundle is whole: lengths, end mark, checksum; the store has the layout this program reads
  4. `fork`         fork proofs hold: two chains of one log that part at one seq, each up to a signature that holds. A
                    fork is itself a fault: of its author, not of who kept it. Once a cutoff of the key has settled what
@@ -24,27 +24,26 @@ its own small rules for the rest. The checks, in the order in which they are mad
 12. `uncertified`  each author was certified, by a chain of acts that leads to the charter. A log whose author's
                    certificate fell later (its signer's cutoff lies before it, or it is disputed) is a note. Acts of
                    authors who were never certified are not read
-    `unknown-act`  an act that this program does not know, by a key that may write some: what counts may be another
+    `unknown-act`  an act that this program does not know, by a key that may write some: the result may be wrong
 13. `checkpoint`, `checkpoint-note`, `held-back`, `parts`, `differs`, `alarm`: what nodes attest is what is here
                    (`ledger/audit/checkpoint.py`)
 14. `index`        stores only: every other table says what the rows say (`store_tables.py`), and the entries on
                    other branches, kept beside their logs, hash and chain as well
-15. `since`        what an earlier audit covered, by the checkpoint that it is named by, is still what it was
+15. `since`        the entries of an earlier audit, named by a checkpoint, are unchanged
 16. `sealed`, `boxes`, `given`   with a reader's key: what is sealed opens, and its keys are for readers alone
                    (`ledger/audit/decryption.py`). Without one `ledger/audit/sealed_inventory.py` counts it, and says
                    for whom it is
 
-Who has standing, and where a log is cut, `ledger/audit/authority.py` says, from the acts that are authentic; what
-counts of each log and the ledger root follow (SPEC.md 4.4.4). Notes are no faults: bodies that were erased or
-withheld (`erased`), bodies that say nothing (`malformed`), entries that are kept and do not count (`void`,
+`ledger/audit/authority.py` derives standing and cutoffs from the authentic acts; what
+counts of each log and the ledger root follow (SPEC.md 4.4.4). Notes are not faults: bodies that were erased or
+withheld (`erased`), bodies that do not parse (`malformed`), entries that are kept and do not count (`void`,
 `disputed`, `uncertified`), settled forks (`fork`), what checkpoints say of entries that do not count (`held-back`,
-`parts`), clocks of which one was wrong (`clock`), alarms that are right (`alarm`), what was not checked again
+`parts`), clocks that disagree (`clock`), alarms that are right (`alarm`), what was not checked again
 (`since`, `resumed`), what readers sealed so that others can open it (`late`, `foreign`). Several sources are compared
 by `ledger/audit/compare.py`.
 
-How it is cut: 1 to 11 are made stretch by stretch, on all cores (`ledger/audit/stretch.py`), and put together in order
-(`ledger/audit/log.py`); where a stretch is not sound, row by row. The report does not depend on how many cores there
-are, nor on interruptions.
+Checks 1 to 11 run stretch by stretch on all cores (`stretch.py`), and `log.py` joins the results in order. A faulty
+stretch is read again row by row. Neither the number of cores nor an interruption changes the report.
 
 Memory: heads and acts, about 1 KB each, checkpoints (`ledger/audit/checkpoint.py`), the stretches under way, and what
 lies on other branches, 500 bytes an entry, of a bundle at most 100,000; nothing grows with other entries. Logs of
@@ -66,7 +65,7 @@ AS_USUAL: Final = Options()
 
 
 def audit_bundle(stream: BinaryIO, charter: Charter, options: Options = AS_USUAL) -> Report:
-    """Audit a bundle, as a whole ledger: what it leaves out at the start of a log is a gap.
+    """Audit a bundle as a whole ledger: entries missing at the start of a log are a gap.
 
     stream: a file from its first byte; it is read twice, and again where entries come twice or logs are cut short.
     Raises UsageError when it cannot be read twice, or has no such checkpoint as `since`; OSError when the disk fails.
@@ -84,7 +83,7 @@ def audit_storage(storage: Storage, charter: Charter, options: Options = AS_USUA
 
 
 def audit_source(source: "BundleSource | StoreSource", charter: Charter, options: Options) -> Audited:
-    """Audit a source. Where it is not what it was at `since`, that is a fault, and all of it is audited."""
+    """Audit a source. If the part covered by `since` has changed, report a fault and audit everything."""
     before = None if options.since is None else find_mark(options.since, charter.network_id, source.marks())
     audit = Audit(charter, options, before)
     source.read(audit)

@@ -1,12 +1,12 @@
-"""Several sources at once: who lacks what another holds, and who signed two versions. Used by `hamkor audit`.
+"""Compares several sources for `hamkor audit`: which one lacks entries, and who signed two versions.
 
-Every source was audited on its own before (`ledger/audit`). Here only what is proved is compared: of each log, as
-far as it is whole, up to the last entry whose own signature holds. An id stands for all before it, so one id of each
-log says whether two sources agree; only where they do not is the place looked for at which they part.
+Each source was audited alone first. Only proved entries are compared: the unbroken part of each log, up to its last
+valid signature. An id covers all earlier entries, so one id per log shows whether two sources agree. Only if they
+differ does a search for the first difference follow.
 
 A fault is `held-back` (a source lacks entries that another has, and that would count) or `fork` (two sources hold two
-versions of an entry, both signed: neither alone shows it). What is lacking and would not count is a note, and so is a
-fork that a cutoff has settled; then whoever holds another branch than the endorsed one lacks that.
+versions of an entry, both signed: neither alone shows it). A missing entry that would not count is a note, and so is a
+fork that a cutoff has settled; a source with the wrong branch then lacks the endorsed one.
 Cost: a few reads a log; of a bundle one pass, and about 20 more where any log parts.
 """
 
@@ -38,7 +38,7 @@ class Compared:
 
 @dataclass(frozen=True, slots=True)
 class Comparison:
-    """What shows only when the sources are laid side by side. Each finding names the source that it is about."""
+    """Findings that appear only when sources are compared. Each names its source."""
 
     faults: tuple[Finding, ...]
     notes: tuple[Finding, ...]
@@ -48,7 +48,7 @@ class Comparison:
 
 @dataclass(slots=True)
 class _Parting:
-    """A log of which two sources hold two versions: the first seq at which they do lies in low <= seq <= high."""
+    """A log that differs between two sources. The first difference is within low <= seq <= high."""
 
     key: PublicKey
     one: Compared
@@ -79,7 +79,7 @@ def compare(sources: Sequence[Compared]) -> Comparison:
 
 
 def _by_longest(sources: Sequence[Compared]) -> dict[int, tuple[Compared, list[tuple[PublicKey, list[Compared]]]]]:
-    """Of each source the logs of which it holds most, and who else there is to compare; logs ascending by key."""
+    """Group the logs, in key order, by the source with the longest copy; list the other sources for each."""
     keys = sorted({key for source in sources for key in source.audited.held})
     found: dict[int, tuple[Compared, list[tuple[PublicKey, list[Compared]]]]] = {}
     for key in keys:
@@ -133,7 +133,7 @@ def _say_lacking(key: PublicKey, longest: Compared, other: Compared, findings: F
 
 
 def _known(key: PublicKey, seq: int, *sources: Compared) -> bool:
-    """Whether one of the sources proves a fork at that seq or below: then it is told already."""
+    """Whether a source proves a fork at or below `seq`; if so, it is already reported."""
     forks = (_held(source, key).forked_at for source in sources)
     return any(fork is not None and fork <= seq for fork in forks)
 

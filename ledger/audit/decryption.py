@@ -1,7 +1,7 @@
-"""What a reader's key opens of what is sealed, and what does not open that should (SPEC.md 13.3, 13.4).
+"""Opens sealed entries with a reader's key, and reports those that should open and do not (SPEC.md 13.3, 13.4).
 
-Whoever opens a key can make all its boxes again. So it shows who was given one that does not open, and who was given
-one that never read; and of every body whether it says anything, and the same to all.
+With a key open, the audit can recompute all its boxes. That reveals broken boxes, and boxes for people who never were
+readers. It also checks that each body parses, and reads the same for everybody.
 Cost: 100 us for each box, 30 us for each body; the logs with sealed entries are read once more.
 """
 
@@ -138,7 +138,7 @@ class Opener:
 
 
 def _wrong(secret: Secret, giver: PublicKey, keys: Keys) -> Iterator[bytes]:
-    """For whom the boxes are that are not the ones which this giver has for them."""
+    """Yield the recipients whose box differs from the one that this giver should have made."""
     for key, box in keys.people.items():
         public = sealing_public(key)
         if public is None or seal_secret(secret, giver, public) != box:

@@ -1,4 +1,4 @@
-"""What an earlier audit covered, named by a checkpoint: `hamkor audit --since`. Used by `ledger/audit`."""
+"""Finds the checkpoint that names an earlier audit, for `hamkor audit --since`."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -32,7 +32,7 @@ def find_mark(
 ) -> AuditedBefore:
     """The checkpoint that `mark` names, among the checkpoint entries of a source, log by log in order.
 
-    Nothing is believed for being found: the audit compares the state with what is there. Raises UsageError when
+    The checkpoint is not trusted: the audit compares its state with the source. Raises UsageError when
     there is none, NetworkMismatchError when the note is of another network.
     """
     if isinstance(mark, Note) and mark.network_id != network_id:

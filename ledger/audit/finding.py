@@ -1,6 +1,6 @@
-"""What an audit says: findings, one for one thing, and the report of one source. Used by `ledger/audit*.py`.
+"""An audit's findings, and the report on one source.
 
-What a finding says in words is `told`: it is English in JSON, and in the reader's language where a person reads it.
+The texts of a finding are translatable: English in JSON, the user's language elsewhere.
 """
 
 from collections.abc import Callable, Mapping
@@ -48,7 +48,7 @@ class Finding:
 
 @dataclass(frozen=True, slots=True)
 class Report:
-    """What an audit found. `faults` and `notes` list at most LISTED_MAX each; the counts are of all."""
+    """The result of an audit. `faults` and `notes` list at most LISTED_MAX each; the counts are complete."""
 
     network: bytes
     root: bytes  # the ledger root over everything that counts
@@ -106,7 +106,7 @@ class Findings:
         self, kind: str, key: bytes | None, seq: int | None, known: bytes | None, found: str, means: str,
         *, source: str | None = None,
     ) -> None:  # fmt: skip
-        """Record what is no fault but must be shown."""
+        """Record a note: not a fault, but the auditor must see it."""
         self.note_count += 1
         if len(self.notes) < LISTED_MAX:
             self.notes.append(Finding(kind, key, seq, known, found, "", means, source=source))

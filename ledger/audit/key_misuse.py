@@ -1,8 +1,8 @@
-"""What a reader sealed so that others can open it, against the rules for keys (SPEC.md 13.5).
+"""Finds entries that a reader sealed so that outsiders can open them (SPEC.md 13.5).
 
-Either under a key that an outsider had offered; or for somebody whose key had ended, although the author had heard so.
-An author names the acts of which they know, so it shows without any key. What an entry names together with the first
-time that its author tells of an act is no proof of anything: the act may have come while it was being sealed.
+There are two ways: the author used a key that an outsider offered, or sealed for a key that they knew had ended.
+Authors name the acts that they know, so this check needs no key. Entries signed together with the author's first
+mention of an act prove nothing: the act may have arrived during the sealing.
 """
 
 from collections.abc import Iterable, Mapping
@@ -40,7 +40,7 @@ def note_late(
     heard: dict[PublicKey, tuple[int, dict[PublicKey, int]]] = {}  # when it last wrote; how far it knew which logs
     for row in rows:
         fact = row.fact
-        if heard.get(row.author, (-1, {}))[0] != fact.time_ms:  # what is signed together has one time
+        if heard.get(row.author, (-1, {}))[0] != fact.time_ms:  # entries signed together share a time
             known: dict[PublicKey, int] = {}
             for act in named.get(row.author, set()) - set(fact.refs):
                 log, seq = places.get(act, (row.author, -1))

@@ -1,6 +1,6 @@
-"""The auditor's own reading of SPEC.md 13.1 and 13.2: who reads what is sealed, and who ever did.
+"""The auditor's own reading of SPEC.md 13.1 and 13.2: the present and former readers of each compartment.
 
-Written from the text, and sharing nothing with `ledger/compartments`. Slow and obvious: what a sentence says of all
+Written from the specification; it shares no code with `ledger/compartments`. Slow and obvious: a rule about all
 certificates is a loop over all of them.
 """
 
@@ -27,7 +27,7 @@ class Changed(NamedTuple):
 
 @dataclass(frozen=True)
 class Readership:
-    """Who is who, by what an audit found to count."""
+    """The keys of each circle and person, according to the acts that the audit counts."""
 
     charter: Charter
     judgement: Judgement
@@ -57,7 +57,7 @@ class Readership:
 
     @cached_property
     def agencies(self) -> dict[PublicKey, PublicKey | None]:
-        """For each key with standing the first root key of the agency to which its chain of certificates leads."""
+        """For each key with standing, the first root key of the agency that its certificates lead to."""
         found = {}
         for key in self.judgement.standing:
             root = key
@@ -67,7 +67,7 @@ class Readership:
         return found
 
     def now(self, reader: Grantee) -> frozenset[PublicKey]:
-        """The keys for which a reader stands. Cost: O(keys), once."""
+        """The keys that belong to a circle or person now. Cost: O(keys), once."""
         if reader not in self._now:
             self._now[reader] = frozenset(
                 key for key, one in self.judgement.standing.items()
@@ -111,7 +111,7 @@ def _is(reader: Grantee, rank: str, agency: str, unit: str, name: str) -> bool:
 
 
 def readers_now(people: Readership, definition: Definition, changes: Iterable[Changed]) -> list[Grantee]:
-    """Who reads a compartment: those whom one addition lets in that names every removal of them (13.2)."""
+    """A compartment's readers now. Each needs one addition that names all their removals (13.2)."""
     if definition.owner is None:
         return list(definition.readers)
     said = list(changes)
@@ -126,7 +126,7 @@ def readers_now(people: Readership, definition: Definition, changes: Iterable[Ch
 
 
 def readers_ever(definition: Definition, changes: Iterable[Changed]) -> set[Grantee]:
-    """Who was ever let in, or said to be."""
+    """Every reader that the definition or any change ever named."""
     return {*definition.readers, *(reader for one in changes for reader in one.change.readers)}
 
 

@@ -1,10 +1,10 @@
-"""What an audit that was interrupted had checked: so that the next one need not check those signatures again.
+"""The file from which an interrupted audit resumes, without checking the same signatures again.
 
     file = "hamkor audit 1" LF network_id (32) u32 count digest (32)* SHA-256(all before it)
 
-A digest stands for a stretch of entries of one log whose signatures all hold (`ledger/audit/stretch.py`); it covers
-their ids, and an id covers header, body hash and signature. All hashes are computed anew, so what was altered since
-has another digest and is checked anew. The file is the auditor's own: whoever can write it can vouch for signatures.
+Each digest identifies a stretch of one log whose signatures are all valid (`stretch.py`). It covers their ids, and an
+id covers header, body hash and signature. The audit recomputes all hashes, so an altered stretch has another digest and
+is checked again. The auditor must protect this file: anyone who can write it can make signatures pass.
 """
 
 from dataclasses import dataclass, field

@@ -1,10 +1,10 @@
-"""What is sealed in a ledger, as anybody can see it: how much, for whom, since when, by whose word (SPEC.md 13).
+"""An inventory of sealed entries that needs no key: how many, for whom, since when, granted by whom (SPEC.md 13).
 
-Nothing is opened here; `ledger/audit/decryption.py` does that with a reader's key. Whoever lacks a key can write of it
-what they like, so of keys only the word of those is heard who read, or once did.
+Nothing is opened here; `decryption.py` does that with a reader's key. Anybody can make claims about a key, so only the
+claims of present and former readers are used.
 
-The logs in which something of this kind stands are read once more, when it is known what counts.
-Memory: what `readers` and `keys` entries say; of sealed entries nothing but counts.
+Once it is known which entries count, the logs with such entries are read again.
+Memory: the content of `readers` and `keys` entries; only counts for sealed ones.
 """
 
 from collections import defaultdict
@@ -29,7 +29,7 @@ from protocol.sealed_keys import Keys, parse_keys
 
 
 class Given(NamedTuple):
-    """What one entry says of a key."""
+    """One parsed `keys` entry."""
 
     row: Hidden
     keys: Keys
@@ -37,7 +37,7 @@ class Given(NamedTuple):
 
 @dataclass(slots=True)
 class Used:
-    """How much is sealed in a compartment, of what counts."""
+    """The use of a compartment by sealed entries that count."""
 
     entries: int = 0
     first_ms: int = 0
@@ -46,12 +46,12 @@ class Used:
 
 @dataclass(frozen=True)
 class SealedInventory:
-    """All that entries say about compartments."""
+    """The definitions, readers, keys and use of all compartments."""
 
     network_id: NetworkId
     people: Readership
     definitions: Mapping[Space, Definition]
-    stated: Mapping[Space, Hidden]  # by which entry it was first said, of those that count
+    stated: Mapping[Space, Hidden]  # the first entry that counts and states each definition
     changes: Mapping[Space, Sequence[Changed]]
     given: Mapping[Space, Sequence[Given]]  # keys of circles and compartments, also by entries that do not count
     used: Mapping[Space, Used]
@@ -59,7 +59,7 @@ class SealedInventory:
 
     @cached_property
     def circles(self) -> dict[Space, Grantee]:
-        """The circles that read any compartment or once did, by what their keys are for."""
+        """The circles that read or once read any compartment, by their space."""
         found = {reader for space in self.definitions for reader in self.ever(space) if not reader.name}
         return {circle_space(self.network_id, one.agency, one.unit): one for one in found}
 
@@ -84,11 +84,11 @@ class SealedInventory:
         return {self.circles[space]} if space in self.circles else set()
 
     def keys_of(self, readers: Iterable[Grantee]) -> frozenset[PublicKey]:
-        """Whose keys these readers stand for, or once did."""
+        """The keys that belong or once belonged to these readers."""
         return frozenset[PublicKey]().union(*(self.people.ever(one) | self.people.now(one) for one in readers))
 
     def said(self, space: Space) -> list[Keys]:
-        """What those say of a compartment's keys, and of its circles', who read or once did."""
+        """The `keys` bodies for a compartment and its circles, written by present or former readers."""
         ever = self.ever(space)
         places = [circle_space(self.network_id, one.agency, one.unit) for one in ever if not one.name]
         known = self.keys_of(ever)
@@ -96,9 +96,9 @@ class SealedInventory:
         return [one.keys for one in found if one.row.counts and one.row.author in known]
 
     def holders(self, space: Space, epochs: Collection[bytes]) -> frozenset[PublicKey]:
-        """Who can open what is sealed under one of these keys, by what is said: by a box, or through another key."""
+        """The keys that can open any of these epochs, going by the entries: by a box, or through another key."""
         said, wanted, before = self.said(space), set(epochs), -1
-        while before != len(wanted):  # whatever gives one of these keys gives what is sealed under it
+        while before != len(wanted):  # a key that opens a wanted key is wanted too
             before = len(wanted)
             for keys in said:
                 if not wanted.isdisjoint(keys.carries):
@@ -109,7 +109,7 @@ class SealedInventory:
 
 
 def hidden_rows(logs: Logs, source: Source, named: dict[PublicKey, set[EntryId]]) -> Iterator[Hidden]:
-    """The entries of these kinds, each once, of the branch that counts. named: is told which acts each author names."""
+    """Yield the entries of these kinds on the branch that counts. named: filled with the acts each author names."""
     wanted = [key for key in sorted(logs.logs) if logs.logs[key].has_sealing]
     ends: dict[PublicKey, int] = {}
     for key, seq, prev, known, row in source.rows(wanted) if wanted else ():
@@ -135,7 +135,7 @@ def hidden_rows(logs: Logs, source: Source, named: dict[PublicKey, set[EntryId]]
 def read_sealing(
     network_id: NetworkId, people: Readership, logs: Logs, source: Source, findings: Findings
 ) -> SealedInventory:  # fmt: skip
-    """What the ledger says about compartments. What is malformed is noted."""
+    """Take the inventory of compartments, and note malformed entries."""
     named: dict[PublicKey, set[EntryId]] = {}
     definitions, stated = dict[Space, Definition](), dict[Space, Hidden]()
     changes, given = defaultdict[Space, list[Changed]](list), defaultdict[Space, list[Given]](list)
@@ -171,7 +171,7 @@ def read_sealing(
 
 
 def _said(row: Hidden) -> Definition | Change | Keys | bytes:
-    """What an entry of these kinds says; of a sealed one by which key. Raises FormatError where it says nothing."""
+    """Parse a `readers` or `keys` body, or the key name of a sealed one. Raises FormatError if it is malformed."""
     fact = row.fact
     if (fact.space is None) != (fact.kind == "readers"):
         raise FormatError("an entry of kind {kind} has a space, or lacks one", kind=fact.kind)

@@ -1,4 +1,4 @@
-"""The audit of a store's own bookkeeping: does every table say what the rows say? Used by `ledger/audit`.
+"""Audits a store's bookkeeping: does every table match the rows?
 
 The rows are the ledger; all other tables follow from them. A difference is never a forgery by itself, since no
 signature covers these tables, but a node that trusts a wrong one shows, sends or counts the wrong thing.
@@ -27,7 +27,7 @@ _MEANING: Final = told(
 
 @dataclass(frozen=True, slots=True)
 class Recomputed:
-    """What the rows, and the fork proofs, say of one log."""
+    """The state of one log, recomputed from rows and fork proofs."""
 
     key: PublicKey
     size: int
@@ -333,7 +333,7 @@ def read_branch(raw: bytes) -> tuple[int, int, bytes | None, bytes] | None:
 
 
 def _begin(text: str) -> str:
-    """As much as a person looks at; a sentence stays one."""
+    """Shorten a text for display. A short sentence is returned as it is, and so stays translatable."""
     return text if len(text) <= _SHOWN else text[:_SHOWN]
 
 

@@ -1,12 +1,11 @@
-"""The part of an audit that costs time, cut so that any process can do it: a stretch of one log, all checked at once.
+"""The costly part of an audit, as tasks for any process: each checks one stretch of one log.
 
     checker = Checker(network_id)
     checked = checker.check(Stretch(key, seq, prev, rows))      # None: something is wrong, look at each row
     for task, result in spread(checker, tasks): ...             # in order; `one_by_one`, or on all cores
 
-Of a stretch in which nothing is wrong, only what it comes to is handed back: the ids, the dates at its ends, and the
-few entries that say something to the audit itself. Where anything is wrong the answer is None; `ledger/audit/log.py`
-then reads each row once more, slowly, and has words for what it finds.
+For a sound stretch only a summary is returned: the ids, the first and last dates, and the few entries that the audit
+itself must read. For a faulty stretch the answer is None. `log.py` then reads it again row by row and names the faults.
 
 Signatures are not checked again where they were before: in stretches whose digest is in `known` (an audit that was
 interrupted wrote it down), and below the sizes in `sizes` (an earlier audit covered them: `--since`). Everything else
@@ -44,7 +43,7 @@ class Stretch:
     seq: int  # of the first row
     prev: EntryId | None  # the entry before it, as far as anybody says
     rows: Sequence[bytes]
-    number: int | None = None  # of the log in a store: then each row stands after the id that it is kept under
+    number: int | None = None  # the log's number in a store, where each row is prefixed with its id
 
 
 class Special(NamedTuple):
@@ -59,19 +58,19 @@ class Special(NamedTuple):
 
 
 class Checked(NamedTuple):
-    """What a sound stretch comes to."""
+    """The summary of a sound stretch."""
 
     ids: Sequence[EntryId]
     first_ms: int
     last_ms: int
     signatures: int  # that were checked, now or before an interruption
     special: tuple[Special, ...]
-    digest: bytes  # stands for all of it, signatures included
+    digest: bytes  # covers the whole stretch, signatures included
     sealing: bool = False  # whether anything in it is sealed, or says who reads
 
 
 class CheckedRun(NamedTuple):
-    """A run of a bundle: where it stands, and what it comes to."""
+    """A run of a bundle: its place in the log, and its summary."""
 
     key: PublicKey
     seq: int
@@ -96,7 +95,7 @@ class Checker:
         return self.check(task) if isinstance(task, Stretch) else self.check_frame(task)
 
     def check_frame(self, frame: bytes) -> list[CheckedRun] | None:
-        """What each run of a frame comes to; None where the frame cannot be read."""
+        """Check each run of a frame; None if the frame cannot be decoded."""
         try:
             runs = decode_frame(frame)
         except FormatError:
@@ -104,7 +103,7 @@ class Checker:
         return [CheckedRun(run.key, run.seq, run.prev, self.check(stretch_of(run))) for run in runs]
 
     def check(self, stretch: Stretch) -> Checked | None:
-        """What a stretch comes to; None where anything in it is wrong."""
+        """The summary of a stretch; None if it has any fault."""
         read = _read(self.network_id, stretch)
         if read is None:
             return None
@@ -184,15 +183,15 @@ def _read(network_id: NetworkId, stretch: Stretch) -> _Read | None:
 
 
 def special(seq: int, fact: Facts) -> Special:
-    """What an entry says to the audit; whether a checkpoint's note holds is not looked at."""
+    """The facts of an entry that the audit must read. A checkpoint's note is not verified here."""
     return Special(seq, fact, fact.body is None, None, why_malformed(fact), fact.time_ms - time_of(fact))
 
 
 def why_malformed(fact: Facts) -> str:
-    """Why an act, address, alarm, checkpoint or consultation says nothing; "" where it does, or its body is not here.
+    """Why an act, address, alarm, checkpoint or consultation is malformed; "" if it is sound or has no body here.
 
-    Records and steps are not looked into: an ordinary entry would cost a quarter more beside its signature. What they
-    say has an effect only in the search index, which shows them.
+    Records and steps are not parsed: that would add a quarter to the cost of an entry, and their content affects only
+    the search index.
     """
     if fact.space is not None:
         return told("it has a space, and its body need not be everywhere") if fact.kind in INDEXED_KINDS else ""

@@ -1,4 +1,4 @@
-"""For which agency a unit is named, and what units are called (SPEC.md 4.4.2)."""
+"""The titles of units, and the agency that owns each unit's name (SPEC.md 4.4.2)."""
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
@@ -23,9 +23,9 @@ def owner_of(unit: str, agencies: Iterable[str]) -> str | None:
 
 
 class Voices(NamedTuple):
-    """Whose word counts for a unit (SPEC.md 4.4.6)."""
+    """The agencies that may speak for a unit (SPEC.md 4.4.6)."""
 
-    agencies: frozenset[str] = frozenset()  # all that ever were in the council
+    agencies: frozenset[str] = frozenset()  # past and present members of the council
     teams: Mapping[tuple[str, str], frozenset[str]] = {}  # (agency, joint team) -> whose people it means by that
 
     def hears(self, asker: str, unit: str, agency: str) -> bool:
@@ -38,10 +38,10 @@ class Voices(NamedTuple):
 
 
 def titled(said: Mapping[str, Mapping[str, UnitStanding]], agencies: Iterable[str]) -> dict[str, UnitStanding]:
-    """What units are called. said: unit -> agency -> what it says; agencies: all that ever were in the council.
+    """The titles of units. said: unit -> agency -> its title; agencies: past and present council members.
 
-    A unit is called as the agency says for which it is named. Of a joint team all words stand, each beside whose it
-    is where they differ: so nobody can take one back, or be the first by a date or a key that they chose.
+    The agency that owns a unit's name sets its title. A joint team keeps every agency's title, each marked with the
+    agency if they differ. So nobody can override a title, or come first by choosing a date or a key.
     """
     codes, found = list(agencies), dict[str, UnitStanding]()
     for unit, by in said.items():

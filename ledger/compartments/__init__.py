@@ -1,7 +1,7 @@
-"""Who can read what is sealed, by what keys, and what must be written so that all who should can (SPEC.md 13).
+"""Compartments: who can read sealed entries, with which keys, and how readers get those keys (SPEC.md 13).
 
-Pure functions over what is held and what counts; nobody is ever asked for a key. Begin with `encryption.py`: it seals
-and reads an entry in a few lines. Below it, `key_repair.py` finds out who lacks which key, `usable_keys.py` which keys
-are good, `ring.py` what one key opens, `scope.py` and `people.py` who reads, `departures.py` by what others read no
-longer, and `catalogue.py` what entries say of all this. `teams.py` says of which agencies a joint team is made.
+Pure functions of the entries held; no node ever asks another for a key. Begin with `encryption.py`, which seals and
+reads an entry. Below it, `key_repair.py` finds who lacks which key, `usable_keys.py` which keys are safe to write
+under, `ring.py` which secrets one key opens, `scope.py` and `people.py` who the readers are, and `departures.py` who
+has left. `catalogue.py` collects the entries about all this. `teams.py` has the agencies of joint teams.
 """

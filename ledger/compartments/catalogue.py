@@ -1,12 +1,12 @@
-"""What is held about compartments: what entries of the kinds `readers`, `keys` and `sealed` say.
+"""The catalogue of compartments, collected from entries of the kinds `readers`, `keys` and `sealed`.
 
     who = people(ledger.authority, ledger.acts)          # again whenever authority changes, and then all that follows
     held = hold(network_id, who)
     rows, cursor = ledger.kept(cursor, 1000)             # from 0 on, and then as entries come
     held = held.with_rows(rows)
 
-Entries that do not count say nothing of who reads, nor of which keys are good. Their boxes are opened all the same:
-what was sealed under a key is still to be read when its maker's entry has become void.
+Entries that do not count affect neither the readers nor which keys are good. Their boxes are still opened: texts sealed
+under a key must stay readable after its maker's entry becomes void.
 """
 
 from collections import defaultdict
@@ -38,7 +38,7 @@ class ReadersChange(NamedTuple):
 
 
 class KeyOffer(NamedTuple):
-    """What one entry says of one key. id: empty where it is not signed yet."""
+    """One `keys` entry. id: empty if it is not signed yet."""
 
     id: EntryId
     author: PublicKey
@@ -49,13 +49,13 @@ class KeyOffer(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Catalogue:
-    """What entries say, by what it is about. Nothing of it is believed yet."""
+    """The claims of entries, grouped by compartment or circle. None of them is checked yet."""
 
     network_id: NetworkId
     people: People
     last: Mapping[PublicKey, int]  # of each log the seq of the last act or change of readers
-    definitions: Mapping[Space, Definition]  # their names prove them, whoever states them
-    stated: frozenset[Space]  # those that an entry states which counts, and which so comes to every node
+    definitions: Mapping[Space, Definition]  # each is proved by its space, whoever wrote it
+    stated: frozenset[Space]  # defined by an entry that counts, which therefore reaches every node
     changes: Mapping[Space, Sequence[ReadersChange]]
     circles: Mapping[Space, Sequence[KeyOffer]]  # circles' keys
     epochs: Mapping[Space, Sequence[KeyOffer]]  # compartments' keys
@@ -94,10 +94,10 @@ class Catalogue:
         return replace(self, places=self.places | more) if more else self
 
     def with_rows(self, rows: Iterable[Kept]) -> "Catalogue":
-        """The same with more entries, whether they count or not.
+        """A catalogue with these entries added, whether they count or not.
 
-        Entries of other kinds are passed over, and so is what is malformed, withheld, has a `space` where its kind has
-        none, or none where it has one. Cost: 2 us for a sealed entry, and O(compartments).
+        Skips entries of other kinds, malformed or withheld ones, and those whose `space` does not fit their kind. Cost:
+        2 us for a sealed entry, and O(compartments).
         """
         last = dict(self.last)
         definitions, stated = dict[Space, Definition](), set[Space]()

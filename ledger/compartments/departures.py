@@ -1,7 +1,7 @@
-"""By what somebody reads no longer (SPEC.md 13.5): places in logs, so that whoever has read that far knows it, too.
+"""The acts by which readers left (SPEC.md 13.5), as places in logs: a node that has read that far knows of them.
 
-Only what counts says so, and root keys' acts for the council: not everybody holds other void entries, and all must find
-the same. Whom a certificate brought in that has become void, has left by the end of the log in which it stands.
+Only entries that count are used, plus root keys' council acts. Other void entries are not on every node, and all nodes
+must get the same result. A reader whose certificate became void left when its signer's log was ended.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -18,12 +18,12 @@ _NOTHING: Final = frozenset[Known]()
 
 
 class Leaving:
-    """The acts that are held, seen from whoever has left."""
+    """Looks up the acts by which keys joined and left."""
 
     def __init__(
         self, authority: Authority, acts: Iterable[tuple[ActEntry, Act | None]], forks: Mapping[PublicKey, int]
     ) -> None:  # fmt: skip
-        """acts: all that are held, and what they say. Cost: O(acts)."""
+        """acts: every act held, with its parsed body. Cost: O(acts)."""
         self._authority = authority
         self._forks = forks
         self._places: dict[EntryId, Known] = {}
@@ -41,7 +41,7 @@ class Leaving:
         self._council = frozenset(Known(key, seq) for (key, _), seq in yes.items())
 
     def _has_everybody(self, entry: ActEntry) -> bool:
-        """Whether an act for the council comes to every node: by a root key, and no void one on a branch."""
+        """Whether a council act reaches every node: a root key signed it, and it is not void on a branch."""
         if entry.key not in self._authority.council.roots:
             return False
         standing = self._authority.of(entry.key)
@@ -59,7 +59,7 @@ class Leaving:
                 yield signer, act
 
     def why(self, key: PublicKey) -> frozenset[Known]:
-        """What made a key what it is now; of a root key in use nothing."""
+        """The places of the acts or forks that gave a key its present standing; none for a root key in use."""
         standing = self._authority.of(key)
         if standing is None:
             return _NOTHING
@@ -72,6 +72,6 @@ class Leaving:
         return forked | {self._places[act]} if act in self._places else forked
 
     def grounds(self, key: PublicKey) -> set[Known]:
-        """Where a key was certified, and whoever did it."""
+        """The places of the certificates in a key's chain."""
         steps = self._authority.chain(key)
         return {self._places[step.act] for step in steps if step.act is not None and step.act in self._places}

@@ -1,8 +1,8 @@
-"""Who is in a circle, from certificates that count (SPEC.md 13.1), and by which acts others have left.
+"""The members of each circle, from certificates that count (SPEC.md 13.1), and the acts by which others left.
 
-A circle is an agency's own people: no other agency's certificate changes it. For a unit these are all that the agency
-certified for it; for the agency as a whole its officers and admins wherever they serve, and its own nodes, but not
-those of joint teams, which others use too.
+A circle holds one agency's own people: no other agency's certificate changes it. A unit's circle has every key that the
+agency certified for that unit. The circle of the whole agency has its officers and admins wherever they serve, and its
+own nodes. It excludes the nodes of joint teams, which other agencies use too.
 """
 
 from collections import defaultdict
@@ -20,26 +20,26 @@ from protocol.sealed_keys import Known
 
 @dataclass(frozen=True, slots=True)
 class People:
-    """Who is who now. What names nobody is not in the maps."""
+    """The present members of all circles. The maps omit empty ones."""
 
     authority: Authority
     roots: Mapping[PublicKey, PublicKey]  # every root key that ever was -> the first one of its agency
     readers: Mapping[Grantee, frozenset[PublicKey]]  # every circle and person -> the keys that write today
-    left: Mapping[Grantee, frozenset[Known]]  # by what keys that were certified for it are in it no longer
-    stopped: Mapping[PublicKey, frozenset[Known]]  # by what others certify for an agency no longer
+    left: Mapping[Grantee, frozenset[Known]]  # the acts by which former members left
+    stopped: Mapping[PublicKey, frozenset[Known]]  # the acts that ended an agency's certifiers
     leaving: Leaving
     last: Mapping[PublicKey, int]  # the seq of the last act that is held of each log
     forks: Mapping[PublicKey, int]  # the logs that are forked, and at which seq
-    teams: Mapping[str, frozenset[PublicKey]] = field(default_factory=dict)  # by the word of whoever asks: `teams.py`
+    teams: Mapping[str, frozenset[PublicKey]] = field(default_factory=dict)  # as the caller's agency defines them
 
     def of(self, reader: Grantee) -> frozenset[PublicKey]:
         """The keys by which a circle or a person reads now."""
         return self.readers.get(reader, frozenset())
 
     def left_of(self, reader: Grantee) -> frozenset[Known]:
-        """Of what whoever makes a key for a reader must know: who has left, and who cannot bring anybody in any more.
+        """The departures that the maker of a key for `reader` must know: of members, and of their certifiers.
 
-        Whoever has not heard of the latter takes those for newcomers whom they certify yet.
+        A maker who missed a certifier's departure would take the keys that it still certifies for newcomers.
         """
         return self.left.get(reader, frozenset()) | self.stopped.get(reader.agency, frozenset())
 
@@ -66,10 +66,11 @@ def members(authority: Authority) -> People:
 
 
 def people(authority: Authority, acts: Iterable[ActEntry], forks: Mapping[PublicKey, int] | None = None) -> People:
-    """Who is who.
+    """Compute the members of all circles.
 
-    acts: those that are held, void ones too. forks: key -> seq, of the logs that are forked: such a key is in two
-    hands, and reads no more. Cost: O(keys + acts), about 10 us each.
+    acts: every act held, void ones too.
+    forks: key -> seq, for forked logs. Such a key is in two hands, so it stops being a reader.
+    Cost: O(keys + acts), about 10 us each.
     """
     roots, forked, held = authority.council.first_roots, forks or {}, list(acts)
     leaving = Leaving(authority, ((entry, read(entry)) for entry in held), forked)

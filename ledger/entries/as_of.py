@@ -1,12 +1,12 @@
-"""What a node held at a checkpoint: exactly the entries of its state, admitted anew into an empty ledger.
+"""Rebuilds a node's ledger as of a checkpoint, by admitting exactly the entries of that state into an empty one.
 
     stated = checkpoint_at(reader, node, time_ms)        # that node's last checkpoint by then, by its clock
-    lacking(reader, stated.state)                        # what of it is not here; nothing, or nothing can be shown
-    replay(storage, ledger, stated.state)                # ledger: new, see `ledger.store.create`
-    survey(reader of ledger).root == stated.whole.root   # whoever shows it checks that
+    lacking(reader, stated.state)                        # must be empty, or the state cannot be shown
+    replay(storage, ledger, stated.state)                # ledger: new, see `ledger.create`
+    survey(reader of ledger).root == stated.whole.root   # the caller checks this
 
-What counted there then follows from the entries again, by the same admission as everywhere. They come in the order in
-which they came *here*, but for the acts, which come first.
+Ordinary admission then decides again which entries counted. Acts are replayed first, then the other entries in the
+order in which they arrived *here*.
 """
 
 from collections.abc import Callable, Iterable, Sequence
@@ -57,7 +57,7 @@ def checkpoint_at(reader: Reader, node: PublicKey, time_ms: int) -> Stated | Non
 
 
 def lacking(reader: Reader, state: State) -> list[Lacking]:
-    """What of a state is not held here, by key. Cost: O(logs), and O(entries of branches beside their logs)."""
+    """The parts of a state that are missing here, by key. Cost: O(logs + entries on other branches)."""
     found = []
     for key in sorted(state):
         size, known = state[key]
@@ -69,10 +69,10 @@ def lacking(reader: Reader, state: State) -> list[Lacking]:
 
 
 def replay(source: Storage, target: Ledger, state: State, told: Callable[[int], object] = lambda _: None) -> None:
-    """Admit the entries of a state that lie in `source` into `target`, as many as it takes.
+    """Copy a state's entries from `source` into `target`, as far as `target` admits them.
 
-    told: how many are in. Cost: as admission, 10 us an entry and 55 us for each group in which they came. Views of
-    `source` are held for one batch each. Raises StorageError.
+    told: called with the number admitted so far. Cost: as admission, 10 us an entry and 55 us for each group in which
+    they came. Views of `source` are held for one batch each. Raises StorageError.
     """
     with source.read() as reader:
         acting = [key for key, (size, _) in state.items() if _acts(reader, key, size)]
@@ -94,9 +94,9 @@ def replay(source: Storage, target: Ledger, state: State, told: Callable[[int], 
 def _batch(
     reader: Reader, state: State, planned: dict[PublicKey, int], arrival: int
 ) -> tuple[list[Run], int | None]:  # fmt: skip
-    """The next runs from that arrival number on, and where to go on; None at the end.
+    """The next runs from `arrival` on, and the arrival number to continue from (None at the end).
 
-    planned: how far each log is read; a group of entries that does not join what is read is left for `_complete`.
+    planned: how far each log has been read. A group that does not continue its log is left for `_complete`.
     """
     runs: list[Run] = []
     rows = size_bytes = 0
@@ -127,7 +127,7 @@ def _admit(target: Ledger, runs: Iterable[Run]) -> None:
 
 
 def _complete(source: Storage, target: Ledger, state: State, keys: Iterable[PublicKey]) -> None:
-    """Admit what is missing of these logs, round after round: a log waits for the acts that certify its key."""
+    """Admit the rest of these logs in rounds, because a log waits for the acts that certify its key."""
     left = sorted(keys)
     before = -1
     while left and target.arrival() != before:
@@ -150,7 +150,7 @@ def _next_run(
     beside = _beside(reader, log, size, last) if log is not None else None
     if log is None or beside is None:
         return None
-    own = size - len(beside)  # from there on the state's branch lies beside the log
+    own = size - len(beside)  # from here on the state follows another branch
     if first < own:
         rows, prev = list(_rows(reader, log, first, own)), held_id(reader, log, first - 1)
         rows += [row for _, row in beside[: _ROWS_MAX - len(rows)]] if first + len(rows) == own else []
@@ -168,7 +168,7 @@ def _next_run(
 
 
 def _beside(reader: Reader, log: LogState, size: int, last: EntryId) -> Sequence[tuple[EntryId, bytes]] | None:
-    """(id, row) of those of a state's entries that lie beside the log, on another branch; None: they are not here."""
+    """(id, row) of a state's entries that are on another branch; None if they are not held."""
     found: list[tuple[EntryId, bytes]] = []
     entry_id: EntryId | None = last
     for seq in range(size - 1, -1, -1):

@@ -1,7 +1,7 @@
-"""What a writer could know of authority when it wrote: the causal past of an entry, and the acts in it.
+"""The causal past of an entry, and the acts in it: what its writer could know about authority.
 
-An entry knows what is before it in its log, everything that it or those name in `refs`, all that stands before that
-in its logs, and so on. So that this says something, writers name the newest acts that they hold (`acts_to_name`).
+The past of an entry is the earlier part of its log, the entries in its `refs`, and their pasts in turn. To make this
+useful, writers name the newest acts that they hold (`acts_to_name`).
 """
 
 from collections.abc import Mapping
@@ -40,7 +40,7 @@ def acts_to_name(ledger: Ledger, key: PublicKey) -> list[EntryId]:
 def causal_past(ledger: Ledger, entry: Entry) -> dict[PublicKey, int]:
     """How many entries of each log the writer of `entry` knew; the entry itself is left out.
 
-    What it names and is not held here adds nothing. Cost: O(entries in the past), about 20 us each.
+    Refs to entries that are not held are ignored. Cost: O(entries in the past), about 20 us each.
     """
     past: dict[PublicKey, int] = {}
     reached: dict[PublicKey, int] = {entry.key: entry.seq}
@@ -65,17 +65,17 @@ def causal_past(ledger: Ledger, entry: Entry) -> dict[PublicKey, int]:
 
 
 def known_acts(ledger: Ledger, past: Mapping[PublicKey, int]) -> list[ActEntry]:
-    """The acts held here that lie in a causal past."""
+    """The acts held here that are within a causal past."""
     return [act for act in ledger.acts if act.seq < past.get(act.key, 0)]
 
 
 def known_authority(ledger: Ledger, past: Mapping[PublicKey, int]) -> Authority:
-    """Who counted, as somebody with that past could know it."""
+    """The authority that follows from the acts within a causal past."""
     return evaluate(ledger.charter, known_acts(ledger, past))
 
 
 def unknown_acts(ledger: Ledger, past: Mapping[PublicKey, int], key: PublicKey) -> list[ActEntry]:
-    """The acts held here that lie outside a past and speak of `key`, or of those above it, then or now."""
+    """The acts outside a causal past that concern `key` or its certifiers, then or now."""
     chain = [*known_authority(ledger, past).chain(key), *ledger.authority.chain(key)]
     keys = {key, *(step.key for step in chain)}
     agencies = {step.agency for step in chain}
@@ -98,7 +98,7 @@ def _concerns(act: Act, keys: set[PublicKey], agencies: set[str]) -> bool:
 
 
 def read(act: ActEntry) -> Act | None:
-    """What an act says, or None where it cannot be read."""
+    """Parse an act; None if its body is missing or malformed."""
     try:
         return None if act.body is None else parse_act(act.body)
     except FormatError:

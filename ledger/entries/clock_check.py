@@ -1,10 +1,10 @@
-"""Holding a clock to what the ledger knows, before anything is signed by it (SPEC.md 4.12).
+"""Checks this machine's clock against the ledger before anything is signed (SPEC.md 4.12).
 
-    found = doubt(ledger, key, now_ms)      # None: nothing speaks against it
+    found = doubt(ledger, key, now_ms)      # None: the clock is plausible
 
-A clock that is behind contradicts what has happened: the founding, what several agencies wrote. One that is ahead
-contradicts nothing, for a ledger may have been silent for as long; it is only less likely the longer that is.
-No agency moves this alone: of what others wrote the middle counts, by log and then by agency, of those heard lately.
+A clock that is behind contradicts the founding, or the entries of several agencies. A clock that is ahead contradicts
+nothing, because the ledger may have been silent that long; it only grows less likely with the gap. No single agency can
+shift the check: it uses the median of recent dates, first over logs and then over agencies.
 """
 
 from collections.abc import Sequence
@@ -22,10 +22,10 @@ _ONE_WORD: Final = frozenset({"own", "certificate"})  # by one clock, which may 
 
 
 class Doubt(NamedTuple):
-    """What speaks against a clock.
+    """A reason to distrust a clock.
 
-    why: "charter", "others", "certificate" or "own" where it is later than the clock; "quiet" where nothing here is
-    newer, and that is long ago.
+    why: "charter", "others", "certificate" or "own" if that date is later than the clock; "quiet" if the newest date in
+    the ledger is long before the clock.
     """
 
     why: str
@@ -39,7 +39,7 @@ class Doubt(NamedTuple):
 
 
 def doubt(ledger: Ledger, key: PublicKey, now_ms: int) -> Doubt | None:
-    """What speaks against a clock that says `now_ms`, as `key` is about to sign by it. Cost: O(logs), 0.2 us each."""
+    """A reason to distrust the time `now_ms` before `key` signs, if any. Cost: O(logs), 0.2 us each."""
     founded_ms = ledger.charter.founded_ms
     if founded_ms > now_ms + CLOCK_WRONG_MS:
         return Doubt("charter", founded_ms, wrong=True)
@@ -86,6 +86,6 @@ def _own(ledger: Ledger, key: PublicKey) -> tuple[str, int]:
     if known is None and standing is not None:
         known = standing.act
     entry = None
-    with suppress(DamagedError):  # whoever may write goes on where the store is damaged; then this says nothing
+    with suppress(DamagedError):  # a damaged store must not stop a writer, so skip this check
         entry = None if known is None else ledger.entry(known)
     return why, 0 if entry is None else time_of(entry)

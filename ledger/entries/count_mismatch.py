@@ -1,10 +1,10 @@
-"""Whether a node goes by the same acts as this one, and counts other entries (SPEC.md 7.2).
+"""Detects a node that has the same acts as this one and yet counts different entries (SPEC.md 7.2).
 
-The root of a checkpoint is right where it is that of the entries which the checkpoint names. It does not show whether
-these are the entries that count. What counts follows from the acts alone (4.4): so where a node attests every act that
-counts here, and we hold every act that it attests, what it attests counts here, too, or one of the two misreads them.
-The same holds of entries that it leaves out although it had them. That is known of the council's logs alone: peers tell
-each other all that they hold of these (6.2), so two nodes may count different parts of one and have the same digest.
+A correct checkpoint root only matches the entries that the checkpoint names. It does not show that these are the
+entries that count. That follows from the acts alone (4.4). Suppose a node attests every act that counts here, and we
+hold every act that it attests. Then every entry that it attests must count here too, or one of us misreads the acts.
+The same goes for entries that it held and left out. We know of those only in the council's logs: peers announce all
+that they hold of these (6.2), so two nodes can count different parts and still have one digest.
 """
 
 from collections.abc import Mapping
@@ -39,9 +39,9 @@ def counted_otherwise(
 
 
 def held_then(held: Mapping[PublicKey, int] | None, node: PublicKey, seq: int, state: State) -> Mapping[PublicKey, int]:
-    """What a node is known to have held when it wrote the checkpoint that ends at `seq`; nothing where that is older.
+    """The log sizes that a node held when it wrote the checkpoint ending at `seq`; empty if that predates `held`.
 
-    held: what it had when it last held the same as this node, of its own log, too: what follows there came after.
+    held: its log sizes when it last matched this node. The size of its own log shows which checkpoints came later.
     """
     first = seq - len(state) // CHECKPOINT_HEADS_MAX
     return held if held is not None and first >= held.get(node, 0) else {}

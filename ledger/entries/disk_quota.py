@@ -1,4 +1,4 @@
-"""Room on the disk: nobody who writes much takes what everybody needs. One node's own matter, and no part of validity.
+"""Disk quotas: a heavy writer cannot use up the space that others need. A local rule, not part of validity.
 
 | what comes                                  | is taken in while                                                      |
 |---------------------------------------------|------------------------------------------------------------------------|
@@ -6,11 +6,11 @@
 | what is written on this machine             | 1 GiB is left, or more than the writer's log takes                     |
 | what others bring                           | 1 GiB is left, or more than all officers and nodes of that agency take |
 
-So whoever floods the ledger leaves 1 GiB, and of a small disk half; there is always room for a revocation, for other
-agencies, and for those who write here. What is not taken in comes by itself once there is room again: when texts were
-erased, or the disk is larger. RESERVE_BYTES are kept for acts alone.
+So a flood leaves 1 GiB free, or half of a small disk. There is always room for a revocation, for other agencies, and
+for local writers. Entries that were set aside arrive by themselves once there is room again, after an erasure or on a
+larger disk. RESERVE_BYTES are kept for acts alone.
 
-What a log takes is measured on the disk, and between measurements by what is added to it.
+The size of a log is measured on the disk. Between measurements, new rows are added to it.
 """
 
 from collections import defaultdict
@@ -27,20 +27,20 @@ _FREED: Final = 8  # parts: once an agency takes one less than it may, what wait
 
 
 class Disk(Protocol):
-    """What is asked of a store."""
+    """The measurements that the quota needs from a store."""
 
     def size_bytes(self) -> int:
-        """In use."""
+        """The bytes in use."""
 
     def free_bytes(self) -> int:
         """How much more it may take."""
 
     def log_bytes(self) -> Mapping[int, int]:
-        """What the rows of each log take, by the log's number. Cost: O(blocks), about 0.2 us each."""
+        """The bytes that each log's rows take, by log number. Cost: O(blocks), about 0.2 us each."""
 
 
 class DiskQuota:
-    """Who takes how much. For whoever commits; `full` may be read at any time."""
+    """The disk use of each log and agency. For the committing thread; any thread may read `full`."""
 
     def __init__(self, disk: Disk) -> None:
         self.full: frozenset[str] = frozenset()  # agencies of which something was not taken in
@@ -67,7 +67,7 @@ class DiskQuota:
         self.full = frozenset(agency for agency in self.full if taken[agency] > may)
 
     def _sum_up(self, authority: Authority, key_of: Callable[[int], PublicKey | None]) -> None:
-        """Of each agency what its people take who still write: once the key that floods has ended, others go on."""
+        """Sum each agency's use over its active keys, so that revoking a flooding key frees the others."""
         self._authority = authority
         agencies: dict[str, int] = defaultdict(int)
         for number, size in self._logs.items():

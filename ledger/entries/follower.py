@@ -1,4 +1,4 @@
-"""Keeping up with a ledger that another process writes."""
+"""Follows a ledger that another process writes."""
 
 from keys.signing import PublicKey
 from ledger.entries.ledger import CommitResult, Ledger, load
@@ -9,15 +9,15 @@ from ledger.storage.layout import ARRIVAL, U32, U64, LogState
 
 
 class Follower:
-    """The ledger in `storage`; read anew as a whole only where acts have come, or a log is forked."""
+    """The ledger in `storage`, reloaded whole only when acts arrive or a log forks."""
 
     def __init__(self, storage: Storage) -> None:
         self._storage = storage
         self._ledger: Ledger | None = None
-        self._arrival = 0  # up to which it has what arrived; what it has beyond that it takes again
+        self._arrival = 0  # arrivals below this are applied; later ones may be applied twice
 
     def ledger(self) -> Ledger:
-        """As it stands now. Cost: O(what arrived since), else that of `load`. Raises what that raises."""
+        """The current ledger. Cost: O(new arrivals), or that of `load`. Raises as `load` does."""
         with self._storage.read() as view:
             arrival: int = U64.unpack(view.get("meta", b"arrival") or bytes(8))[0]
             known = self._ledger

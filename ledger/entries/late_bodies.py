@@ -1,6 +1,6 @@
-"""Bodies that come after their entries: what to ask others for, and what came that way. The lists: `missing_bodies.py`.
+"""Bodies that arrive after their entries: which to request, and which have arrived (lists: `missing_bodies.py`).
 
-rows, cursor = late(ledger, cursor, 1000)     # beside `Ledger.kept`, for whoever reads what has a `space`
+rows, cursor = late(ledger, cursor, 1000)     # readers of entries with a `space` need this and `Ledger.kept`
 """
 
 from typing import Final, cast
@@ -50,10 +50,10 @@ def wanted(ledger: Ledger, start: int) -> tuple[list[Span], int]:
 
 
 def _own_end(measure: Measure, log: LogState, end: int) -> int:
-    """The first end from `end` on that lies after an entry whose own signature holds."""
+    """Extend `end` until the entry before it has a valid signature of its own."""
     try:
         while end < log.held and not measure.is_own(log.key, measure.fact_at(log, end - 1)):
             end += 1
     except FormatError:
-        pass  # the store is damaged there; whoever is asked may send it all the same
+        pass  # the store is damaged here, but the peer may still send it
     return end

@@ -1,8 +1,8 @@
-"""Whether a node that disagrees is of version 0.1, which reads some acts otherwise, and must be upgraded (SPEC.md 7.2).
+"""Detects that a node disagrees because it runs version 0.1, which reads some acts differently (SPEC.md 7.2).
 
-Version 0.1 reads consents also out of certificates that are void, and acts that have a `space`. Not every node holds
-those, so such nodes part for good, from others and from one another. Its reading is kept here to explain a difference,
-and for nothing else: what counts, `ledger/authority/__init__.py` says.
+Version 0.1 also reads consents in void certificates, and acts that have a `space`. Not every node holds those, so such
+nodes diverge for good, even from one another. The old rules are kept here only to explain a difference and advise an
+upgrade. `ledger/authority` alone decides what counts.
 """
 
 from collections.abc import Collection, Mapping
@@ -22,10 +22,11 @@ _MAY_CERTIFY = {"agency": ("admin", "node", "officer"), "admin": ("node", "offic
 
 
 def reads_as_released(ledger: Ledger, digest: bytes, logs: Collection[PublicKey]) -> bool:
-    """Whether a node whose digest begins so holds what is held here, and is of version 0.1.
+    """Whether this digest prefix is what a node of version 0.1 would have with the entries held here.
 
-    logs: those in which it differs. It may also hold void certificates that are not here: then it has all that we
-    have, but for logs that such certificates take away there. Cost: O(acts + logs), about 30 us each.
+    logs: those in which it differs. It may also hold void certificates that are not here, and then lacks only the logs
+    that they take away.
+    Cost: O(acts + logs), about 30 us each.
     """
     acts = _parsed(ledger)
     theirs = _heads(ledger, _authority(ledger, acts))
@@ -88,7 +89,7 @@ def _authority(ledger: Ledger, acts: list[tuple[ActEntry, Act]]) -> Authority:
 
 
 def _consents(acts: list[tuple[ActEntry, Act]]) -> dict[PublicKey, set[str]]:
-    """For keys that were certified for several agencies: those to which they consented, if to any."""
+    """For each key that several agencies certified, the agencies that it consented to, if any."""
     named: dict[PublicKey, set[str]] = {}
     for _, act in acts:
         if isinstance(act, Certify):
@@ -105,7 +106,7 @@ def _consented(act: Certify) -> bool:
 
 
 def _heads(ledger: Ledger, theirs: Authority) -> HeadIndex | None:
-    """The heads of a node that holds what is held here and reads it so; None: they are the same as ours."""
+    """The heads that our entries would have under authority `theirs`; None if they equal ours."""
     mine = ledger.authority
     keys = {
         key for key in mine.standings.keys() | theirs.standings.keys()

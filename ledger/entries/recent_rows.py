@@ -1,6 +1,6 @@
-"""The rows that each log got last, in memory: mostly these are what is sent, soon after they are written.
+"""A cache of each log's newest rows, which are the ones most often sent.
 
-A row in the store costs its block. Here a run costs a look-up. What is not here is read from the store.
+Reading a row from the store means unpacking its block. Here a whole run costs one lookup.
 """
 
 from collections import OrderedDict
@@ -34,12 +34,12 @@ class Tail:
 
     @property
     def size_bytes(self) -> int:
-        """What it takes in memory, about."""
+        """The approximate memory use."""
         return sum(map(len, self.rows)) + len(self.rows) * _ROW_BYTES + _LOG_BYTES
 
 
 class RecentRows:
-    """Of each log the rows at its end, as far as they came one after another and in small numbers."""
+    """The last rows of each log, if they arrived consecutively and in small numbers."""
 
     def __init__(self) -> None:
         self.tails: OrderedDict[PublicKey, Tail] = OrderedDict()
@@ -52,7 +52,7 @@ class RecentRows:
         self._add(Tail(place.key, place.seq, [place.prev, *chain.ids], chain.rows))
 
     def follow(self, later: "RecentRows") -> None:
-        """Take over what came later."""
+        """Merge in the rows of a later commit."""
         for key in later.changed:
             self.drop(key)
         for tail in later.tails.values():
@@ -74,7 +74,7 @@ class RecentRows:
             self.drop(next(iter(self.tails)))
 
     def forget(self, key: PublicKey) -> None:
-        """Rows of a log were changed: whoever follows forgets them, too."""
+        """Drop a log whose rows changed. A cache that merges this one drops it too."""
         self.drop(key)
         self.changed.add(key)
 

@@ -1,8 +1,8 @@
-"""What counts, measured anew where another program did it last: it may have read the acts otherwise, or not known all.
+"""Measures all logs again if another version measured them last: it may have read the acts differently.
 
-A log's size in the store says how much of it counts. It is measured again whenever acts come, but an upgrade brings no
-entry. So the store says by which program it was measured, and up to which arrival: an older one, to which somebody went
-back for a while, leaves that line as it is, and the arrivals have moved on.
+A log's size in the store is the part that counts. It is measured again when acts arrive, but an upgrade brings no act.
+So the store records which program measured it, and up to which arrival. A temporary downgrade shows too: the older
+program leaves that record alone while the arrivals advance.
 """
 
 from ledger.entries.ingest import Admission

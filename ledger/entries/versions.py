@@ -1,6 +1,6 @@
-"""Which program each node runs, by its own word in its log (SPEC.md 4.13); so it is known also of nodes far away.
+"""The program that each node runs, as stated in its log (SPEC.md 4.13), so that distant nodes are covered too.
 
-    lacking(ledger, "sealed", keys)     # {} where everybody with these keys has a node that can
+    lacking(ledger, "sealed", keys)     # {} if each of these keys has a node with that capability
 
 On a link the peer's `hello` counts: a node may have gone back to an older program.
 """
@@ -20,9 +20,9 @@ from protocol.version import RELEASED, THIS, Version, parse_version
 
 
 def versions(ledger: Ledger) -> dict[PublicKey, Version]:
-    """What each certified node last said that it runs, by key; the release where it never said.
+    """The version that each certified node last stated, by key; RELEASED if it never stated one.
 
-    Cost: O(addresses that each has published since), for the entry stands right before one of these.
+    Cost: O(addresses that each has published since), because a `version` entry directly precedes an address.
     """
     authority = ledger.authority
     with ledger.storage.read() as view:
@@ -45,7 +45,7 @@ def lacking(ledger: Ledger, word: str, keys: Collection[PublicKey]) -> dict[Publ
 
 
 def cannot_read(ledger: Ledger, words: Collection[str], me: PublicKey | None) -> dict[PublicKey, Version]:
-    """The certified nodes whose program lacks one of these words. me: this node runs this program, said so or not."""
+    """The certified nodes that lack one of these capabilities. me: this node, known to run this program."""
     said = versions(ledger) | ({} if me is None else {me: THIS})
     return {node: version for node, version in said.items() if not set(words) <= set(version.can)}
 
@@ -55,7 +55,7 @@ def _place(standing: Standing) -> str:
 
 
 def _said(view: Reader, key: PublicKey, size: int) -> Version | None:
-    """What the last `version` entry says, of those that count and can be read."""
+    """The last `version` entry that counts and can be read."""
     log = log_of(view, key)
     if log is None:
         return None

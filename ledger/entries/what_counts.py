@@ -1,4 +1,4 @@
-"""How much of a log counts, and how much of it is told to peers (SPEC.md 4.4.4, 6.2). Reads the store, changes nothing.
+"""How much of a log counts, and how much is announced to peers (SPEC.md 4.4.4, 6.2). Only reads the store.
 
 | of a log                | there counts                                                                       |
 |-------------------------|------------------------------------------------------------------------------------|
@@ -7,9 +7,9 @@
 | forked at f             | below f                                                                            |
 | both, and seq >= f      | up to seq where the entry held there is `id`: that branch is endorsed; else below f |
 
-And never more than ends at an entry whose own signature holds: so that it can be sent on.
-Peers are told of what counts; of the log of a key that speaks in the council, or might, also of what is void, because
-the council's acts are read together, and nodes that hold different ones might decide differently which are void.
+The part that counts always ends at an entry with a valid signature of its own, so that it can be sent on. That part is
+announced to peers. For a key that votes in the council, or might, void entries are announced too: the council's acts
+are read together, and nodes that held different ones might disagree on which are void.
 """
 
 from collections.abc import Iterable
@@ -33,7 +33,7 @@ def end_of(cutoff: Cutoff | None) -> int:
 
 
 def endorsed(log: LogState, authority: Authority) -> bool:
-    """Whether the cutoff lies on a branch of the fork, which counts up to there once it is held whole."""
+    """Whether the log's cutoff is on a branch of its fork. That branch counts once it is held up to the cutoff."""
     return _is_branch(log, authority.cutoff(log.key))
 
 
@@ -63,7 +63,7 @@ def _most(log: LogState, authority: Authority) -> int:
 
 
 class Measure:
-    """One view of the store, and what it says of logs."""
+    """Measures logs in one view of the store."""
 
     def __init__(self, network_id: NetworkId, reader: Reader) -> None:
         self._network_id = network_id
@@ -76,7 +76,7 @@ class Measure:
         return held_id(self._reader, log, seq)
 
     def fact_at(self, log: LogState, seq: int) -> Facts:
-        """What the row held at `seq` says."""
+        """The checked content of the row at `seq`."""
         raw = self._reader.get("rows", PLACE.pack(log.number, seq)) or b""
         return read_row(raw[32:], log.key, seq, self.held_id(log, seq - 1))
 
@@ -89,7 +89,7 @@ class Measure:
         return verify(key, signed_bytes(self._network_id, header), Signature(signature))
 
     def is_own(self, key: PublicKey, fact: Facts) -> bool:
-        """The same, of what a row says."""
+        """Whether a row's own signature is valid."""
         return self.is_signed(key, fact.header, fact.signature)
 
     # -- what counts ------------------------------------------------------------------------------
@@ -116,7 +116,7 @@ class Measure:
         return replace(log, size=size, id=last, peaks=tuple(append((), 0, ids)))
 
     def head(self, log: LogState, authority: Authority) -> Head:
-        """The head as peers are told it."""
+        """The head as announced to peers."""
         if not authority.speaks(log.key) or log.size == log.held:
             return log.head
         size = min(log.held, ROOT_ENTRIES_MAX)

@@ -10,9 +10,9 @@ from protocol.sealed_body import context_of, open_content
 
 
 def in_plain(entry: Entry, seal: Seal | None, network_id: NetworkId) -> Entry:
-    """The entry as it would be if it had been written in plain; itself where nothing is given that opens it.
+    """The entry as if written in plain; unchanged if there is no seal.
 
-    Raises FormatError where it was not sealed, for others than is said, or with another key. Cost: 15 us.
+    Raises FormatError if it is not sealed, or the seal has the wrong readers or key. Cost: 15 us.
     """
     if seal is None:
         return entry

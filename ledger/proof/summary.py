@@ -1,4 +1,4 @@
-"""What a proof that was checked says, as plain maps of text and numbers: for the page in it, and for `hamkor verify`.
+"""The content of a verified proof as plain maps of text and numbers, for its page and for `hamkor verify`.
 
 All of it comes from the proof and the charter. Nothing that the proof leaves out is known here.
 """
@@ -79,7 +79,7 @@ def _steps(verdict: Verdict) -> tuple[list[Operation], list[tuple[Proved, str]]]
 
 
 def _erased(known: ProofActs, verdict: Verdict) -> list[Value]:
-    """By whom and why the text went that the proof is about; nothing where it is there."""
+    """Who erased the proof's text and why; empty if it is not erased."""
     found = [(one, one.erasure) for one in verdict.entries if one.erasure is not None]
     return [
         _who(known, one.entry) | {"ground": said.ground, "reason": said.reason, "agencies": list(one.agencies)}
@@ -88,7 +88,7 @@ def _erased(known: ProofActs, verdict: Verdict) -> list[Value]:
 
 
 def _sealed(known: ProofActs, verdict: Verdict) -> list[Value]:
-    """For whom the entries were sealed that are shown here: each list of readers once, and for how many of them."""
+    """The lists of readers that the shown entries were sealed for, each with its count of entries."""
     counts = Counter(one.sealed for one in verdict.entries if one.sealed is not None)
     return [
         {"count": count, "owner": None if found.owner is None else _agency(known, found.owner), "readers": [
@@ -105,7 +105,7 @@ def _agency(known: ProofActs, first_root: PublicKey) -> str:
 
 
 def _fields(known: ProofActs, document: Document) -> list[Value]:
-    """Every field that stands, with every value it has, by whom and since when."""
+    """Every current field with all its values, and the author and time of each."""
     return [
         {"field": name, "values": [
             _by(known, said.author) | {"time_ms": said.time_ms, "value": plain(said.value), "entry": said.op.hex()}

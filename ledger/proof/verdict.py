@@ -1,4 +1,4 @@
-"""Whether a proof holds, with the charter alone (SPEC.md 8.6). No ledger, no clock, no network.
+"""Verifies a proof with the charter alone (SPEC.md 8.6). No ledger, no clock, no network.
 
     verdict = verify_file(raw, charter)         # "proven", "unproven" or "refused", with the reason
 
@@ -51,7 +51,7 @@ T = TypeVar("T")
 
 @dataclass(frozen=True, slots=True)
 class Witness:
-    """One attestation: the checkpoint's entry, what it says, and the entries to which it has paths."""
+    """One attestation: the checkpoint's entry, its content, and its paths to the proof's entries."""
 
     entry: Entry
     checkpoint: Checkpoint
@@ -71,11 +71,11 @@ class Proved:
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """What a proof comes to. Of a refused one only `reason` says something."""
+    """The result of verifying a proof. A refused one has only `reason` and `detail`."""
 
     verdict: str  # PROVEN, UNPROVEN or REFUSED
     reason: str | None  # None where it is proven; "threshold"; else one of REASONS
-    detail: str = ""  # of a refused one, for a person: what was wrong
+    detail: str = ""  # why it was refused, in words
     network: NetworkId | None = None
     record: EntryId | None = None
     threshold: int = 0
@@ -107,7 +107,7 @@ class _Refused(Exception):  # noqa: N818  it never leaves this file
 
 
 def verify_file(raw: bytes, charter: Charter) -> Verdict:
-    """What the proof in a file comes to. charter: complete. Raises nothing. Cost: about 60 us an item and signature."""
+    """Verify the proof in a file against a complete charter. Raises nothing. Cost: about 60 us a signature."""
     try:
         proof, page = read_proof(raw)
     except FormatError as error:

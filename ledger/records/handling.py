@@ -1,4 +1,4 @@
-"""Marked records: those whose `handling` says that whoever reads them is written down (SPEC.md 4.11)."""
+"""Marked records: those whose `handling` requires that every reading is logged (SPEC.md 4.11)."""
 
 from collections.abc import Container
 from typing import Final
@@ -11,7 +11,7 @@ _CODES: Final = ("H0", "H1", "H2", "H3")
 
 
 def handling_level(*handlings: Value) -> str:
-    """What values of `handling` name above GREEN, such as "AMBER H1"; empty: nothing, the record is not marked."""
+    """The mark that these `handling` values give above GREEN, such as "AMBER H1"; "" if unmarked."""
     said: set[Value] = set()
     for handling in handlings:
         if isinstance(handling, dict):
@@ -21,7 +21,7 @@ def handling_level(*handlings: Value) -> str:
 
 
 def strictest(*marks: str) -> str:
-    """The mark of what holds texts of several marks: the strictest TLP word, and every code."""
+    """Combine several marks: the strictest TLP word, and every code."""
     return _level({word for mark in marks for word in mark.split()})
 
 
@@ -35,5 +35,5 @@ def _text(value: Value) -> bool:
 
 
 def document_mark(document: Document) -> str:
-    """The mark of a record as it stands: of all values of its `handling`, where several do."""
+    """A record's current mark. If its `handling` is in conflict, all values are combined."""
     return handling_level(*(said.value for said in document.slots.get(f"{FIELD}handling", {}).values()))

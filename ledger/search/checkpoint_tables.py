@@ -1,4 +1,4 @@
-"""What the index has of checkpoints; `comparison.py` writes it. What each method gives, `index.py` says."""
+"""Reads the index's checkpoint tables. `comparison.py` writes them; `index.py` documents the methods."""
 
 import sqlite3
 from typing import Final
@@ -28,7 +28,7 @@ class CheckpointTables(IndexFile):
         return None if row is None else JudgedCheckpoint(*row)
 
     def judged(self, verdict: str, node: PublicKey | None = None, limit: int | None = None) -> list[JudgedCheckpoint]:
-        """Those with that verdict, the latest first."""
+        """The checkpoints with that verdict, the latest first."""
         sql = f"SELECT {_CHECKPOINT} FROM checkpoints c WHERE verdict = ?"  # noqa: S608
         sql += " AND node = ?" if node is not None else ""
         values = [verdict, *([] if node is None else [node]), -1 if limit is None else limit]
@@ -45,7 +45,7 @@ class CheckpointTables(IndexFile):
         return self._number(sql, node)
 
     def attested(self, node: PublicKey) -> dict[PublicKey, tuple[int, EntryId]]:
-        """What its last one attests."""
+        """The state that the node's last checkpoint attests."""
         with self.connection() as db:
             return state_of_node(db, node)
 
@@ -84,6 +84,6 @@ class CheckpointTables(IndexFile):
 
 
 def state_of_node(db: sqlite3.Connection, node: PublicKey) -> dict[PublicKey, tuple[int, EntryId]]:
-    """What a node's last checkpoint attests; empty where there is none."""
+    """The state that a node's last checkpoint attests; empty if it has none."""
     rows = db.execute("SELECT log, size, id FROM states WHERE node = ?", (node,))
     return {PublicKey(log): (size, EntryId(last)) for log, size, last in rows}

@@ -1,4 +1,4 @@
-"""Comparing what nodes attest with what is held here (SPEC.md 7.2), in tables beside the search index.
+"""Compares other nodes' checkpoints with this ledger (SPEC.md 7.2), in tables beside the search index.
 
 | table         | a row for each                       | holds                                                        |
 |---------------|--------------------------------------|--------------------------------------------------------------|
@@ -6,8 +6,8 @@
 | `attested`    | log that a checkpoint changes        | its size and last id from then on; size 0: none              |
 | `states`      | log in a node's last checkpoint      | the same                                                     |
 
-They follow from the entries, apart from the time at which a checkpoint was first seen here. A verdict is NULL while
-entries that the checkpoint attests are not held: it is held against them once they are.
+The tables are derived from the entries, except for the time when a checkpoint was first seen here. A verdict stays NULL
+until all entries that the checkpoint attests have arrived.
 
 | verdict     | means                                                                                 |
 |-------------|---------------------------------------------------------------------------------------|
@@ -64,7 +64,7 @@ _LEAVES_MAX: Final = 100_000  # leaves of ledger roots that are remembered: abou
 
 
 class _Open(NamedTuple):
-    """Why there is no final verdict: of which log what is lacking, or held otherwise."""
+    """The attested head that prevents a final verdict: it is missing here, or differs."""
 
     log: PublicKey
     size: int
@@ -146,7 +146,7 @@ class CheckpointComparison:
     # -- verdicts ---------------------------------------------------------------------------------
 
     def judge(self, view: Reader, ledger: Ledger, root: bytes, state: State) -> _Judged:
-        """What a checkpoint's root and state are, held against what is held here."""
+        """The verdict on a checkpoint's root and state, compared with this ledger."""
         lacks: tuple[int, _Open] | None = None
         parts: _Open | None = None
         leaves: list[bytes] = []
@@ -183,7 +183,7 @@ class CheckpointComparison:
         return made
 
     def _reconsider(self, db: Connection, view: Reader, ledger: Ledger, most: int) -> int:
-        """Judge again those for which what was lacking has come; returns how many."""
+        """Judge again the checkpoints whose missing entries have arrived; returns how many."""
         ready: dict[PublicKey, list[int]] = {}
         count = 0
         for node, seq in _ready(db, view):
@@ -296,13 +296,13 @@ def _reads(view: Reader, log: LogState, after: int, most: int) -> list[_Read]:
 
 
 def _parsed(body: bytes | None) -> Checkpoint | None:
-    with suppress(FormatError):  # what is wrong with it, the chain has said
+    with suppress(FormatError):  # the chain has reported the fault
         return None if body is None else parse_checkpoint(body)
     return None
 
 
 def _ready(db: Connection, view: Reader) -> Iterator[tuple[PublicKey, int]]:
-    """(node, seq) of the checkpoints for which what was lacking is held now, or another branch in place of one."""
+    """Yield (node, seq) of the checkpoints whose missing entries or branch have arrived."""
     for (key,) in db.execute("SELECT DISTINCT log FROM checkpoints WHERE log IS NOT NULL").fetchall():
         log = log_of(view, key)
         if log is None:

@@ -1,4 +1,4 @@
-"""The SQLite file that the index is kept in: its connections, and what can be wrong with it."""
+"""Connections to the index's SQLite file, and their errors."""
 
 import os
 import sqlite3
@@ -36,9 +36,9 @@ class IndexFile:
 
     @contextmanager
     def connection(self) -> Iterator[sqlite3.Connection]:
-        """A connection for one call, left open for the next one. Raises StorageError for what SQLite finds wrong.
+        """Borrow a connection for one call. SQLite's errors become StorageError.
 
-        To open one costs 0.3 ms; to close the last one writes all that is in the log beside the file into the file.
+        Connections are reused: opening costs 0.3 ms, and closing the last one copies the write-ahead log into the file.
         """
         try:
             file = self._file()
@@ -81,7 +81,7 @@ class IndexFile:
     def _still(self) -> sqlite3.Connection:
         """A connection that only reads, where the disk has no room for files beside the index, or takes none."""
         log = self._path.with_name(self._path.name + "-wal")
-        if log.exists() and log.stat().st_size:  # what is in there is read with a lock that needs no file
+        if log.exists() and log.stat().st_size:  # read the log under a lock that needs no file
             db = sqlite3.connect(self._path, timeout=10, isolation_level=None, factory=_Still)
             db.execute("PRAGMA locking_mode = EXCLUSIVE")
             return db
@@ -90,7 +90,7 @@ class IndexFile:
         )
 
     def _file(self) -> "_File":
-        """Which file stands there: its number is no other's while a connection to it is open. None: there is none."""
+        """The file's device and inode, which stay unique while a connection is open; None if it is missing."""
         try:
             found = self._path.stat()
         except OSError:
@@ -99,7 +99,7 @@ class IndexFile:
 
 
 class _Still(sqlite3.Connection):
-    """For one call: the next may find room."""
+    """A connection for one call only: by the next call the disk may have room."""
 
 
 _NO_FILES_BESIDE: Final = (sqlite3.SQLITE_IOERR, sqlite3.SQLITE_CANTOPEN, sqlite3.SQLITE_READONLY, sqlite3.SQLITE_FULL)
@@ -113,7 +113,7 @@ def _is_full(path: Path) -> bool:
 
 
 def problem(path: Path, error: sqlite3.Error) -> StorageError:
-    """What SQLite found wrong, and what to do. Only IndexDamagedError says that the file has to be made anew."""
+    """Turn an SQLite error into ours, with advice. Only IndexDamagedError means that a rebuild is needed."""
     code = getattr(error, "sqlite_errorcode", 0)
     if code & 0xFF in _NO_FILES_BESIDE and _is_full(path):
         code = sqlite3.SQLITE_FULL

@@ -20,7 +20,7 @@ class Doc(NamedTuple):
     counts: int
 
     def document(self, ledger: Ledger) -> Document:
-        """The record as it stands. Raises FormatError."""
+        """The record's current state. Raises FormatError."""
         return Document.from_bytes(self.state) if self.state else created(ledger, self.entry)
 
 

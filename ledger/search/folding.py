@@ -1,4 +1,4 @@
-"""Folding words so that they meet: case, apostrophes, and Uzbek in Latin and Cyrillic letters.
+"""Folds spellings to one form: case, apostrophes, and Uzbek in Latin and Cyrillic letters.
 
 `fold("Қашқадарё")` and `fold("Qashqadaryo")` are equal. The rules are those of the Uzbek alphabets; Russian words
 fold by the same letters, so a Russian name finds itself however it is typed, but not its Uzbek form.
@@ -38,7 +38,7 @@ _Found = TypeVar("_Found")
 
 
 class Remembered(dict[_Word, _Found], Generic[_Word, _Found]):
-    """What `find` says of words, since they come again: of the short ones, and emptied when there are `most`."""
+    """A cache of the results of `find` for short words. It is emptied when it reaches `most`."""
 
     def __init__(self, find: Callable[[_Word], _Found], most: int) -> None:
         super().__init__()
@@ -62,7 +62,7 @@ def words_of(text: str) -> list[str]:
 def fold(text: str) -> str:
     """`text` as it is compared: lower-case Latin letters, digits and spaces as they came. Cost: O(len).
 
-    `fold(fold(x)) == fold(x)`, and texts with a space between fold to what they fold to, with a space between.
+    `fold(fold(x)) == fold(x)`, and `fold(a + " " + b) == fold(a) + " " + fold(b)`.
     """
     if text.isascii():
         return text.lower().replace("'", "").replace("`", "")
@@ -71,7 +71,7 @@ def fold(text: str) -> str:
 
 def _fold_word(text: str) -> str:
     folded = _folded(text)
-    for _ in range(_PASSES_MAX):  # letters of other scripts may join anew once what stood between them is left out
+    for _ in range(_PASSES_MAX):  # removing a character can make its neighbours combine
         if folded.isascii() or (again := _folded(folded)) == folded:
             break
         folded = again

@@ -1,4 +1,4 @@
-"""Which of some records are marked (SPEC.md 4.11), by what the search index and the ledger hold of them."""
+"""Finds which records are marked (SPEC.md 4.11), using the search index and the ledger."""
 
 from collections.abc import Collection, Iterable, Mapping
 from types import MappingProxyType
@@ -19,10 +19,10 @@ _LATE_MAX: Final = 5000  # entries that are looked through beside the index: 10 
 def record_marks(
     ledger: Ledger, search: Index, records: Iterable[bytes], first: Mapping[bytes, str] = MappingProxyType({})
 ) -> dict[bytes, str]:
-    """The marks of records by their ids; what one said at first where it does not count, or is not indexed yet.
+    """The marks of records, by id. A record that does not count or is not indexed yet has its original mark.
 
-    first: of those that were read just now, what they said. Cost: a look-up in the index each. Empty for those that
-    are not here, or cannot be read.
+    first: the original marks of records that were just read.
+    A missing or unreadable record gets "". Cost: one index lookup each.
     """
     marks = dict.fromkeys(records, "")
     found = {**first, **{record: document_mark(document) for record, document in search.changed(marks)}}
@@ -31,10 +31,10 @@ def record_marks(
 
 
 def late_marks(ledger: Ledger, search: Index, records: Collection[bytes]) -> dict[bytes, str]:
-    """Of these records those that are marked by steps which the index has not taken yet, and their marks.
+    """The marks that these records get from steps that are not indexed yet.
 
-    A step counts here whoever wrote it: for a moment too much is hidden, never too little. Where the index is far
-    behind all are UNKNOWN. Cost: a look at the index; 2 us for each entry that it lacks.
+    A step by any author counts here, so for a moment too much may be hidden, but never too little. If the index is far
+    behind, all marks are UNKNOWN. Cost: one index lookup, and 2 us for each entry that is not indexed.
     """
     if not records:
         return {}

@@ -1,6 +1,6 @@
-"""Dates and times as people write them, and what stretch of time each of them names.
+"""Parses dates and times as people write them into spans of time.
 
-Whatever a time is shown as can be given back: `since:`, `until:`, `--since` and `as-of` read it here.
+Any time that hamkor shows can be typed back: `since:`, `until:`, `--since` and `as-of` parse it here.
 """
 
 import re
@@ -33,8 +33,8 @@ _AGO: Final = {"d": 86_400_000, "h": 3_600_000}
 def span(name: str, text: str, now_ms: int) -> tuple[int, int]:
     """(first ms, ms after the last) of a year, month, day, minute or second, or of now less so many days or hours.
 
-    An hour alone is the last time it was so. name: what the time was given for. Raises UsageError on what is no time,
-    or may be several.
+    A time of day alone means its latest occurrence. name: the option, for the error message. Raises UsageError if the
+    text is not a time, or is ambiguous.
     """
     given = " ".join(text.split())
     try:
@@ -80,7 +80,7 @@ def _stretch(text: str, now_ms: int) -> tuple[datetime, datetime] | None:
 
 
 def moments(text: str) -> list[str]:
-    """The times, or days where no hour is said, that a date as written may stand for; none where it is no date.
+    """Every time that a written date may mean, or every day if it has no hour; empty if it is not a date.
 
     >>> moments("01.02.2026 10:00"), moments("14 mart 2026"), moments("01/02/2026")
     (['2026-02-01T10:00:00+05:00'], ['2026-03-14'], ['2026-02-01', '2026-01-02'])

@@ -68,9 +68,9 @@ def entry_at(ledger: Ledger, entry_id: bytes) -> Entry | None:
 
 
 def undisputed(ledger: Ledger, entry: Entry, sizes: dict[PublicKey, int]) -> bool:
-    """Whether an entry counts, as the store has it: `ledger.heads` may be behind what has arrived.
+    """Whether an entry counts according to the store, which may be ahead of `ledger.heads`.
 
-    sizes: of the logs already asked for; kept by the caller for as long as it looks at one moment.
+    sizes: a cache of log sizes, which the caller keeps for the length of one query.
     """
     if entry.key not in sizes:
         log = ledger.log(entry.key)

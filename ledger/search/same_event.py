@@ -1,4 +1,4 @@
-"""Which reports are of one event (SPEC.md 4.9), by the links that agencies set."""
+"""Groups reports of the same event (SPEC.md 4.9), by the links that agencies set."""
 
 import sqlite3
 from collections.abc import Container, Iterable
@@ -24,7 +24,7 @@ def _groups(pairs: Iterable[tuple[bytes, bytes]]) -> list[frozenset[bytes]]:
 
 
 def counted_record(group: Iterable[bytes], own: Container[bytes]) -> bytes:
-    """The record that stands for an event in statistics. own: those by their counting agency."""
+    """The record that represents an event in statistics. own: those by their counting agency."""
     return min(group, key=lambda record: (record not in own, record))
 
 

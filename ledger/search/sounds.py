@@ -1,6 +1,6 @@
-"""How a name sounds, roughly: one key for what writers of Uzbek, Russian and passport Latin write in different ways.
+"""A rough phonetic key for names, the same for Uzbek, Russian and passport Latin spellings.
 
-`fold` has brought the alphabets together; here go the letters that writers choose differently:
+`fold` has already unified the alphabets. This merges the letters that writers choose differently:
 
 | written                           | key                                      |
 |-----------------------------------|------------------------------------------|

@@ -1,6 +1,6 @@
-"""Asking the index in SQLite: words, selectors, places, counts. `projection.py` writes it.
+"""Queries the index in SQLite: words, selectors, places, counts. `projection.py` writes it.
 
-What each method gives, `index.py` says.
+`index.py` documents the methods.
 """
 
 import sqlite3
@@ -240,7 +240,7 @@ class Search(CheckpointTables):
             return self.read_terms(db)
 
     def read_terms(self, db: sqlite3.Connection) -> Terms:
-        """The same, with a connection at hand. What marked records say of it nobody is told."""
+        """Read the agencies' review terms. Marked `retention` records are skipped, so that they stay hidden."""
         sql = (  # CROSS: in this order; SQLite would go through all records
             "SELECT agency, t.type, months, closed_days FROM terms t CROSS JOIN docs d ON arrival = doc"
             " JOIN authors ON number = author WHERE counts AND retracted = 0 AND marked_ms = 0 ORDER BY at_ms, record"
@@ -275,7 +275,7 @@ class Search(CheckpointTables):
             return int(db.execute(sql, (*values, agency, agency)).fetchone()[0])
 
     def _closed(self, now_ms: int) -> Condition:
-        """A condition that leaves out what is closed; an empty one where nothing can be."""
+        """An SQL condition that excludes closed records; empty if none can be closed."""
         condition, values = self.terms().are_due(now_ms, closed=True)
         with self.connection() as db:
             some = db.execute("SELECT 1 FROM docs WHERE review_ms BETWEEN ? AND ? LIMIT 1", values[:2]).fetchone()

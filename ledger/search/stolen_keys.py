@@ -1,4 +1,4 @@
-"""What follows from a stolen key: what it signed, and what records would say if part of that did not count."""
+"""The effects of a stolen key: what it signed, and how records would change if part of that became void."""
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
@@ -43,7 +43,7 @@ def entries_of(ledger: Ledger, moved: Moved) -> Iterator[Entry]:
 def changed_records(ledger: Ledger, search: Index, lost: Iterable[Entry]) -> tuple[list[Change], bool]:
     """The records that would change if the entries `lost` did not count; and whether there are more than these.
 
-    What the lost entries are is read from the ledger, and which steps a record has from the index. Cost: O(steps) of
+    Reads the lost entries from the ledger, and each record's steps from the index. Cost: O(steps) of
     each record that they touch.
     """
     created: dict[EntryId, str] = {}

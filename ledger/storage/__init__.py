@@ -1,4 +1,4 @@
-"""The window through which the ledger sees a disk: a few sorted tables and transactions, nothing more.
+"""The ledger's interface to a disk: a few sorted tables and transactions, nothing more.
 
 `ledger/storage/lmdb_store.py` is the real one; the simulator has one in memory that loses what was not committed. Both
 pass the suite in `tests/storage_suite.py`. One writer at a time; a reader sees the state at its start.
@@ -15,14 +15,14 @@ KEY_BYTES_MAX: Final = 511  # LMDB's own bound
 class Reader(Protocol):
     """A consistent view. Valid until its context ends; values are copies.
 
-    Where a stretch of a table is damaged on disk, reading it raises DamagedError, which says where it can be read on.
+    Reading a damaged stretch of a table raises DamagedError, which says where to continue.
     """
 
     def get(self, table: str, key: bytes) -> bytes | None:
         """The value under `key`, or None."""
 
     def get_many(self, table: str, keys: Sequence[bytes]) -> dict[bytes, bytes]:
-        """What is under those of the keys that are there. Cost: half of that of `get` for each."""
+        """The values of those keys that exist. Cost: half that of `get` for each."""
 
     def count_max(self, table: str) -> int:
         """How many pairs a table has at the most. O(1)."""
@@ -66,7 +66,7 @@ class Storage(Protocol):
         """Have room for a coming transaction of about that many bytes, as far as the disk allows."""
 
     def scrub(self) -> bool:
-        """Leave nothing on the disk of what was deleted or replaced. False: somebody reads here; try again later.
+        """Wipe deleted and replaced data from the disk. False: a reader is active; try again later.
 
         Never within a transaction. Raises StorageError.
         """

@@ -1,8 +1,8 @@
-"""A packed table whose few new pairs are gathered in a plain one first, until there are many (SPEC.md 9).
+"""A packed table with a small plain table as its write buffer (SPEC.md 9).
 
-A pair that comes alone would have its block unpacked, packed and written anew, and so would the next one. Here it goes
-into a small table as it is, with a checksum; when that is full, or pairs come that are many or large, all of them go
-into blocks in order. A key lies in one of the two or in both: then the small table's value counts.
+Without the buffer, each single pair would make its block be unpacked, packed and rewritten. Here it goes into the small
+table unpacked, with a checksum. When that is full, or many or large pairs arrive, all of them move into blocks in
+order. If a key is in both tables, the small table's value counts.
 """
 
 from collections.abc import Callable, Iterable, Iterator
@@ -38,7 +38,7 @@ class GatheredReader:
             raise self._exact(error) from None
 
     def get_many(self, keys: Iterable[bytes]) -> dict[bytes, bytes]:
-        """What is under those of the keys that are there."""
+        """The values of those keys that exist."""
         return {key: value for key in keys if (value := self.get(key)) is not None}
 
     def count_max(self) -> int:
@@ -116,7 +116,7 @@ class GatheredWriter(GatheredReader):
         self._changes = 0
 
     def scan(self, start: bytes = b"", stop: bytes | None = None) -> Iterator[Pair]:
-        """Pairs with start <= key < stop. What is changed meanwhile beyond the last pair given is seen."""
+        """Pairs with start <= key < stop. The scan sees changes made ahead of it."""
         return seeing_changes(lambda at: super(GatheredWriter, self).scan(at, stop), lambda: self._changes, start)
 
     def put_many(self, pairs: Iterable[Pair]) -> None:

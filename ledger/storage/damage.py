@@ -1,8 +1,8 @@
-"""What of a store cannot be read, and how readers go on all the same.
+"""Lets readers skip the damaged parts of a store.
 
-Rows are kept in blocks (SPEC.md 9), and a block of which one bit is not as it was written cannot be read at all. So
-what is lost is a stretch of one log: from the key of the block to that of the next one. Keys stand outside the blocks,
-so it is known which entries are lost, and where reading goes on. An audit names them; a node serves all others.
+Rows are kept in blocks (SPEC.md 9), and one wrong bit makes a whole block unreadable. The loss is a stretch of one log,
+from the block's key to the next block's. Keys are stored outside the blocks, so it is known which entries are lost and
+where to continue. An audit names the lost entries; a node serves all others.
 """
 
 from bisect import bisect_right
@@ -60,7 +60,7 @@ class Undamaged:
         return self.plain.before(table, key)
 
     def has_lost(self, place: bytes) -> bool:
-        """Whether a key of table rows lies where that is damaged."""
+        """Whether a key of table `rows` is in a damaged stretch."""
         at = bisect_right(self.lost, place, key=lambda stretch: stretch[0])
         beyond = self.lost[at - 1][1] if at else b""
         return beyond is None or place < beyond

@@ -1,6 +1,6 @@
-"""Whether all of a store can be read. LMDB ends a process that meets half a page, so this is tried in one of its own.
+"""Checks that a whole store can be read. It runs as its own process, because a torn page crashes LMDB.
 
-python -m ledger.storage.read_check STORE     ends with 0 where it can
+python -m ledger.storage.read_check STORE     exits with 0 if it is readable
 """
 
 import sys

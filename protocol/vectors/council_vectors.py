@@ -20,14 +20,14 @@ class CouncilTown(Script):
 
     def __init__(self, *names: str, threshold: int = 2) -> None:
         super().__init__()
-        self.seen: list[EntryId] = []  # what those who act from now on have seen
+        self.seen: list[EntryId] = []  # the refs for later acts
         for name in names:
             self.pass_(Admit(Agency(name, f"Agency {name.upper()}", signer(name).public)), "mia", "scc")
         if threshold != 2:
             self.pass_(Threshold(threshold), "mia", "scc")
 
     def pass_(self, change: Change, *voters: str) -> list[EntryId]:
-        """Decide, having seen all that was passed so before."""
+        """Pass a change, naming the previous one in its refs."""
         said = self.decide(change, *voters, refs=self.seen[-1:])
         self.seen += said
         return said
@@ -52,7 +52,7 @@ class CouncilTown(Script):
 
 
 def _disowned() -> Iterator[Case]:
-    """Who said yes beside a stolen key, and later that it was stolen."""
+    """Cases in which agencies vote with a key and later declare it stolen."""
     one = CouncilTown("sss")
     one.staff("sss", "officer two", "sss")
     removal = one.propose("ncdc", Remove("sss", ()))
@@ -174,7 +174,7 @@ def _rekeyed() -> Iterator[Case]:
 
 
 def _consents() -> Iterator[Case]:
-    """Whose officer a key is that several agencies certify."""
+    """Cases in which several agencies certify one key."""
     for consenting, said in ((True, "with its consent"), (False, "without")):
         for rank in ("node", "admin"):
             if rank == "admin" and not consenting:

@@ -1,6 +1,6 @@
 """Records and what was done to them, as bundles, and what the records say then (SPEC.md 4.8), for `document.json`.
 
-What is expected is written down here by hand, slot by slot; no code decides it.
+The expected values are written out here, slot by slot; no code computes them.
 """
 
 from collections.abc import Iterator, Sequence

@@ -24,7 +24,7 @@ class ErasedTown(Town):
             self.acts.append(self.act("scc", Certify(key, rank, who, "scc", "", ("coordinator",))))
 
     def erase(self, who: str, *texts: EntryId, ground: str | None = "court") -> Entry:
-        """Somebody's word that texts are to go."""
+        """Write an erasure of these texts."""
         return self.write(who, "erasure", encode_erasure(Erasure(tuple(sorted(texts)), ground, "as ordered")))
 
     def gone(self, first: Entry, *others: Entry, withheld: Sequence[Entry] = ()) -> Proof:

@@ -1,6 +1,6 @@
 """Whole small ledgers as bundles, and what counts in each: the cases of SPEC.md 4.4.5 and more, for `ledger.json`.
 
-What is expected is written down here by hand, log by log; no code decides it.
+The expected values are written out here, log by log; no code computes them.
 """
 
 from collections.abc import Iterator, Sequence
@@ -260,7 +260,7 @@ def _forks() -> Iterator[Case]:
 
 
 def _units() -> Iterator[Case]:
-    """Units: what they are called, and whose word counts for them."""
+    """Cases on the titles of units, and on who may speak for them."""
     one = Script()
     one.act("mia", Unit("mia-hq", "Headquarters", ("UZ-TK",)))
     one.act("scc", Unit("mia-hq", "Disbanded", ()))

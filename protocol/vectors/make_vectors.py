@@ -505,7 +505,7 @@ def messages() -> tuple[str, list[Case], list[Case]]:
     refused = []
     for name, (value, why) in values.items():
         case = bad(name, encode(value), why)
-        if len(encode(value)) > 1 << 16:  # one byte over and over: said, not written out
+        if len(encode(value)) > 1 << 16:  # one repeated byte: described, not written out
             case["hex"] = ""
             case["build"] = 'canonical bytes of ["frame", 0, 1,048,577 zero bytes]'
         refused.append(case)

@@ -38,14 +38,14 @@ class ProofScript(Script):
         return log[-1][0]
 
     def heads(self) -> list[Attested]:
-        """What a checkpoint written now attests."""
+        """The heads that a checkpoint written now attests."""
         return sorted(Attested(signer(who).public, len(log), log[-1][0].id) for who, log in self.entries.items())
 
     def attest(
         self, node: str, root: bytes | None = None, *, by: str | None = None, kind: str = "checkpoint",
         space: bytes | None = None,
     ) -> Entry:  # fmt: skip
-        """A checkpoint of what is there now. by: whose key signs the note."""
+        """Write a checkpoint of the current state. by: whose key signs the note."""
         sizes = {who: len(log) for who, log in self.entries.items()}
         found = tree_root(self.leaf(who, size) for who, size in self.in_order(sizes)) if root is None else root
         [body] = draft(signer(by or node), NETWORK, found, self.heads(), None)
@@ -93,7 +93,7 @@ class ProofScript(Script):
 
 
 def item(entry: Entry, rest: Sequence[Entry] = ()) -> Item:
-    """An entry as it stands in a proof."""
+    """An entry as a proof item."""
     return Item(entry.header, entry.signature, entry.body, tuple((one.header, one.signature) for one in rest))
 
 
@@ -117,7 +117,7 @@ class Town(ProofScript):
         return self.attest("mia node"), self.attest("scc node")
 
     def sound(self, *more: EntryId) -> Proof:
-        """Of the record, attested by both."""
+        """A sound proof of the record, attested by both nodes."""
         return self.proof([*self.acts, *more], [self.record], *self.both())
 
 

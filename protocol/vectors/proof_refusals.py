@@ -1,4 +1,4 @@
-"""Proofs that are refused, for `proof.json`: sound but for what each name says, so that its own check fails first."""
+"""Refused proofs for `proof.json`. Each has only the fault in its name, so that this check fails first."""
 
 from base64 import b64encode
 from collections.abc import Callable, Sequence

@@ -1,4 +1,4 @@
-"""Proofs that are read, for `proof.json`. What each comes to is written down here by hand; no code decides it."""
+"""Accepted proofs for `proof.json`. The expected verdicts are written out here; no code computes them."""
 
 from dataclasses import replace
 

@@ -17,7 +17,7 @@ READ_MS: Final = 1_800_000_000_000
 def signed_reading(read: Consultation, *beside: Sequence[EntryId]) -> tuple[bytes, Reading]:
     """SPEC.md 4.11: what the reader signs of a consultation in the log of mia's node, and their signature.
 
-    beside: what else was read at once; the consultation stands before it.
+    beside: the other consultations of the batch, which follow this one.
     """
     together = [read.records, *beside]
     salts = [filler(f"salt {at}")[:16] for at in range(len(together))]

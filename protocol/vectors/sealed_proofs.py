@@ -1,4 +1,4 @@
-"""Proofs of what was sealed, for `proof.json` (SPEC.md 8.6, check 8): good ones, and one for each way to be none."""
+"""Proofs of sealed entries, for `proof.json` (SPEC.md 8.6, check 8): valid ones, and one for each fault."""
 
 from collections.abc import Sequence
 from dataclasses import replace
@@ -60,7 +60,7 @@ class SealedTown(Town):
 
 
 def padded(text: bytes) -> bytes:
-    """As it is sealed."""
+    """The text padded for sealing."""
     return (text + b"\x80").ljust(padded_size(len(text) + 1), b"\x00")
 
 
