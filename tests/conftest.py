@@ -7,6 +7,7 @@ import os
 import re
 import time
 from collections.abc import Generator
+from importlib.util import find_spec
 from tempfile import TemporaryDirectory
 
 import pytest
@@ -24,6 +25,7 @@ os.environ.pop("HAMKOR_KEY", None)
 os.environ.pop("COLUMNS", None)  # xdist says 80 in its workers, though nothing here writes to a terminal
 settings.register_profile("default", deadline=None, suppress_health_check=[HealthCheck.too_slow], print_blob=True)
 settings.load_profile("default")
+collect_ignore_glob = [] if find_spec("fastecdsa") else ["live/test_transport*.py"]  # they import all of libp2p
 
 
 @pytest.fixture(autouse=True)

@@ -25,6 +25,7 @@ def released_program(folder: Path) -> Path:
 
     To run it: this Python, `-m node.cli`, with that folder as working directory or alone on PYTHONPATH.
     """
+    pytest.importorskip("fastecdsa", reason="released programs need fastecdsa, which is installed on x86-64 only")
     program = folder / f"released-{RELEASED}"
     if program.exists():
         return program
