@@ -13,6 +13,7 @@ import json
 import os
 import stat
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import dataclass
 from hashlib import sha256
 from pathlib import Path
@@ -26,6 +27,7 @@ from keys.entropy import Entropy, system_entropy
 from keys.errors import KeyFileError, MarkError
 from keys.files import create_file, has_modes
 from keys.mark import Mark, mark_path
+from keys.passphrases import canonical, spellings
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
 
 MAGIC: Final = b"hamkor key 1\n"
@@ -69,7 +71,7 @@ def create_key_file(
     """Write a new key file, mode 0600, and its mark beside it. Raises KeyFileError when `path` exists."""
     if path.exists():
         raise KeyFileError("{path} exists already; a key file is never overwritten", path=path)
-    raw = encode_key_file(key, passphrase, owner, cost, entropy)
+    raw = encode_key_file(key, canonical(passphrase), owner, cost, entropy)
     try:
         Mark.create(mark_path(path), key.public)
     except MarkError as error:
@@ -104,14 +106,9 @@ def load_key_file(path: Path, passphrase: bytes) -> tuple[SigningKey, KeyOwner]:
     """The key in a file, and whose it is. Raises KeyFileError: damaged, wrong passphrase, open to others."""
     fields, owner = _read(path)
     cost, salt = _cost(fields, path)
-    sealed = _hex(fields.get("sealed"), path)
-    box = SecretBox(argon2id.kdf(SecretBox.KEY_SIZE, passphrase, salt, cost.ops, cost.mem_bytes))
-    try:
-        opened = box.decrypt(sealed)
-    except (CryptoError, ValueError):
-        raise KeyFileError(
-            "wrong passphrase for {path} (key of {name}); try again", path=path, name=owner.name
-        ) from None
+    opened = _unseal(_hex(fields.get("sealed"), path), passphrase, salt, cost)
+    if opened is None:
+        raise KeyFileError("wrong passphrase for {path} (key of {name}); try again", path=path, name=owner.name)
     clear = {name: value for name, value in fields.items() if name != "sealed"}
     if len(opened) != SEED_BYTES + 32 or opened[SEED_BYTES:] != _digest(clear):
         raise KeyFileError("{path} was altered: what it says of its owner is not what was sealed", path=path)
@@ -119,6 +116,15 @@ def load_key_file(path: Path, passphrase: bytes) -> tuple[SigningKey, KeyOwner]:
     if key.public != owner.public:
         raise KeyFileError("{path} was altered: it holds another key than it says", path=path)
     return key, owner
+
+
+def _unseal(sealed: bytes, passphrase: bytes, salt: bytes, cost: KdfCost) -> bytes | None:
+    """What was sealed; None where no spelling of the passphrase opens it."""
+    for spelling in spellings(passphrase):
+        box = SecretBox(argon2id.kdf(SecretBox.KEY_SIZE, spelling, salt, cost.ops, cost.mem_bytes))
+        with suppress(CryptoError, ValueError):
+            return box.decrypt(sealed)
+    return None
 
 
 def read_owner(path: Path) -> KeyOwner:

@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Final
 
 _ROOT: Final = Path("/")
+_ONLY_CHECKED: Final = ("CRYPT-INTEGRITY-", "CRYPT-VERITY-", "CRYPT-SUBDEV-")  # by cryptsetup, and not encrypted
 
 
 def is_swapped(root: Path = _ROOT) -> bool:
@@ -22,17 +23,20 @@ def _is_closed(root: Path, place: str) -> bool:
     with suppress(OSError):
         found = (root / place.lstrip("/")).stat()
         number = found.st_rdev or found.st_dev  # of a file the disk that it is on
-        return _is_encrypted((root / f"sys/dev/block/{major(number)}:{minor(number)}").resolve(strict=True))
+        return _is_encrypted(root, (root / f"sys/dev/block/{major(number)}:{minor(number)}").resolve(strict=True))
     return False
 
 
-def _is_encrypted(device: Path) -> bool:
+def _is_encrypted(root: Path, device: Path) -> bool:
     """Whether a block device is in memory, or encrypted, or all those are on which it lies."""
-    with suppress(OSError):
-        if (device / "dm/uuid").read_text().startswith("CRYPT-"):
-            return True
+    name = _attribute(device / "dm/uuid")
+    if name.startswith("CRYPT-") and not name.startswith(_ONLY_CHECKED):
+        return True
+    if device.name.startswith("zram"):  # with a backing device it writes idle pages out to that
+        backing = _attribute(device / "backing_dev")
+        return backing in ("", "none") or _is_closed(root, backing)
     below = [*(device / "slaves").glob("*")]
-    return device.name.startswith("zram") or (bool(below) and all(_is_encrypted(one.resolve()) for one in below))
+    return bool(below) and all(_is_encrypted(root, one.resolve()) for one in below)
 
 
 def _is_spared(root: Path) -> bool:
@@ -41,12 +45,12 @@ def _is_spared(root: Path) -> bool:
         for line in (root / "proc/self/cgroup").read_text().splitlines():
             number, _, path = line.split(":", 2)
             folder = root / "sys/fs/cgroup" / path.lstrip("/")
-            if number == "0" and any(_is_zero(one / "memory.swap.max") for one in (folder, *folder.parents)):
+            if number == "0" and any(_attribute(one / "memory.swap.max") == "0" for one in (folder, *folder.parents)):
                 return True
     return False
 
 
-def _is_zero(limit: Path) -> bool:
+def _attribute(path: Path) -> str:
     with suppress(OSError):
-        return limit.read_text().strip() == "0"
-    return False
+        return path.read_text().strip()
+    return ""

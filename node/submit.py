@@ -9,12 +9,12 @@ from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, cast
 
 from keys.entropy import Entropy
-from keys.errors import AdmissionError, FormatError, LocalError, StorageError
+from keys.errors import AdmissionError, FormatError, LocalError, MarkError, StorageError
 from keys.mark import Mark
-from keys.signing import PublicKey, SigningKey
+from keys.signing import PublicKey, SigningKey, verify
 from protocol.body import SALT_BYTES, with_acts, with_salt
 from protocol.codec import Value, decode, pack
-from protocol.entry import EntryId, NetworkId, Place
+from protocol.entry import EntryId, NetworkId, Place, open_row, signed_bytes
 from protocol.frame import Draft, Run, sign_run
 from protocol.limits import BODY_BYTES_MAX, FRAME_BYTES_MAX, FRAME_BYTES_TARGET, FRAME_ENTRIES_MAX, REFS_MAX
 
@@ -109,6 +109,18 @@ def pending_runs(mark: Mark) -> list[Run]:
         if isinstance(value, dict):
             found.append(read_run(value))
     return found
+
+
+def refuse_other_network(mark: Mark, network_id: NetworkId) -> None:
+    """Raise MarkError where the key signed last for another network. The mark names none, but a signature does."""
+    for run in pending_runs(mark)[:1]:
+        entry = open_row(run.rows[0], run.place)
+        if not verify(entry.key, signed_bytes(network_id, entry.header), entry.signature):
+            raise MarkError(
+                "key {public} has signed in another network, such as an exercise or an earlier founding. Nothing was "
+                "signed. A key serves one network: check --home and --key, or make a key for this network",
+                public=mark.public.hex()[:12],
+            )
 
 
 def submit_answer(outcome: "Outcome") -> dict[str, Value]:

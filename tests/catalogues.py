@@ -15,7 +15,6 @@ from babel.messages.mofile import write_mo
 from babel.messages.pofile import read_po, write_po
 
 from keys import errors
-from keys.mark import ADVICE
 
 ROOT = Path(__file__).parents[1]
 FOLDER = ROOT / "node" / "locale"
@@ -53,7 +52,6 @@ def extracted() -> Catalog:
     for path in sorted((ROOT / "protocol" / "types").glob("*.json")):
         for description in descriptions(json.loads(path.read_text("utf-8"))):
             catalogue.add(description)
-    catalogue.add(ADVICE)
     return catalogue
 
 

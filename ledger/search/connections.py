@@ -124,6 +124,8 @@ def problem(path: Path, error: sqlite3.Error) -> StorageError:
             return StorageError(
                 "the disk is full, so the search index {path} cannot follow: make room on it", path=path
             )
+        case sqlite3.SQLITE_READONLY | sqlite3.SQLITE_CANTOPEN if not path.parent.exists():
+            return StorageError("the home {path} was renamed or removed: restart the node", path=path.parent)
         case sqlite3.SQLITE_READONLY | sqlite3.SQLITE_CANTOPEN | sqlite3.SQLITE_PERM | sqlite3.SQLITE_AUTH:
             return StorageError(
                 "the search index {path} cannot be written: it and its folder must belong to the user that the "

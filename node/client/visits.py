@@ -8,17 +8,17 @@ A length of 0 is the answer to whoever does not know the secret.
 """
 
 import socket
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager, suppress
-from ipaddress import ip_address
+from contextlib import ExitStack, contextmanager, suppress
 from threading import Event
 from typing import Final
 
 from keys.errors import BusyError, LocalError, UsageError
+from node.addresses import PORT as PORT
+from node.addresses import address_of as address_of
 from protocol.visit import ANSWER_BYTES_MAX, PROTOCOL, QUESTION_BYTES_MAX
 
-PORT: Final = 4090
 _CONNECT_S: Final = 10.0
 _ANSWER_S: Final = 60.0
 _STRANGER_S: Final = 5.0
@@ -42,15 +42,6 @@ def split_address(text: str) -> tuple[str, int]:
     if not host or not port.isascii() or not port.isdigit() or not 0 < int(port[:6]) < 1 << 16:
         raise UsageError("{address} is no address of a node; one looks like 192.0.2.7 or 192.0.2.7:4091", address=text)
     return host, int(port)
-
-
-def address_of(host: str, port: int) -> str:
-    """The address of a node as its settings have it, without its id."""
-    try:
-        kind = f"ip{ip_address(host).version}"
-    except ValueError:
-        kind = "dns"
-    return f"/{kind}/{host}/tcp/{port}"
 
 
 class Visited:
@@ -86,33 +77,41 @@ def visit(host: str, port: int, question: bytes) -> Visited:
 
 
 @contextmanager
-def hosting(port: int, answer: Callable[[bytes, str], bytes]) -> Iterator[int]:
+def hosting(port: int, answer: Callable[[bytes, str], bytes], hosts: Sequence[str] = ("",)) -> Iterator[int]:
     """Answer visitors beside what the block does; gives the port. answer: is given a question and whence it came.
 
-    Raises BusyError where another process has the port.
+    hosts: the addresses to listen on; by default every IPv4 interface. Raises BusyError where one cannot be had.
     """
+    over = Event()
+
+    def serve(listener: socket.socket) -> None:
+        listener.settimeout(_LOOK_S)
+        while not over.is_set():
+            with suppress(TimeoutError, ConnectionError):
+                stream, come_from = listener.accept()
+                visitors.submit(_serve, stream, str(come_from[0]), answer)
+
+    with ExitStack() as opened, ThreadPoolExecutor(_AT_ONCE) as visitors, ThreadPoolExecutor(len(hosts)) as doors:
+        listeners = []
+        for host in hosts:
+            listeners.append(opened.enter_context(_listen(host, port)))
+            port = int(listeners[0].getsockname()[1])
+        served = [doors.submit(serve, listener) for listener in listeners]
+        try:
+            yield port
+        finally:
+            over.set()
+            for door in served:
+                door.result()
+
+
+def _listen(host: str, port: int) -> socket.socket:
     try:
-        listener = socket.create_server(("", port))
+        return socket.create_server((host, port), family=socket.AF_INET6 if ":" in host else socket.AF_INET)
     except OSError as error:
         raise BusyError(
             "port {port} cannot be listened on: {strerror}; choose another", port=port, strerror=error
         ) from None
-    over = Event()
-    listener.settimeout(_LOOK_S)
-
-    def serve() -> None:
-        while not over.is_set():
-            with suppress(TimeoutError):
-                stream, come_from = listener.accept()
-                visitors.submit(_serve, stream, str(come_from[0]), answer)
-
-    with listener, ThreadPoolExecutor(_AT_ONCE) as visitors, ThreadPoolExecutor(1) as door:
-        served = door.submit(serve)
-        try:
-            yield int(listener.getsockname()[1])
-        finally:
-            over.set()
-            served.result()
 
 
 def _serve(stream: socket.socket, come_from: str, answer: Callable[[bytes, str], bytes]) -> None:

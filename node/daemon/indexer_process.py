@@ -24,6 +24,7 @@ from node.children import python
 from node.clock import retry_wait_s
 from node.daemon.bell import Bell
 from node.daemon.indexer_questions import SILENT, Asking
+from node.daemon.program_files import REPLACED, is_replaced
 from node.i18n import noted
 from node.restart import SIGNALS, begin_again
 from protocol.codec import Value
@@ -91,6 +92,8 @@ class Indexing:
 
     async def _run_one(self) -> str:
         """One process, until it ends; returns why it did."""
+        if is_replaced():  # another program may write an index that this one misreads
+            return REPLACED
         plain = ("plain",) if self.failure == _FORBIDDEN else ()
         ours, theirs = socket.socketpair()
         with ours:

@@ -13,7 +13,6 @@ from typing import Final, TypeAlias
 import trio
 
 from keys.errors import HamkorError, IndexDamagedError, StorageError
-from keys.mark import Mark
 from keys.signing import PublicKey, SigningKey
 from ledger.entries.causal_past import acts_to_name
 from ledger.entries.clock_check import doubt
@@ -125,8 +124,8 @@ class OwnLog:
     async def publish_addresses(self, addresses: Sequence[str]) -> None:
         """Write the node's program and its addresses into its log, once its certificate is here, where they changed.
 
-        They stay the same while the node runs. A node that may not write, or cannot, goes on reading and syncing, and
-        tries again: a full disk has room again one day.
+        addresses: are read when the entry is signed, which may be much later. A node that may not write, or cannot,
+        goes on reading and syncing, and tries again: a full disk has room again one day.
         """
         while self._ledger.authority.of(self._signer.public) is None:
             await self._arrived.next.wait()
@@ -142,7 +141,7 @@ class OwnLog:
 
     def _presenting(self, addresses: Sequence[str]) -> Sequence[Draft]:
         """What the log does not say yet. A version is always followed by the addresses: by these it is found."""
-        me = self._signer.public
+        me, addresses = self._signer.public, tuple(addresses)
         published: Draft = ("address", encode_address(addresses), ())
         if versions(self._ledger).get(me) != THIS:
             return [("version", encode_version(THIS), ()), published]
@@ -175,7 +174,7 @@ class OwnLog:
         """
         async with self._turn:
             me = self._signer.public
-            mark = Mark.open(self._home.mark_path, me)
+            mark = self._home.open_mark(me)
             mark.refuse_lost()
             await self._heard_of()
             await self._clock_can_be_right()
@@ -231,7 +230,7 @@ class OwnLog:
         """Whether the log holds all that the mark says was signed, or nothing here says what was."""
         me = self._signer.public
         try:
-            Mark.open(self._home.mark_path, me).refuse_copy(self._ledger.heads.get(me).size)
+            self._home.open_mark(me).refuse_copy(self._ledger.heads.get(me).size)
         except HamkorError:
             return False
         return True
@@ -256,7 +255,7 @@ class OwnLog:
         for log_state in result.logs:
             if log_state.key == me and log_state.forked_at is None:
                 try:
-                    mark = Mark.open(self._home.mark_path, me)
+                    mark = self._home.open_mark(me)
                     signed = 0 if mark.seq is None else mark.seq + 1
                     if not mark.lost and log_state.size > signed:
                         mark.check(log_state.size, log_state.id)

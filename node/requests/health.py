@@ -10,7 +10,6 @@ from typing import cast
 
 from keys.errors import KeyFileError, MarkError
 from keys.keyfile import COSTS, read_cost
-from keys.mark import Mark
 from keys.signing import PublicKey
 from keys.swap import is_swapped
 from keys.translatable import parted, told
@@ -60,7 +59,7 @@ def why_silent(home: Home, ledger: Ledger, me: PublicKey | None) -> str:
     if log is not None and log.forked_at is not None:
         return _FORKED
     try:
-        mark = Mark.open(home.mark_path, me)
+        mark = home.open_mark(me)
         mark.refuse_lost()
         mark.refuse_copy(log.size if log is not None else 0)
     except MarkError as error:

@@ -34,6 +34,11 @@ async def open_listeners(listen: Sequence[str]) -> list[trio.SocketListener]:
                 "cannot listen on {address}: another process has that port; choose another in hamkor.toml",
                 address=address,
             ) from None
+        if error.errno == errno.EADDRNOTAVAIL:
+            raise LocalError(
+                "cannot listen on {address}: this machine does not have that address now; change listen in hamkor.toml",
+                address=address,
+            ) from None
         raise LocalError("cannot listen on {address}: {strerror}", address=address, strerror=error) from None
     return listeners
 

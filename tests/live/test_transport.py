@@ -593,3 +593,44 @@ async def test_a_stranger_may_ask_one_thing_while_it_is_expected_and_nothing_els
         async with node(LARGE) as other:
             with pytest.raises(DialError):
                 await other.dial(t.addresses[0])
+
+
+async def test_a_silent_address_does_not_hold_up_another_of_the_same_peer(monkeypatch: pytest.MonkeyPatch) -> None:
+    connect, hanging = trio.open_tcp_stream, trio.Event()
+
+    async def connect_or_hang(host: str, port: int, **options: float) -> trio.SocketStream:
+        if port == 1:
+            hanging.set()
+            await trio.sleep_forever()
+        return await connect(host, port, **options)
+
+    async def dial_old(a: Transport, b: Transport) -> None:
+        with pytest.raises(DialError):
+            await a.dial(f"/ip4/127.0.0.1/tcp/1/p2p/{peer_name(b.public)}")
+
+    monkeypatch.setattr(trio, "open_tcp_stream", connect_or_hang)
+    monkeypatch.setattr("node.transport._OVERTAKE_S", 0.01)
+    async with node(SMALL, limits=TransportLimits(dial_timeout_s=3600)) as a, node(LARGE) as b:
+        with trio.fail_after(60):
+            async with trio.open_nursery() as nursery:
+                nursery.start_soon(dial_old, a, b)
+                await hanging.wait()
+                await link(a, b)
+        a.drop_links_at({"127.0.0.2"})
+        await silence(a)
+        a.drop_links_at({"127.0.0.1"})
+        assert await told(a) == Down(b.public, "this machine has another address now")
+
+
+def test_nodes_link_where_fastecdsa_is_not_installed() -> None:
+    script = f"""
+import sys, trio
+sys.modules["fastecdsa"] = None
+from node.transport import open_transport
+async def main():
+    ends = [open_transport(seed=bytes([n]) * 32, listen=["{HERE}"], allowed=bool) for n in (1, 2)]
+    async with ends[0] as a, ends[1] as b:
+        await a.dial(b.addresses[0])
+trio.run(main)
+"""
+    subprocess.run([sys.executable, "-c", script], check=True)

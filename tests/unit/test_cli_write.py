@@ -141,6 +141,17 @@ def test_log_behind_its_mark_is_never_signed_for(key_path: Path) -> None:
     assert node.batches == [2, 2]
 
 
+def test_key_of_another_network_hands_nothing_in(key_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    first, other = Fake(key_path), Fake(key_path)
+    write(first, SIGNER, key_path, "record", drafts(1))
+    ask = other.ask
+    monkeypatch.setattr(other, "ask", lambda op, **fields: ask(op, **fields) | {"network_id": b"\x01" * 32})
+    with pytest.raises(MarkError, match="another network"):
+        write(other, SIGNER, key_path, "record", drafts(1))
+    write(first, SIGNER, key_path, "record", drafts(1))
+    assert (first.batches, other.marks) == ([1, 1], [])
+
+
 def test_key_file_that_is_gone_is_an_error(tmp_path: Path) -> None:
     with pytest.raises(KeyFileError, match="cannot be locked"):
         write(Fake(tmp_path / "none.key"), SIGNER, tmp_path / "none.key", "record", drafts(1))

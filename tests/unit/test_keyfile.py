@@ -5,12 +5,13 @@ import os
 import random
 from hashlib import sha256
 from pathlib import Path
+from unicodedata import normalize
 
 import pytest
 
 from keys.errors import KeyFileError
 from keys.files import create_file, replace_file
-from keys.keyfile import COSTS, MAGIC, KdfCost, KeyOwner, create_key_file, load_key_file, read_owner
+from keys.keyfile import COSTS, MAGIC, KdfCost, KeyOwner, create_key_file, encode_key_file, load_key_file, read_owner
 from keys.signing import SigningKey
 
 CHEAP = KdfCost(1, 8192)
@@ -120,3 +121,28 @@ def read_fields(path: Path) -> dict[str, dict[str, object]]:
 def write_fields(path: Path, fields: object) -> None:
     raw = MAGIC + json.dumps(fields, sort_keys=True, separators=(",", ":")).encode() + b"\n"
     path.write_bytes(raw + sha256(raw).hexdigest().encode() + b"\n")
+
+
+PHRASE = "ёлка Йод 2026"
+SAVED = [
+    PHRASE.encode(), normalize("NFD", PHRASE).encode(), f"{PHRASE}\r".encode(), f"{PHRASE}\r".encode("utf-8-sig"),
+    *f"\ufeff{PHRASE}\r\n{PHRASE}\r\n".encode("utf-16-le").split(b"\n")[:2],
+    f"\ufeff{PHRASE}\r\n".encode("utf-16-be").split(b"\n")[0],
+]  # fmt: skip
+
+
+@pytest.mark.parametrize("chosen", SAVED, ids=range(len(SAVED)))
+def test_a_passphrase_opens_its_key_however_it_was_composed_or_saved(tmp_path: Path, chosen: bytes) -> None:
+    create_key_file(tmp_path / "key", KEY, chosen, OWNER, cost=CHEAP)
+    for given in (*SAVED, f"{PHRASE}\r".encode("cp1251")):
+        assert load_key_file(tmp_path / "key", given)[1] == OWNER
+    with pytest.raises(KeyFileError, match="wrong passphrase"):
+        load_key_file(tmp_path / "key", "елка Иод 2026".encode())
+
+
+def test_a_key_that_a_released_program_sealed_with_any_bytes_opens(tmp_path: Path) -> None:
+    rng = random.Random(1)
+    odd = [start + rng.randbytes(size) for start in (b"", b"\xff\xfe", b"\xfe\xff") for size in range(8)]
+    for chosen, given in [*((same, same) for same in (*SAVED, *odd)), (SAVED[1], SAVED[0])]:
+        replace_file(tmp_path / "key", encode_key_file(KEY, chosen, OWNER, CHEAP, rng.randbytes))
+        assert load_key_file(tmp_path / "key", given)[1] == OWNER

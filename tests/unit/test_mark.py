@@ -2,6 +2,7 @@
 
 import os
 import shutil
+from contextlib import nullcontext
 from hashlib import sha256
 from pathlib import Path
 
@@ -216,3 +217,52 @@ def test_mark_of_another_key_is_refused(tmp_path: Path) -> None:
     Mark.open(tmp_path / "m", KEY).advance(0, identity(0))
     with pytest.raises(MarkError, match="another key"):
         Mark.open(tmp_path / "m", PublicKey(b"\x02" * 32))
+
+
+HOUR_NS = 3600 * 10**9
+
+
+@pytest.mark.parametrize(
+    ("written_ns", "read_ns", "stick", "of_node", "signs"),
+    [
+        (7, 7 + 5 * HOUR_NS, True, False, True), (7 + 23 * HOUR_NS // 4, 7, True, False, True),  # other time zones
+        (7, 7 + 5 * HOUR_NS + 10**7, True, False, False), (7, 7 + 48 * HOUR_NS, True, False, False),
+        (7, 7 + 5 * HOUR_NS, False, False, False),
+        (0, 0, False, False, True), (7, 0, True, False, True), (0, 7, True, False, True),  # drivers without births
+        (7, 0, False, False, False), (0, 0, False, True, False), (0, 0, True, True, False),
+    ],
+)  # fmt: skip
+def test_in_another_machine_a_key_that_travels_signs_and_a_copy_does_not(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, written_ns: int, read_ns: int, stick: bool, of_node: bool,
+    signs: bool,
+) -> None:  # fmt: skip
+    monkeypatch.setattr("keys.mark.has_modes", lambda _file: not stick)
+    monkeypatch.setattr("keys.mark.birth_ns_of", lambda file: written_ns if isinstance(file, int) else read_ns)
+    monkeypatch.setattr("keys.mark._machine", lambda: b"A" * 32)
+    Mark.create(tmp_path / "m", KEY)
+    monkeypatch.setattr("keys.mark._machine", lambda: b"B" * 32)
+    with nullcontext() if signs else pytest.raises(MarkError, match="copied or restored"):
+        assert Mark.open(tmp_path / "m", KEY, of_node=of_node).check(0, None) == "ok"
+
+
+def test_a_stick_is_synced_under_both_names_of_a_new_mark(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    synced: list[str] = []
+    for module in ("keys.mark", "keys.files"):
+        monkeypatch.setattr(f"{module}.has_modes", lambda _file: False)
+    monkeypatch.setattr("keys.files.sync_disk", lambda folder: synced.extend(path.name for path in folder.iterdir()))
+    Mark.create(tmp_path / "m", KEY)
+    assert synced == [".m.new", "m"]
+
+
+def test_the_harmless_cause_is_told_first(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    def refusal(size: int) -> str:
+        with pytest.raises(MarkError) as refused:
+            Mark.open(tmp_path / "m", KEY).check(size, identity(size - 1))
+        return str(refused.value)
+
+    monkeypatch.setattr("keys.mark.birth_ns_of", lambda _file: 1)
+    Mark.create(tmp_path / "m", KEY).advance(4, identity(4))
+    assert "let the two nodes link" in refusal(2)
+    assert "rekey" not in refusal(2)
+    monkeypatch.setattr("keys.mark.birth_ns_of", lambda _file: 2)  # the key was moved to a stick
+    assert ["delete this one file" in refusal(size) for size in (4, 5, 6)] == [False, True, False]

@@ -57,3 +57,15 @@ def test_a_unit_that_is_never_swapped_is_well(disk: Path, tmp_path: Path) -> Non
     assert is_swapped(tmp_path)
     limit.write_text("0\n")
     assert not is_swapped(tmp_path)
+
+
+def test_what_only_looks_closed_is_plain(disk: Path, tmp_path: Path) -> None:
+    (disk / "dm").mkdir()
+    (disk / "dm/uuid").write_text("CRYPT-INTEGRITY-abc\n")
+    assert is_swapped(tmp_path)
+    zram = disk / "slaves/zram0"
+    zram.mkdir(parents=True)
+    (zram / "backing_dev").write_text("none\n")
+    assert not is_swapped(tmp_path)
+    (zram / "backing_dev").write_text("/dev/sda3\n")
+    assert is_swapped(tmp_path)
