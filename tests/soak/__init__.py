@@ -6,6 +6,7 @@
     officers.py  those who write all the time, by their marks
     index.py     what befalls the search index; clocks.py: nodes by a wrong clock, where Debian's faketime is
     disks.py     a disk that is full; stores.py: one that does not give back a part of a store
+    sticks.py    a key on a FAT stick that is pulled; clients.py: commands that follow a node and read nothing
     audits.py    what the audit says of homes, and of copies made while their nodes write
     uploads.py   files of 64 MiB that all fetch meanwhile
     faults.py    doing to the nodes what is planned

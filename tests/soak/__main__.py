@@ -16,6 +16,7 @@ from tests.soak.clocks import library
 from tests.soak.net import Loopback, Spaces, remove_stale
 from tests.soak.plan import KINDS, TIGHT, Plan, draw, quantile
 from tests.soak.run import Soak
+from tests.soak.sticks import can_have_stick
 
 
 def main() -> int:
@@ -98,6 +99,8 @@ def _tell_plan(plan: Plan, seed: int, seconds: float, nodes: int, net: Spaces | 
         )
     if library() is None:
         print("left out: wrong clocks, for which Debian's faketime is needed")
+    if not can_have_stick():
+        print("left out: pulled sticks, for which Debian's user-mode-linux and dosfstools are needed")
     print(f"officer 0 is revoked while cut off at node {plan.cut_off}")
     print(f"officer 1's key is copied and used at node {plan.second}")
     print("faults, as +seconds kind nodes seconds:")
@@ -115,7 +118,8 @@ def _tell(run: Soak) -> None:
     names = {
         "kill": "kill -9", "term": "SIGTERM", "stop": "SIGSTOP", "cut": "links cut", "part": "partitions",
         "indexer": "indexers killed", "damage": "indexes damaged", "lock": "indexes locked", "clock": "wrong clocks",
-        "full": "disks full", "sector": "stores cut short", "copy": "homes copied",
+        "full": "disks full", "sector": "stores cut short", "copy": "homes copied", "stall": "clients stalled",
+        "move": "pairs of nodes moved", "stick": "FAT sticks pulled",
     }  # fmt: skip
     rows = {names[kind]: str(run.counts[kind]) for kind in KINDS}
     rows |= {name: str(run.counts[name]) for name in ("revocation", "copied key", "copied mark refused")}

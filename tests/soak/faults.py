@@ -1,6 +1,7 @@
 """The faults of a plan, as they are done to the nodes."""
 
 import signal
+import socket
 import sqlite3
 import threading
 import time
@@ -12,11 +13,12 @@ from random import Random
 
 from keys.errors import HamkorError
 from tests.cluster import Node
-from tests.soak import clocks, index, stores
+from tests.soak import clients, clocks, index, stores
 from tests.soak.audits import Auditor
 from tests.soak.disks import Disk
 from tests.soak.net import Loopback, Spaces
 from tests.soak.plan import ENDING, Fault
+from tests.soak.sticks import FatStick
 
 START_S = 60.0
 NAMED_S = START_S + 30.0  # the node starts, a link comes, and says what time it is there
@@ -30,16 +32,20 @@ class Faults:
 
     def __init__(
         self, planned: Sequence[Fault], net: Spaces | Loopback, nodes: Sequence[Node], problems: list[str],
-        counts: Counter[str], seed: int, disk: Disk | None, auditor: Auditor, folder: Path,
+        counts: Counter[str], seed: int, disk: Disk | None, auditor: Auditor, folder: Path, stick: FatStick | None,
     ) -> None:  # fmt: skip
         self._net, self._nodes, self._problems, self._counts = net, nodes, problems, counts
         self._faketime = clocks.library()
         self._disk, self._auditor, self._folder = disk, auditor, folder
         left_out = {"clock"} if self._faketime is None else set()
         left_out |= {"full"} if disk is None else set()
+        left_out |= {"move"} if isinstance(net, Loopback) else set()
+        left_out |= {"stick"} if stick is None else set()
+        self._stick = stick
+        self._stalled: dict[int, list[socket.socket]] = {}  # node -> its clients that read nothing
         self._planned = [fault for fault in planned if fault.kind not in left_out]
         self.cut_short: set[int] = set()  # nodes that have lost a part of their store, and got back what counts
-        self._copying: list[threading.Thread] = []
+        self._threads: list[threading.Thread] = []
         self.received: Counter[int] = Counter()  # by nodes' processes that were ended
         self.peak_bytes = 0
         self._rng = Random(f"{seed} damage")
@@ -80,8 +86,10 @@ class Faults:
         while self._starting:
             self._watch_starts()
             time.sleep(0.05)
-        for thread in self._copying:
+        for thread in self._threads:
             thread.join()
+        if self._stick is not None:  # what the last pull left shows at the next use
+            self._problems += self._stick.sign_and_pull(self._nodes[0])
 
     def is_well(self, number: int) -> bool:
         """Whether nothing is done to a node now."""
@@ -123,6 +131,11 @@ class Faults:
                 self._net.cut(self._nodes, fault.nodes)
             case "part":
                 self._net.part(self._nodes, fault.nodes)
+            case "move":
+                assert isinstance(self._net, Spaces)
+                self._net.move(fault.nodes)
+            case "stall":
+                self._stalled[number] = clients.stall(node)
             case "indexer":
                 index.kill_indexer(node)
             case "damage":
@@ -145,9 +158,9 @@ class Faults:
             case "full":
                 assert self._disk is not None
                 self._disk.fill()
-            case "copy":
-                self._copying.append(threading.Thread(target=self._copy, args=(fault,), daemon=True))
-                self._copying[-1].start()
+            case "copy" | "stick":
+                self._threads.append(threading.Thread(target=self._play_beside, args=(fault,), daemon=True))
+                self._threads[-1].start()
             case "sector":
                 self._stop(node)
                 try:
@@ -170,8 +183,12 @@ class Faults:
                 self._start(number)
                 self.give_back(fault.nodes[1:])
                 return
-            case "copy":
-                return  # it is given back when the copies are judged
+            case "copy" | "stick":
+                return  # its thread gives it back
+            case "stall":
+                for client in self._stalled.pop(number):
+                    client.close()
+                node.status()  # a node that has ended with them breaks the run off
             case "full":
                 self._end_full(node)
             case "clock":
@@ -201,13 +218,16 @@ class Faults:
             self._problems.append(f"{node.name} does not answer while its disk is full: {error}")
         self._disk.free()
 
-    def _copy(self, fault: Fault) -> None:
+    def _play_beside(self, fault: Fault) -> None:
+        node = self._nodes[fault.nodes[0]]
         try:
-            self._problems += self._auditor.try_copies(
-                self._nodes[fault.nodes[0]], self._folder / f"copies {fault.nodes[0]}"
-            )
+            if fault.kind == "stick":
+                assert self._stick is not None
+                self._problems += self._stick.sign_and_pull(node)
+            else:
+                self._problems += self._auditor.try_copies(node, self._folder / f"copies {fault.nodes[0]}")
         except Exception as error:  # the run is judged by what it says
-            self._problems.append(f"copying did not come about: {type(error).__name__}: {error}")
+            self._problems.append(f"the {fault.kind} did not come about: {type(error).__name__}: {error}")
         finally:
             self.give_back(fault.nodes)
 

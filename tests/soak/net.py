@@ -23,7 +23,7 @@ class Loopback:
     """All nodes at 127.0.0.1. A cut node is told to go offline."""
 
     hosts: Sequence[str] | None = None
-    left_out = "namespaces, delay, jitter and loss; a cut is `hamkor offline`, which a node knows of and says"
+    left_out = "namespaces, moves, delay, jitter and loss; a cut is `hamkor offline`, which a node knows of and says"
 
     def prefix(self, number: int) -> tuple[str, ...]:
         """What a node's command starts with."""
@@ -57,7 +57,8 @@ class Spaces:
         assert start is not None
         self.names = [namespace(pid, start, number) for number in range(len(shapes))]
         self.hub = namespace(pid, start, "hub")
-        self.hosts: Sequence[str] | None = [f"10.77.0.{number + 1}" for number in range(len(shapes))]
+        self.hosts = [f"10.77.0.{number + 1}" for number in range(len(shapes))]
+        self._free_hosts = [f"10.77.0.{last}" for last in range(100, 250)]
         self.left_out = ""
         self._relay: subprocess.Popen[bytes] | None = None
         self._lock = threading.Lock()  # cuts come from the faults and from the crimes
@@ -123,6 +124,14 @@ class Spaces:
     def heal(self, nodes: Sequence[Node], numbers: Sequence[int]) -> None:
         """Undo both."""
         self._set(numbers, "master", WHOLE, "up")
+
+    def move(self, numbers: Sequence[int]) -> None:
+        """Give those machines other addresses."""
+        for number in numbers:
+            self._free_hosts.append(self.hosts[number])
+            ip("-n", self.names[number], "addr", "del", f"{self.hosts[number]}/24", "dev", "eth0")
+            self.hosts[number] = self._free_hosts.pop(0)
+            ip("-n", self.names[number], "addr", "add", f"{self.hosts[number]}/24", "dev", "eth0")
 
     def _set(self, numbers: Sequence[int], *words: str) -> None:
         with self._lock:

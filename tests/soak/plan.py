@@ -19,6 +19,9 @@ KINDS = {  # what goes wrong, and for how long
     "full": (3.0, 12.0),  # no room on the disk of node TIGHT
     "sector": (0.2, 3.0),  # half of a store cannot be read when its node starts
     "copy": (0.2, 1.0),  # the home is copied while its node writes, by `hamkor copy` and by hand
+    "stall": (2.0, 12.0),  # commands follow the node and read nothing; then they are closed
+    "move": (1.0, 5.0),  # two machines get other addresses at once, and keep them
+    "stick": (0.2, 1.0),  # a key on a FAT stick signs, and the stick is pulled
 }
 TIGHT = 1  # the node whose home has a disk of its own
 ENDING = ("kill", "term", "clock", "sector")  # the node's process ends, and another begins
@@ -113,6 +116,10 @@ def _shape(rng: Random) -> Shape:
 def _targets(kind: str, nodes: int, rng: Random) -> tuple[int, ...]:
     if kind == "part":
         return tuple(sorted(rng.sample(range(nodes), rng.randint(1, nodes // 2))))
+    if kind == "move":  # node 0 stays, and is the third through which they meet again
+        return tuple(rng.sample(range(1, nodes), 2))
+    if kind == "stick":  # always one node, which has all that the key has signed
+        return (0,)
     if kind == "full":
         return (TIGHT,)
     if kind == "sector":

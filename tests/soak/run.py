@@ -9,6 +9,7 @@ import time
 from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager, suppress
+from dataclasses import replace
 from pathlib import Path
 
 from keys.errors import AdmissionError, BusyError, HamkorError
@@ -17,6 +18,7 @@ from ledger.storage.lmdb_store import open_lmdb
 from node.client import _Daemon, write
 from node.clock import RETRY_WAIT_S, wall_ms
 from node.engine.settings import EngineSettings
+from node.home import Home, write_settings
 from node.transport import TransportLimits
 from protocol.acts import Revoke, encode_act
 from protocol.entry import EntryId
@@ -28,6 +30,7 @@ from tests.soak.faults import Faults
 from tests.soak.net import Loopback, Spaces
 from tests.soak.officers import Officer, copied, make_officer
 from tests.soak.plan import AGENCIES, Acknowledged, Plan, expected
+from tests.soak.sticks import FatStick, can_have_stick
 from tests.soak.uploads import Uploads
 
 OFFICERS = 6  # the first is revoked, the second's key is copied
@@ -75,7 +78,7 @@ class Soak:
         self._found()
         self._faults = Faults(
             self.plan.faults, self.net, self.nodes, self.problems, self.counts, self.seed, self.disk, self._auditor(),
-            self.folder,
+            self.folder, FatStick(self.folder / "stick", self.cluster.officers[-1]) if can_have_stick() else None,
         )  # fmt: skip
         uploads = Uploads(self.folder, self.seed, self.plan.uploads, self.nodes, self._faults.is_well)
         idle = [usage(node) for node in self.nodes]
@@ -97,6 +100,7 @@ class Soak:
         if converged:
             self._hand_in()
             self._settle(time.monotonic())
+        self._check_moves()
         self._ask_nodes(idle)
         uploads.finish(FILES_S)
         self.problems += uploads.problems
@@ -110,7 +114,7 @@ class Soak:
         self.cluster = Cluster.found(
             self.folder / "n",
             len(self.plan.shapes),
-            OFFICERS,
+            OFFICERS + 1,  # the last has the stick
             agencies=AGENCIES,
             hosts=self.net.hosts,
             sync_interval_s=SYNC_S,
@@ -118,11 +122,13 @@ class Soak:
         for number, node in enumerate(self.nodes):
             node.prefix = self.net.prefix(number)
             node.before = _end_with_the_run
+            if isinstance(self.net, Spaces):  # its machine may move
+                write_settings(Home(node.home.path, replace(node.home.settings, listen=("/ip4/0.0.0.0/tcp/4090",))))
         homes = [node.home for node in self.nodes]
         (self.folder / "o").mkdir()
         self.officers = [
             make_officer(self.folder / "o" / str(number), number, key, homes, self.seed)
-            for number, key in enumerate(self.cluster.officers)
+            for number, key in enumerate(self.cluster.officers[:OFFICERS])
         ]
         self.cluster.start()
         self._calm(CONVERGE_S)
@@ -265,6 +271,14 @@ class Soak:
             self.figures.setdefault("converged after", f"{max(0.0, reached - since):.1f} s (bound {CONVERGE_S:.0f})")
         return reached is not None
 
+    def _check_moves(self) -> None:
+        """Every node publishes where it is now, and has a link to every other: equal roots need only a third."""
+        others = len(self.nodes) - 1
+        self._wait(lambda: all(node.status()["peers"] == others for node in self.nodes), "all nodes are linked")
+        for node, host in zip(self.nodes, self.net.hosts or (), strict=False):
+            if f"/{host}/" not in (published := str(node.status()["addresses"])):
+                self.problems.append(f"{node.name} is at {host}, and publishes {published}")
+
     def _hand_in(self) -> None:
         """What was signed and never answered is handed in, as each officer's next command would.
 
@@ -390,6 +404,8 @@ class Soak:
                 for line in text.splitlines():
                     if line.startswith("{") and '"level": "error"' in line:
                         event = json.loads(line)
+                        if "calls" in event:
+                            self.problems.append(f"{node.name} met an unforeseen error: {line}")
                         told[f"{event['event']}: {str(event.get('error', ''))[:80]}"] += 1
         self.figures["errors in the logs"] = "; ".join(f"{count} x {what}" for what, count in told.items()) or "none"
 

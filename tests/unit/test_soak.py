@@ -18,7 +18,7 @@ def test_every_kind_of_fault_comes_and_never_takes_all_nodes_or_kills_the_measur
     assert {fault.kind for fault in plan.faults[: len(KINDS)]} == set(KINDS)
     assert sum(fault.gap_s for fault in plan.faults) >= 20 or len(plan.faults) == len(KINDS)
     for fault in plan.faults:
-        assert 1 <= len(fault.nodes) <= max(1 + (fault.kind == "sector"), nodes // 2)
+        assert 1 <= len(fault.nodes) <= max(1 + (fault.kind in ("sector", "move")), nodes // 2)
         assert set(fault.nodes) <= set(range(nodes))
         assert len(set(fault.nodes)) == len(fault.nodes)
         assert fault.nodes[0] != 0 or fault.kind not in ENDING
