@@ -17,6 +17,7 @@ import trio
 
 from keys.errors import BusyError, FormatError, HamkorError, LocalError
 from node.daemon.accounts import Caller, caller, give_to_group
+from node.daemon.services import report_failure
 from node.errors import error_value
 from node.home import SOCKET_PATH_BYTES_MAX as SOCKET_PATH_BYTES_MAX  # which was here in 0.1
 from node.home import socket_address
@@ -34,6 +35,10 @@ _ACCOUNT: Final = account_name(os.getuid())
 Answer: TypeAlias = Callable[[Request, SendItems], Awaitable["Value | Partial"]]  # the result; raises HamkorError
 
 
+class _ClientGoneError(Exception):
+    """The client has closed its connection."""
+
+
 async def serve_control(
     path: Path, answer: Answer, *, group: int | None = None,
     task_status: "trio.TaskStatus[None]" = trio.TASK_STATUS_IGNORED,
@@ -47,8 +52,10 @@ async def serve_control(
             try:
                 if (who := caller(stream.socket, group)) is not None:
                     await _serve_client(stream, answer, who)
-            except (trio.BrokenResourceError, trio.ClosedResourceError, FormatError):
+            except (_ClientGoneError, trio.BrokenResourceError, trio.ClosedResourceError, FormatError):
                 return  # the client went away, or does not speak this language: nobody is left to tell
+            except Exception as error:
+                report_failure("a client", error)
 
     try:
         async with trio.open_nursery() as nursery:
@@ -87,8 +94,8 @@ async def _serve_client(stream: trio.SocketStream, answer: Answer, who: Caller) 
 
         row = row_of(request["op"])
         try:
-            if row.operating and not who.own:
-                raise LocalError("only the account that runs the node does that: {account}", account=_ACCOUNT)
+            if row.operating:
+                _refuse_others(who)
             answering = answer({**request, "user": who.name}, send_items)
             stays = row.streams(request.get("follow"))
             answered = await (_while_there(stream, answering) if stays else answering)
@@ -98,17 +105,26 @@ async def _serve_client(stream: trio.SocketStream, answer: Answer, who: Caller) 
                 await _write(stream, {"ok": answered})
         except HamkorError as error:
             await _write(stream, {"error": error_value(error)})
+        except _ClientGoneError:
+            raise
+        except Exception as error:
+            await _write(stream, {"error": error_value(report_failure(str(request["op"])[:40], error))})
+
+
+def _refuse_others(who: Caller) -> None:
+    if not who.own:
+        raise LocalError("only the account that runs the node does that: {account}", account=_ACCOUNT)
 
 
 async def _while_there(stream: trio.SocketStream, answering: Awaitable["Value | Partial"]) -> "Value | Partial":
     """The answer to a command that stays connected, given up once it has gone: it may be long until it is sent more."""
     answered: Value | Partial = None
-    problem: HamkorError | None = None
+    problem: Exception | None = None
     async with trio.open_nursery() as nursery:
         nursery.start_soon(_cancel_when_gone, stream, nursery.cancel_scope)
         try:
             answered = await answering
-        except HamkorError as error:
+        except Exception as error:  # raised below: the nursery would wrap it in a group
             problem = error
         nursery.cancel_scope.cancel()
     if problem is not None:
@@ -155,4 +171,7 @@ async def _fill(stream: trio.SocketStream, held: bytearray, size: int) -> bool:
 
 async def _write(stream: trio.SocketStream, *values: Value) -> None:
     raws = [encode(value) for value in values]
-    await stream.send_all(b"".join(len(raw).to_bytes(4, "big") + raw for raw in raws))
+    try:
+        await stream.send_all(b"".join(len(raw).to_bytes(4, "big") + raw for raw in raws))
+    except (trio.BrokenResourceError, trio.ClosedResourceError):
+        raise _ClientGoneError from None

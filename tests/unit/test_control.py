@@ -1,11 +1,13 @@
 """The control socket: errors on their way to whoever asked, and those who ask and go."""
 
+import socket
 from pathlib import Path
 
 import pytest
 import trio
 
 from keys.errors import AdmissionError, BusyError, HamkorError, MarkError
+from node.client import request as ask_node
 from node.daemon.control import Request, SendItems, error_value, serve_control
 from node.errors import raised
 from node.home import socket_address
@@ -56,3 +58,33 @@ async def test_whoever_follows_and_goes_without_reading_all_ends_nothing(tmp_pat
             async with await ask("status") as asking:
                 assert b"here" in await asking.receive_some(100)
             nursery.cancel_scope.cancel()
+
+
+async def test_neither_a_stalled_client_nor_a_failing_request_ends_the_node(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
+    path, gone = tmp_path / "control.sock", trio.Event()
+
+    async def answer(request: Request, send_items: SendItems) -> Value:
+        try:
+            while request["op"] == "watch":
+                await send_items(["x" * 100_000])
+        finally:
+            gone.set()
+        return request["echo"]
+
+    with trio.fail_after(60):
+        async with trio.open_nursery() as nursery:
+            await nursery.start(serve_control, path, answer)
+            with socket_address(path) as address, socket.socket(socket.AF_UNIX) as stalled:
+                stalled.connect(address)
+                stalled.shutdown(socket.SHUT_RD)  # so that the write fails before the node sees the end
+                raw = encode({"op": "watch"})
+                stalled.sendall(len(raw).to_bytes(4, "big") + raw)
+                await gone.wait()
+            for follow in (False, True):
+                with pytest.raises(HamkorError, match="KeyError in log"):
+                    await trio.to_thread.run_sync(ask_node, path, {"op": "log", "follow": follow})
+            assert await trio.to_thread.run_sync(ask_node, path, {"op": "log", "echo": 7}) == 7
+            nursery.cancel_scope.cancel()
+    assert [vars(record)["error"] for record in caplog.records] == ["KeyError"] * 2
