@@ -1,4 +1,4 @@
-"""What changed, as a person would say it: "heroin 24.350 → 24.410 kg", "suspects: + Karimov Olim"."""
+"""Describes a change in words: "heroin 24.350 → 24.410 kg", "suspects: + Karimov Olim"."""
 
 from collections.abc import Iterator, Mapping
 from typing import Final
@@ -31,7 +31,7 @@ def change_lines(before: Mapping[str, Value], after: Mapping[str, Value]) -> Ite
 
 
 def _from_to(was: str, now: str) -> str:
-    """Of a longer text only what was added at its end."""
+    """The change as "old → new", or only the addition if a longer text was extended."""
     if len(was) > 12 and now.startswith(was):
         return f'+ "{now[len(was) :]}"'
     return f"{was} → {now}"

@@ -1,4 +1,4 @@
-"""Processes of our own code that a node starts: they load what this one has loaded, whatever folder they start in."""
+"""Starts child processes that load the same hamkor code as this one, whatever the current folder."""
 
 import os
 import sys
@@ -9,8 +9,8 @@ from pathlib import Path
 def python(module: str, *words: str) -> tuple[list[str], Mapping[str, str]]:
     """(command, environment) that runs one of our modules.
 
-    Python looks for modules in the current folder first when it is told `-m`: a file keys.py there would be taken for
-    ours. -P forbids that; the child is given the folders that this process has, in their order, and ours where none is.
+    With `-m`, Python searches the current folder first, and would take a file keys.py there for ours. -P prevents that.
+    The child gets this process's search path, plus our own folder.
     """
     ours = str(Path(__file__).parents[__name__.count(".")])
     path = dict.fromkeys([*(folder for folder in sys.path if folder), ours])

@@ -1,7 +1,7 @@
-"""The only place that reads a clock; and how long to wait for what failed.
+"""The only place that reads a clock. Also has the waits between retries.
 
-The nodes of an exercise go by its own clock, which an instructor sets: a file beside their homes (`set_clock`). What
-is written and shown is dated by that; timers, which count what passes on this machine, are not.
+The nodes of an exercise use a clock that the instructor sets, in a file beside their homes (`set_clock`). It dates
+everything written and shown. Timers always use this machine's time.
 """
 
 import json
@@ -22,14 +22,14 @@ CLOCK_FILE: Final = "clock"  # beside the homes of an exercise's nodes
 
 @dataclass(frozen=True, slots=True)
 class Pace:
-    """A clock that said `shown_ms` when this machine's said `real_ms`, and goes `speed` times as fast; 0: it stands."""
+    """A clock that showed `shown_ms` at machine time `real_ms`, and runs `speed` times as fast; 0: stopped."""
 
     real_ms: int
     shown_ms: int
     speed: float = 1.0
 
     def at(self, real_ms: int) -> int:
-        """What it says when this machine's clock says `real_ms`."""
+        """The time that it shows at machine time `real_ms`."""
         return self.shown_ms + int(max(0, real_ms - self.real_ms) * self.speed)
 
 
@@ -48,7 +48,7 @@ def go_by(path: Path | None) -> None:
 
 
 def set_clock(path: Path, pace: Pace) -> None:
-    """Write the clock that `go_by` reads; running programs go by it at once. Raises OSError."""
+    """Write the clock that `go_by` reads; running programs follow it at once. Raises OSError."""
     replace_file(path, json.dumps(asdict(pace)).encode())
 
 
@@ -60,7 +60,7 @@ def now() -> "Now":
 
 
 def wall_ms() -> int:
-    """Milliseconds since the Unix epoch, for what is written and shown."""
+    """Milliseconds since the Unix epoch, for dates in entries and on screen."""
     real_ms = machine_ms()
     pace = None if _Chosen.path is None else _pace(_Chosen.path)
     return real_ms if pace is None else pace.at(real_ms)
@@ -83,5 +83,5 @@ def _pace(path: Path) -> Pace | None:
 
 
 def retry_wait_s(failures: int) -> int:
-    """Seconds until what was tried, and has failed so often before, is tried again."""
+    """The seconds to wait before the next try, after this many failures."""
     return RETRY_WAIT_S[min(failures, len(RETRY_WAIT_S) - 1)]

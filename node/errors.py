@@ -1,4 +1,4 @@
-"""Errors on their way from a node to the command that asked, which raises them again and tells them in its language."""
+"""Carries errors from a node to the command that asked, which raises them again in the user's language."""
 
 from collections.abc import Mapping
 from typing import cast
@@ -30,5 +30,5 @@ def raised(error: Mapping[str, Value]) -> HamkorError:
 
 
 def not_understood() -> FormatError:
-    """What one part of hamkor says has not the form that this one knows."""
+    """The error for an answer whose form this program does not know."""
     return FormatError("the node's answer is not understood; command line and node differ in version")

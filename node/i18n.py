@@ -1,4 +1,4 @@
-"""The language of what an officer sees: English in the code, Uzbek (Latin) and Russian in `locale/`.
+"""Translates the user's messages: English in the code, Uzbek (Latin) and Russian in `locale/`.
 
     from node.i18n import _
     say(_("none known here"))
@@ -58,7 +58,7 @@ class _Chosen:
 
 
 def use(code: str | None = None) -> str:
-    """Speak `code`, or what the environment asks for; returns what it is."""
+    """Switch to language `code`, or to the environment's. Returns the language now in use."""
     if code is None:
         names = (os.environ.get(name, "") for name in ("LC_ALL", "LC_MESSAGES", "LANG"))
         code = next((name for name in names if name), "en")[:2].lower()
@@ -78,7 +78,7 @@ def language() -> str:
 
 
 def spoken(message: str) -> str:
-    """A sentence in the language in use. What was filled into it stays as it is, unless it is a sentence itself."""
+    """Translate a sentence. Its values stay as they are, unless they are sentences themselves."""
     if not isinstance(message, Told):
         return _(message)
     values = {name: spoken(value) if isinstance(value, Told) else value for name, value in message.values.items()}

@@ -1,8 +1,8 @@
-"""A home that has lost its store and kept its key: the store is made anew from the charter, and its peers fill it.
+"""Recovers a home that lost its store and kept its key: a new store starts from the charter, and peers refill it.
 
-Until the node and another hold the same, a file in the store says that this is so. Meanwhile the nodes that were heard
-before, or stand in the settings, may link though nothing here certifies them yet. And the node signs nothing: how far
-its log went is known to others alone.
+A marker file stays in the store until the node has caught up with a peer. Meanwhile nodes that were heard before, or
+are in the settings, may link although nothing here certifies them yet. The node signs nothing, because only its peers
+know how far its log went.
 """
 
 from contextlib import closing
@@ -24,7 +24,7 @@ def is_gone(home: Home) -> bool:
 
 
 def is_awaited(home: Home) -> bool:
-    """Whether the store was made anew, and is not known to be whole again."""
+    """Whether the store was recreated and is not yet known to be complete."""
     return _sign(home).exists()
 
 
@@ -44,7 +44,7 @@ def load_or_renew(home: Home, storage: Storage) -> Ledger:
 
 
 def renew(home: Home) -> bool:
-    """Make a home's store anew where it is gone; whether it was."""
+    """Recreate a home's store if it is gone; True if it was."""
     if not is_gone(home):
         return False
     with closing(home.open_store()) as storage:
@@ -53,9 +53,9 @@ def renew(home: Home) -> bool:
 
 
 def forget_index(home: Home) -> None:
-    """Have the search index begin anew: it counts entries in the order in which they came into the store that was.
+    """Reset the search index: its arrival numbers belong to the lost store.
 
-    Peers may fill the new one within a second, beyond where the index is. Raises StorageError.
+    Peers may refill the new store past the index's cursor within a second. Raises StorageError.
     """
     from ledger.search.projection import Projection  # not above: SQLite is loaded only where it is needed
 

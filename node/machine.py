@@ -1,4 +1,4 @@
-"""The accounts of a machine: where each finds its node, and whom it asks where it may not use one."""
+"""The accounts of a machine: where each finds its node, and whom to ask for access."""
 
 import grp
 import pwd
@@ -12,7 +12,7 @@ _LETS_THROUGH: Final = 0o710  # the mode of a folder that is open to a group, an
 
 
 def account_folder() -> Path:
-    """The home directory of whoever runs this. Raises LocalError where there is none, as in many a container."""
+    """This account's home directory. Raises LocalError if it has none, as in many containers."""
     try:
         return Path.home()
     except RuntimeError:
@@ -22,7 +22,7 @@ def account_folder() -> Path:
 
 
 def usual_home() -> Path:
-    """Where this account's node is: in its own folder or, where it has none there, the machine's."""
+    """The default home: the account's own, or the machine's shared one if only that exists."""
     if HOME.is_dir():
         try:
             own = account_folder() / ".hamkor"
@@ -50,7 +50,7 @@ def group_of(path: Path) -> str:
 
 
 def not_served(path: Path) -> HomeError:
-    """Whom to ask, for an account that a node's home is closed to. Raises OSError."""
+    """The error for an account without access to a home; it says whom to ask. Raises OSError."""
     owner, group = account_name(path.stat().st_uid), group_of(path)
     if not group:
         return HomeError("the node in {path} is for the account {owner} alone", path=path, owner=owner)

@@ -1,7 +1,7 @@
-"""A host's side of visits: who may come, what they are told, what they brought (SPEC.md 8.9). No sockets, no clocks.
+"""The host's side of visits: seats, answers and the guests' files (SPEC.md 8.9). No sockets, no clocks.
 
-A meeting ends after minutes. It has one seat for each guest that is expected; bringing a file takes one. Looking takes
-none: whoever was cut off in the middle can begin again.
+A meeting expires after minutes. It has one seat for each expected guest, and sending a file takes a seat. Asking takes
+none, so a guest who was cut off can start again.
 """
 
 from collections.abc import Callable
@@ -19,7 +19,7 @@ MEETING_S: Final = 600  # from the code to its use
 
 @dataclass(frozen=True, slots=True)
 class Delivery:
-    """What a guest brought last, and whence."""
+    """The last file that a guest sent, and the guest's address."""
 
     file: bytes
     come_from: str
@@ -27,7 +27,7 @@ class Delivery:
 
 @dataclass(slots=True)
 class Meeting:
-    """What stands behind one code."""
+    """The state of one invitation code."""
 
     secret: bytes
     until_s: float  # by whichever clock the host asks

@@ -1,6 +1,6 @@
 """Answers on a terminal: tables and pages for people, JSON for programs. Colour only where a person looks.
 
-What others wrote cannot steer the terminal: whatever is printed here passes through `safe`, or as JSON with
+Users' text cannot control the terminal: whatever is printed here passes through `safe`, or as JSON with
 everything that is not printable escaped. Our own colours are put on after that, and joined to other text with `+`.
 """
 
@@ -36,7 +36,7 @@ _BOLD, _DIM, _RED, _END = "\x1b[1m", "\x1b[2m", "\x1b[31m", "\x1b[0m"
 
 
 class Styled(str):
-    """Text that was cleaned, with colours of ours in it. What is joined to it with + is cleaned first."""
+    """Cleaned text with our own colours in it. Any text joined to it with + is cleaned first."""
 
     __slots__ = ()
 
@@ -243,7 +243,7 @@ def _place_of(item: Mapping[str, Any]) -> str:
 
 
 def entry_line(entry: Mapping[str, Any]) -> None:
-    """One entry in one line: id, time, author, what it is, the beginning of what it says."""
+    """One entry in one line: id, time, author, type, and the start of its content."""
     status = entry.get("status")
     mark = "" if status == "ok" else red(f" [{_(str(status))}]")
     name = str(entry.get("type") or entry.get("kind"))
@@ -254,12 +254,12 @@ def entry_line(entry: Mapping[str, Any]) -> None:
 
 
 def entry_note(entry: Mapping[str, Any]) -> str:
-    """What an entry says that has no fields, in the language in use; empty for all others."""
+    """The translated sentence of an entry without fields; "" for other entries."""
     return spoken(joined(entry.get("told")) or str(entry.get("note") or ""))
 
 
 def masked_text(row: Mapping[str, Any]) -> str:
-    """What stands in place of a marked record's content; empty where the row is whole."""
+    """The placeholder for a marked record's hidden content; "" if the row is not masked."""
     return _("marked {mark}: --why shows it").format(mark=row.get("marked")) if row.get("masked") else ""
 
 
@@ -284,7 +284,7 @@ def hit_line(hit: Mapping[str, Any]) -> None:
 
 
 def gist(hit: Mapping[str, Any]) -> str:
-    """What a record is about. Its plates come first, where no narrow terminal cuts them."""
+    """A record's summary. Its plates come first, so that a narrow terminal does not cut them."""
     from node.values import in_words  # not above: it needs this module
 
     text, vehicles = in_words(str(hit.get("summary", ""))), (hit.get("fields") or {}).get("vehicles")
@@ -295,10 +295,10 @@ def gist(hit: Mapping[str, Any]) -> str:
 
 
 def entry_page(entry: Mapping[str, Any], indent: str = "") -> None:
-    """Everything of one entry; of a record, as it stands now."""
+    """Print a whole entry; for a record, its current state."""
     entry_head(entry, indent)
     for name, value in lines_of(entry.get("fields"), ""):
-        text = value.replace("\n", f"\n{indent}    ")  # what was written in lines cannot look like lines of ours
+        text = value.replace("\n", f"\n{indent}    ")  # indented, so that users' lines cannot pass for ours
         say(f"{indent}  {_one_line(name)}: {text}")
     entry_ties(entry, indent)
     for step in entry.get("steps") or ():
@@ -308,7 +308,7 @@ def entry_page(entry: Mapping[str, Any], indent: str = "") -> None:
 
 
 def entry_head(entry: Mapping[str, Any], indent: str = "") -> None:
-    """What an entry is, by whom, of when, and what is to be known before it is read."""
+    """Print an entry's type, author and time, and any warnings about it."""
     author = entry.get("author")
     status = str(entry.get("status"))
     title = f"{entry.get('type') or entry.get('kind')} {entry.get('id')}"
@@ -342,13 +342,13 @@ def entry_head(entry: Mapping[str, Any], indent: str = "") -> None:
 
 
 def _warn(indent: str, text: str) -> None:
-    """What is to be seen first, in red, on as many lines as it needs."""
+    """Print a warning in red, wrapped to the terminal."""
     for part in wrapped(_one_line(text), room() - len(indent) - 2):
         say(f"{indent}  " + red(part))
 
 
 def entry_ties(entry: Mapping[str, Any], indent: str = "") -> None:
-    """What is unsettled in a record, and what belongs to it: links, tags, files."""
+    """Print a record's conflicts, proposals, links, tags and files."""
     _unsettled(entry, indent)
     for item in entry.get("links") or ():
         say_row(f"{indent}  → {item['relation']} {item['to'][:12]} ({', '.join(item['by'])})")
@@ -364,7 +364,7 @@ def entry_ties(entry: Mapping[str, Any], indent: str = "") -> None:
 
 
 def entry_faults(entry: Mapping[str, Any], indent: str = "") -> None:
-    """What is missing from a record, or has no effect on it."""
+    """Print warnings about steps that have no effect, or whose record is missing."""
     if entry.get("left_out"):
         told = _("{count} steps have no effect: their agency keeps too much standing in this record")
         _warn(indent, told.format(count=entry["left_out"]))
@@ -429,7 +429,7 @@ def _style(code: str, text: str) -> Styled:
 
 
 def bold(text: str) -> Styled:
-    """What is looked for first."""
+    """Bold, for the part that the eye looks for first."""
     return _style(_BOLD, text)
 
 
@@ -438,5 +438,5 @@ def _dim(text: str) -> Styled:
 
 
 def red(text: str) -> Styled:
-    """What needs attention."""
+    """Red, for anything that needs attention."""
     return _style(_RED, text)

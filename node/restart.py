@@ -1,9 +1,8 @@
-"""A node goes on where the disk does not give back a part of the store.
+"""Restarts a node when part of its store cannot be read from the disk.
 
-The system tells that with SIGBUS, in the middle of a read from memory; LMDB, where it meets half a page, with SIGABRT.
-Either would end the process. Python's own signal handlers come too late there, so the C library is given one: it notes
-what happened, has the store mended at the next start, and begins the program again in the same process, with the
-passphrase that it was given.
+The system reports that with SIGBUS during a read from mapped memory; LMDB raises SIGABRT on a torn page. Either would
+kill the process, and Python's signal handlers run too late. So a C-level handler records the failure, marks the store
+for repair, and restarts the program in the same process with the same passphrase.
 """
 
 import ctypes
@@ -49,7 +48,7 @@ def begin_again_where_unreadable(home: "Home", secret: bytes, options: Sequence[
 
 
 def end_where_unreadable(store: Callable[[], Path | None]) -> None:
-    """Have a command say what is wrong, and how to go on. store: the folder of the store that it reads, if it does."""
+    """Make a command exit with advice if its store is unreadable. store: gives the store's folder, if any."""
 
     def end() -> None:
         path = store()

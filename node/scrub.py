@@ -1,4 +1,4 @@
-"""Erased texts leave a home: its store, the files that were attached, and copies of the store that lie in it."""
+"""Wipes erased texts from a home: its store, the attached files, and copies of the store."""
 
 from collections.abc import Callable, Sequence
 from contextlib import suppress
@@ -12,9 +12,9 @@ from node.store_repair import PUT_ASIDE
 
 
 def scrub(home: Home, ledger: Ledger, files_go: Callable[[set[bytes]], object] = lambda _: None) -> bool:
-    """Take them from the disk; whether nothing is left. The search index follows by itself. Raises StorageError.
+    """Wipe erased texts; True if none are left. The search index follows by itself. Raises StorageError.
 
-    files_go: told the lists of the files that will be deleted, before they are.
+    files_go: called with the lists of the files that are about to be deleted.
     """
 
     def drop(gone: set[bytes], kept: set[bytes]) -> None:
@@ -32,9 +32,9 @@ def drop_sealed_files(home: Home, ledger: Ledger, files: Sequence[bytes]) -> Non
 
 
 def drop_copies(home: Home) -> None:
-    """Delete moments of the past that were copied, and a store that could not be mended. Raises StorageError.
+    """Delete the cached views of the past, and any store that was set aside as unrepairable. Raises StorageError.
 
-    Who is making a copy now is told that it is gone, and what they begin from now on has no erased text.
+    A command that is making a copy now finds it gone. Any later copy has no erased text.
     """
     try:
         (home.store_path / PUT_ASIDE).unlink(missing_ok=True)

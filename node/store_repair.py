@@ -1,10 +1,9 @@
-"""A store of which the disk does not give back all: bad sectors, or a file that was cut short.
+"""Repairs a store that is partly unreadable: bad sectors, or a file that was cut short.
 
-LMDB reads its file through memory, and where the disk fails there the system ends the process with SIGBUS. Whoever can
-still act then marks the store (`mark_unreadable`). Before it is opened again, all that can be read is written into a
-new file (`mend`): what stood in a sector that is gone is a damaged block from then on, as after one flipped bit, and
-readers go on behind it (`ledger/storage/damage.py`). Where too much is gone, the file is put aside and the store begins
-empty.
+LMDB maps its file into memory, so a disk error kills the process with SIGBUS. The signal handler marks the store
+(`mark_unreadable`). Before the store is next opened, `mend` copies everything readable into a new file. A lost sector
+becomes a damaged block, which readers skip (`ledger/storage/damage.py`). If too much is lost, the file is set aside and
+the store starts empty.
 """
 
 import os

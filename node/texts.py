@@ -16,9 +16,10 @@ _READ_MIN: Final = 0.9  # of the letters beyond ASCII
 
 
 def encoding_of(parts: Iterable[bytes]) -> str | None:
-    """The encoding of a text that comes in parts; None where it is none that is known here. Reads it once, if need be.
+    """Detect the encoding of a text given in parts; None if it is unknown. Reads the text at most once.
 
-    UTF-8 is sure, as hardly any other text is valid UTF-8. What is not, and reads as Cyrillic, is Windows-1251.
+    Valid UTF-8 is taken as UTF-8, since hardly any other text is. Otherwise a text that reads as Cyrillic is
+    Windows-1251.
     """
     decoder = codecs.getincrementaldecoder("utf-8")()
     first, other = True, 0

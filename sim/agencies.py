@@ -1,8 +1,8 @@
 """What agencies do in a simulated world: certify, revoke, decide in council; and what a thief of a root key does.
 
-Every act is decided on what the machine at which it is signed holds at that moment, so those of two machines race.
-Each agency's root key is at one machine, its admin's at another. An agency looks after its people: whoever has no
-standing there is certified again. Nodes keep their standing: what certified them stays below every cutoff.
+Each act is based on the signing machine's ledger at that moment, so acts at two machines race. An agency's root key is
+at one machine and its admin's at another. It certifies again any of its people who lack standing. Nodes keep their
+standing: their certificates stay below every cutoff.
 """
 
 from collections.abc import Iterable, Sequence
@@ -71,7 +71,7 @@ class Agencies:
     # -- who and where ----------------------------------------------------------------------------
 
     def _desk(self, which: int) -> Machine:
-        """Where an agency's root key is."""
+        """The machine that has an agency's root key."""
         return self._stage.machines[which % len(self._stage.machines)]
 
     def _admin_desk(self, which: int) -> Machine:
@@ -130,7 +130,7 @@ class Agencies:
             self._ask(where, signer, *acts[:CERTIFIED_AT_ONCE])
 
     def authority(self, which: int) -> Authority:
-        """Who counts, as an agency's root key sees it."""
+        """The authority at the machine of an agency's root key."""
         return self._desk(which).ledger.authority
 
     def certify(self, which: int, people: Iterable[tuple[SigningKey, str, str]]) -> None:
@@ -165,7 +165,7 @@ class Agencies:
         self._ask(where, signer, Revoke(cutoff.key, cutoff.seq, cutoff.id, "left"))
 
     def _cutoff(self, machine: Machine, key: PublicKey, floor: int = 0) -> Cutoff:
-        """What the machine holds of a log, or less, at least `floor` entries. Endorses a branch, where it forks."""
+        """A random cutoff within the machine's copy of a log, keeping `floor` entries. It may endorse a branch."""
         rng, log = self._stage.rng, machine.ledger.log(key)
         if log is None or log.held <= floor or (floor == 0 and rng.randrange(8) == 0):
             held = machine.ledger.ids_at(key, [floor - 1]) if floor else []
@@ -227,7 +227,7 @@ class Agencies:
         return Rekey(name, self._new_key(name).public, cutoff.seq, cutoff.id)
 
     def _sit(self, which: int) -> None:
-        """An agency says yes to most of what is open and new to it."""
+        """Let an agency approve most of the open proposals that are new to it."""
         desk, root, rng = self._desk(which), self._root(which), self._stage.rng
         if root is None or not desk.alive or desk.outbox:
             return
@@ -239,7 +239,7 @@ class Agencies:
                 self._ask(desk, root, Approve(proposal), refs=[proposal])
 
     def _open(self, authority: Authority) -> list[EntryId]:
-        """What is proposed and has not passed; among hostile agencies nobody agrees to what cuts off machines."""
+        """The open proposals. With hostile agencies present, those that would cut off machines are left out."""
         wary = self._stage.weather.hostile_every_s > 0
         proposals = [proposal for proposal in authority.council.proposals if proposal.passed is None]
         return [proposal.id for proposal in proposals if not wary or self.spares_machines(proposal.change)]

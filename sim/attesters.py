@@ -1,8 +1,8 @@
-"""Machines that attest what counts at them, and the judge of what they attested (SPEC.md 7.1).
+"""Makes machines write checkpoints, and judges those checkpoints (SPEC.md 7.1).
 
-A machine writes its checkpoints with the ledger's own code. They are judged against plain lists: what a checkpoint
-says of a log is looked up in all that was ever signed, roots are computed by the slow model, and now and then all that
-lies on the machine's disk is judged, at the moment at which it signs.
+A machine writes its checkpoints with the ledger's own code. The judge looks up each attested head among all entries
+ever signed, and computes roots with the slow model. Now and then it also judges the machine's whole disk at the moment
+of signing.
 """
 
 from functools import partial
@@ -53,7 +53,7 @@ class Attesters:
             self._silenced.add(machine.number)
 
     def _together(self) -> bool:
-        """Once the faults have stopped, machines attest after they have held the same: what they do then must end."""
+        """Whether machines may attest now. After the faults stop, they wait until all have matched once."""
         if self._stage.calm and not self._met:
             self._met = len({machine.ledger.heads.fingerprint() for machine in self._stage.machines}) == 1
         return self._met or not self._stage.calm
@@ -95,7 +95,7 @@ class Attesters:
         return [(KIND, body, ()) for body in bodies]
 
     def _judge(self, machine: Machine, bodies: list[bytes]) -> None:
-        """Hold what a machine is about to attest against the model's judgement of all that is on its disk."""
+        """Compare a drafted checkpoint with the model's judgement of the machine's disk."""
         found = judge_world(self._charter, self._writers.signed, (), [machine])
         counted = {key: ids for key, ids in found.counted.items() if ids}
         said = parse_checkpoint(bodies[0])
@@ -108,7 +108,7 @@ class Attesters:
 
 
 def check_attested(stage: Stage, writers: Writers) -> list[str]:
-    """What is wrong with the checkpoints that honest machines have written, and what other machines make of them."""
+    """The faults in honest machines' checkpoints, and in other machines' verdicts on them."""
     problems: list[str] = []
     roots: dict[EntryId, bytes] = {}  # of a log up to that entry
     nodes = {machine.key.public: machine for machine in stage.machines}

@@ -1,4 +1,4 @@
-"""What every machine of a world computes alike is computed once: the results are the real functions' own.
+"""Caches the pure functions that every machine of a world calls with the same input.
 
 A message that a dozen machines get is decoded, and an entry that they admit is hashed and verified, with the same
 outcome on each. So the functions that do it, all pure, remember what they returned. Only successes are kept.
@@ -22,7 +22,7 @@ _SHARED: Final = (
 
 
 def share() -> None:
-    """Let the functions remember, and forget what they remembered of earlier worlds. Safe to repeat."""
+    """Install empty caches around the shared functions. Safe to repeat."""
     remembering: dict[Callable[..., Any], Callable[..., Any]] = {}
     for module, name in _SHARED:
         real = getattr(module, name)

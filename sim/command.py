@@ -1,4 +1,4 @@
-"""`hamkor sim`: run the simulated world from a seed, or from many, and say whether what must always hold has held."""
+"""`hamkor sim`: run the simulated world from a seed, or from many, and check its invariants."""
 
 import argparse
 import json
@@ -206,7 +206,7 @@ def _many(cases: "list[Scenario]", args: argparse.Namespace) -> int:
 
 
 def summary(results: "list[Done]", asked: int, seconds: float) -> dict[str, object]:
-    """What became of many seeds, as `--json` prints it."""
+    """The results of many seeds, as `--json` prints them."""
     outcomes = [done.outcome for done in results if done.outcome is not None]
     faults: Counter[str] = Counter()
     for outcome in outcomes:

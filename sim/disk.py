@@ -1,4 +1,4 @@
-"""A disk in memory: the same window as LMDB's, for thousands of simulated nodes, and it can fail on order.
+"""An in-memory store with LMDB's interface, for thousands of simulated nodes. It can fail on demand.
 
     disk = MemoryStorage()
     disk.crash()                 # the power goes: the open transaction is lost, what was committed stays
@@ -52,7 +52,7 @@ _EMPTY.frozen = True
 
 @dataclass(frozen=True, slots=True)
 class Snapshot:
-    """What was committed at one moment. Opaque; cheap to take."""
+    """The committed state at one moment. Opaque; cheap to take."""
 
     tables: Mapping[str, _Table]
     size: int
@@ -67,7 +67,7 @@ class MemoryStorage:
         self._room: int | None = None  # bytes that may still be written; None: no bound
         self._views = 0
         self._transaction: _Transaction | None = None
-        self._epoch = 0  # counts crashes: what was opened before one is dead after it
+        self._epoch = 0  # counts crashes; a crash invalidates open transactions
         self._closed = False
 
     @contextmanager
@@ -106,7 +106,7 @@ class MemoryStorage:
         return self._size
 
     def scrub(self) -> bool:
-        """See `ledger.storage.Storage`. What was deleted is nowhere."""
+        """See `ledger.storage.Storage`. Deleted data leaves no remains here."""
         return True
 
     def close(self) -> None:
@@ -131,7 +131,7 @@ class MemoryStorage:
         self._room = size_bytes
 
     def snapshot(self) -> Snapshot:
-        """What is committed now. O(tables)."""
+        """A snapshot of the committed state. O(tables)."""
         for table in self._tables.values():
             table.frozen = True
         return Snapshot(dict(self._tables), self._size)
@@ -230,7 +230,7 @@ class _View:
 
 
 class _Transaction(_View):
-    """A `Writer`: its changes lie over the committed tables until it ends."""
+    """A `Writer` whose changes overlay the committed tables until it ends."""
 
     def __init__(self, storage: MemoryStorage, tables: Mapping[str, _Table]) -> None:
         super().__init__(storage, tables)
@@ -274,7 +274,7 @@ class _Transaction(_View):
         return super().count_max(table) + len(self.changes.get(table, ()))
 
     def scan(self, table: str, start: bytes = b"", stop: bytes | None = None) -> Iterator[tuple[bytes, bytes]]:
-        """See `ledger.storage.Reader`. What is changed meanwhile beyond the last pair given is seen."""
+        """See `ledger.storage.Reader`. The scan sees changes made ahead of it."""
         while (key := self._at_or_after(table, start)) is not None and (stop is None or key < stop):
             value = self.get(table, key)
             if value is not None:

@@ -1,7 +1,7 @@
-"""Agencies let texts go (SPEC.md 14) while nodes are cut off, crash and are put back to older disks.
+"""Makes agencies erase texts (SPEC.md 14) while nodes are cut off, crash and are restored from older disks.
 
-Two keys of an agency say so at different machines, some time apart. In the end no disk holds such a text, whatever
-brought it back meanwhile, and all roots are equal. Drawn from a stream of its own, as `sealed_writers.py`.
+Two keys of an agency sign the erasure at different machines, some time apart. In the end no disk holds such a text,
+whatever brought it back meanwhile, and all roots are equal. Drawn from a stream of its own, as `sealed_writers.py`.
 """
 
 from functools import partial
@@ -19,7 +19,7 @@ from sim.writers import ALL, Writers, Written
 
 
 class ErasurePlan:
-    """What is to go in one world."""
+    """The erasures of one world."""
 
     def __init__(self, stage: Stage, writers: Writers, agencies: Agencies) -> None:
         self._rng = Random(f"erasing world {stage.seed}")
@@ -48,7 +48,7 @@ class ErasurePlan:
 
 
 def still_held(machines: list[Machine], chosen: dict[EntryId, Written]) -> list[str]:
-    """The texts that two keys let go, and that are on a disk, in a sentence each. For machines that hold the same."""
+    """A sentence for each text that two keys erased and a disk still holds. For machines that have converged."""
     found = []
     gone = [record for known, record in sorted(chosen.items()) if _is_agreed(machines[0], known, record)]
     for machine in machines if gone else ():
@@ -62,7 +62,7 @@ def still_held(machines: list[Machine], chosen: dict[EntryId, Written]) -> list[
 
 
 def _is_agreed(machine: Machine, known: EntryId, record: Written) -> bool:
-    """Whether the words of two keys on it count, by all that is held."""
+    """Whether the machine holds valid erasures of the text by two keys."""
     ledger, words = machine.ledger, []
     with machine.storage.read() as view:
         said = words_on(view, known)

@@ -1,4 +1,4 @@
-"""Who there is in a simulated network: its agencies, and keys that depend on nothing but their names."""
+"""Founds a simulated network: its agencies, and keys derived from their names."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
@@ -32,7 +32,7 @@ THRESHOLD: Final = 3
 
 @dataclass(frozen=True, slots=True)
 class Founding:
-    """What every machine of a network starts with."""
+    """The state that every machine of a network starts with."""
 
     name: str
     charter_file: bytes

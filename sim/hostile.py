@@ -33,7 +33,7 @@ AT_ONCE: Final = 4  # keys that write at one moment, entries of each, and machin
 
 @dataclass(slots=True, eq=False)
 class _Log:
-    """What a key has written, on the branch that it continues."""
+    """A key's entries on the branch that it continues."""
 
     signer: SigningKey
     agency: str
@@ -66,7 +66,7 @@ class Hostile:
         stage.every(stage.weather.hostile_every_s, self._scheme)
 
     def _scheme(self) -> None:
-        """Some write at the same time, and some machines get what they lack of it, each in another order."""
+        """Let some keys write at once, and give their entries to some machines, each in a different order."""
         rng = self._rng
         others = [officer for machine in self._stage.machines for officer in machine.officers]
         self._pen.look(self._writers.signed, [*others, *self._agencies.keys()])
@@ -79,7 +79,7 @@ class Hostile:
         for machine in rng.sample(alive, min(len(alive), rng.randint(1, AT_ONCE))):
             given = rng.sample(self._logs, rng.randint(1, len(self._logs)))
             if rng.randrange(2):
-                given.sort(key=self._logs.index)  # whoever certifies before those who are certified
+                given.sort(key=self._logs.index)  # certifiers before the keys that they certify
             self._give(machine, given)
 
     def _race(self, machines: Sequence[Machine]) -> None:
@@ -124,7 +124,7 @@ class Hostile:
         log.rows.append((row, without_body(row)))
 
     def _lacking(self, machine: Machine, log: _Log) -> Run | None:
-        """What a machine lacks of a log, sometimes with some that it has."""
+        """The run of a log that a machine lacks, sometimes with entries that it has."""
         key, start = log.signer.public, len(log.ids)
         while start and machine.ledger.ids_at(key, [start - 1]) != [(start - 1, log.ids[start - 1])]:
             start -= 1

@@ -1,4 +1,4 @@
-"""What must always hold (the numbers are those of README's design rules), checked against plain lists and sets.
+"""The invariants of a world, checked against plain lists and sets. Violations name them by these numbers.
 
 1. Same entries, any order, any repetition: same authority, heads and ledger root.
 2. An entry acknowledged to its writer is on that node's disk after any crash, and in the end on every node.
@@ -7,7 +7,7 @@
 6. Memory does not grow with the ledger: what an engine holds is bounded by links and logs.
 8. No relay keeps a body back: of what counts, all have what one has.
 9. What is sealed opens for its readers and for nobody else, and says the same to all of them (`access_judge.py`).
-10. What two keys of an agency let go is on no disk.
+10. A text that two keys of its agency erased is on no disk.
 7. What was signed by a right clock is shown with its time, however far that clock was ahead before.
 """
 
@@ -37,7 +37,7 @@ RECENT = 20  # acknowledged entries of each machine that are looked for while th
 
 
 def look(world: World) -> list[str]:
-    """What can be said while the world runs: equal heads mean equal ledgers, nothing recent is lost, bounds hold."""
+    """The checks for a running world: equal heads mean equal ledgers, nothing recent is lost, bounds hold."""
     problems = []
     first: dict[bytes, Machine] = {}
     for machine in world.machines:
@@ -52,7 +52,7 @@ def look(world: World) -> list[str]:
 
 
 def _alarms(world: World, machine: Machine) -> list[str]:
-    """What `hamkor status` says there of others that read the ledger as it does: nothing, whatever befalls them."""
+    """Check that `hamkor status` on this machine would accuse no honest machine."""
     honest = {other.key.public: other.number for other in world.machines if other is not machine}
     accused = machine.engine.disagreements.found.keys() & honest.keys()
     with machine.storage.read() as view:
@@ -164,7 +164,7 @@ def _alike(one: Ledger, other: Ledger) -> bool:
 
 
 def _acknowledged(world: World, found: Found) -> list[str]:
-    """What counts is everywhere; what does not is at least where it was acknowledged."""
+    """Check acknowledged entries: those that count are everywhere, the others at least where they were written."""
     problems = []
     counted = {known for ids in found.counted.values() for known in ids}
     known = [(machine, entry) for machine in world.machines for entry in machine.acknowledged]
@@ -225,7 +225,7 @@ def _any_order(world: World, attempt: int) -> list[str]:
 
 
 def _cut(source: Ledger, rng: Random) -> "list[tuple[Run, ...] | Fork] | None":
-    """All that a ledger may send, in runs of random length."""
+    """Split everything that a ledger may send into runs of random length."""
     admits = source.authority.admits
     parts: list[tuple[Run, ...] | Fork] = [fork for key, _, fork in source.forks() if admits(key)]
     for head in source.heads:

@@ -77,7 +77,7 @@ class Liar:
             case "replay" | "reorder":  # true entries, again and again, or those that come later first
                 frames = self._true(source, late=kind == "reorder")
                 return kind, [encode_message(Frame(number, frame)) for frame in frames]
-            case "withhold":  # what it promises is there, and it never sends it
+            case "withhold":  # announces real entries, and never sends them
                 return kind, [encode_message(Have(tuple(islice(source.ledger.heads, 16))))]
             case "flood":
                 ping = encode_message(Ping(number))

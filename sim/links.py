@@ -17,7 +17,7 @@ TRIED_MAX: Final = 16  # machines that one tries to link with at a time
 
 
 class SimulatedFlow(NamedTuple):
-    """What a node's machine says of a link, where links have a limit."""
+    """The speed and backlog of a simulated link with limited bandwidth."""
 
     waiting_bytes: int
     rate: int
@@ -136,7 +136,7 @@ class SimulatedLinks:
     # -- messages ---------------------------------------------------------------------------------
 
     def flow(self, machine: Machine, peer: PublicKey) -> SimulatedFlow | None:
-        """How a machine's link to a peer carries what is sent; None: at once."""
+        """The speed and backlog of a machine's link to a peer; None if bandwidth is unlimited."""
         rate, other = self._stage.weather.bytes_per_s, self._by_key.get(peer)
         if not rate or other is None:
             return None
@@ -176,7 +176,7 @@ class SimulatedLinks:
             stage.at(waits_ns + weather.delay_ms * MS + (0 if greets else jitter), arrive)
 
     def _check_durable(self, machine: Machine, message: bytes, before: History) -> None:
-        """What is sent must be on the sender's disk first."""
+        """Check that the entries in a message are already on the sender's disk."""
         frame = decode_message(message)
         encoded = before.read(frame.frame)[0] if isinstance(frame, Frame) else None
         with machine.storage.read() as view:
@@ -190,7 +190,7 @@ class SimulatedLinks:
 
 
 def _topology(shape: str, size: int) -> tuple[list[tuple[int, ...]], list[tuple[int, ...]]]:
-    """Whom each machine must link with, and of whom it links with as many as the weather says."""
+    """For each machine, its fixed neighbours and the candidates for its further links."""
     numbers = range(size)
     nobody: list[tuple[int, ...]] = [()] * size
     match shape:

@@ -1,4 +1,4 @@
-"""What must count in a world, from all that was ever signed: independent of the ledger, slow, obvious.
+"""A model of which entries must count, from everything ever signed: independent of the ledger, slow, obvious.
 
     found = judge_world(world)      what survived somewhere, who may write, and of every log what counts
     found.counted[key]              the ids that count, in order
@@ -28,7 +28,7 @@ _NOTHING: Final[Mapping[PublicKey, EntryId]] = {}
 
 @dataclass(slots=True)
 class Found:
-    """What must be so on every node."""
+    """The state that every node must reach."""
 
     judgement: Judgement
     counted: dict[PublicKey, list[EntryId]]
@@ -87,7 +87,7 @@ def _held(machine: Machine) -> set[EntryId]:
 def _forks(
     logs: _Logs, signed: Mapping[EntryId, Written], machines: list[Machine], problems: list[str]
 ) -> dict[PublicKey, int]:
-    """Where two entries of one log stand for one place, among those that survived, or in a proof that somebody has."""
+    """The lowest forked seq of each log, from the surviving entries and from any machine's fork proofs."""
     found: dict[PublicKey, int] = {}
     for key, log in logs.items():
         seqs = [entry.seq for entry in log.values()]
@@ -124,9 +124,9 @@ def _trunk(log: dict[EntryId, Written], end: int) -> list[Written]:
 def _judge(
     charter: Charter, logs: _Logs, forks: Mapping[PublicKey, int]
 ) -> tuple[Judgement, Mapping[PublicKey, EntryId]]:
-    """Judge the acts, and again with those on branches that the judgement endorses, until it endorses what was read.
+    """Judge the acts repeatedly, adding endorsed branches, until the endorsed branches are those that were read.
 
-    Where that goes in a circle, only what is endorsed all around it is read. Also those branches, by their last.
+    On a cycle, only the branches endorsed in every round are read. Also returns each such branch's last id.
     """
 
     def read(endorsed: Mapping[PublicKey, EntryId]) -> Judgement:

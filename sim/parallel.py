@@ -1,4 +1,4 @@
-"""Many seeds at once, each in a process of its own kind: what dies or hangs there is a failure that names its seed.
+"""Runs many seeds in worker processes. A crash or hang there is a failure that names its seed.
 
     for done in many(cases, jobs=2, limit_s=600): ...
 
@@ -33,7 +33,7 @@ class Done:
 
     @property
     def violations(self) -> list[str]:
-        """What was broken, one sentence each."""
+        """The violations, one sentence each."""
         return [self.failure] if self.outcome is None else self.outcome.violations
 
 
@@ -91,7 +91,7 @@ def _end(worker: _Worker) -> None:
 
 
 def _result(worker: _Worker, limit_s: float, *, ready: bool) -> Done | None:
-    """What a worker has to say, if anything; a dead worker's pipe is ready, and at its end."""
+    """A worker's result, if it has one. A dead worker's pipe is ready and at its end."""
     seconds = max(0.0, perf_counter() - worker.since)
     if ready:
         try:
@@ -110,7 +110,7 @@ def _result(worker: _Worker, limit_s: float, *, ready: bool) -> Done | None:
 
 
 def _serve(pipe: "Connection[tuple[RunResult | None, str] | None, Scenario]", work: Work) -> None:
-    """A worker: plays what comes until the parent is gone. Ctrl-C is the parent's business."""
+    """A worker: runs cases until the parent is gone. The parent handles Ctrl-C."""
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     pipe.send(None)
     while True:
@@ -120,6 +120,6 @@ def _serve(pipe: "Connection[tuple[RunResult | None, str] | None, Scenario]", wo
             return
         try:
             answer: tuple[RunResult | None, str] = (work(case), "")
-        except Exception as error:  # whatever the engine raises is what is looked for
+        except Exception as error:  # any exception from the engine is a finding
             answer = (None, f"{type(error).__name__}: {error}"[:_TOLD_MAX])
         pipe.send(answer)

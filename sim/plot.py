@@ -4,7 +4,7 @@
     outcome = run_case(case, watch=plot.watch, watch_every_s=plot.every_s)
     plot.save(path, outcome)
 
-Looks, and changes nothing. A look costs nodes x (logs with entries that are not everywhere yet).
+It changes nothing in the world. A sample costs nodes x (logs with entries that are not everywhere yet).
 """
 
 from collections import Counter
@@ -20,13 +20,13 @@ from sim.world import World
 
 LOOKS: Final = 2400  # about so many a run
 BLUE, ORANGE, GREEN, RED, GREY = "#2b6ca3", "#d97a1e", "#3f8f5b", "#b8413c", "#8a8f98"
-CUT, CALM = "#f6ead3", "#dcefe1"  # what is behind the lines while the network is cut, and once all is mended
+CUT, CALM = "#f6ead3", "#dcefe1"  # backgrounds: while the network is cut, and after the faults stop
 WIDTH, HEIGHT, DPI = 12.0, 11.0, 110  # inches; dots per inch
 
 
 @dataclass(slots=True)
 class Samples:
-    """What was seen, one item a look in each list; the first is the world as it was founded."""
+    """The samples, one item for each in every list. The first is the newly founded world."""
 
     at_s: list[float] = field(default_factory=lambda: [0.0])
     complete: list[float] = field(default_factory=lambda: [100.0])  # percent: hold all that was acknowledged

@@ -1,4 +1,4 @@
-"""Any act that SPEC.md 4.3 lets be written, drawn; and what else an entry's header may say.
+"""Draws random acts of every form that SPEC.md 4.3 allows, with random header fields.
 
     pen = RandomActs(rng, keys, nodes, spares)
     pen.look(signed, others)           what has been signed, and by whom, can be named from now on
@@ -70,7 +70,7 @@ class RandomActs:
         self._consents: dict[PublicKey, list[Signature]] = {}  # as certificates have them, for anybody to copy
 
     def look(self, signed: Mapping[EntryId, Written], others: Sequence[SigningKey]) -> None:
-        """Learn what was signed since, and who there is beside those who write here and the machines."""
+        """Learn the newly signed entries, and the other keys that acts may name."""
         self._others = others
         for entry in islice(signed.values(), self._seen, None):
             self._logs.setdefault(entry.key, []).append(entry)
@@ -153,7 +153,7 @@ class RandomActs:
         return self._rng.choice(("", "unit-1", "unit-2"))
 
     def _somebody(self, agency: str | None = None) -> PublicKey:
-        """Mostly one of those who write here, half of `agency`, so that they get in each other's way; also machines."""
+        """A random subject: mostly a hostile key, half the time of `agency` so that acts collide; at times a node."""
         rng = self._rng
         if agency is not None and rng.randrange(2):
             return rng.choice(self._staff[agency])

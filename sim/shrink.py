@@ -49,7 +49,7 @@ def shrink(case: Scenario, play: Play, tell: Callable[[Scenario], None] = lambda
 
 
 def _smaller(case: Scenario, minute: int) -> Iterator[Scenario]:
-    """What to try, the greatest steps first."""
+    """Yield smaller cases to try, the greatest reductions first."""
     for minutes in (minute, case.minutes // 8, case.minutes // 2, case.minutes * 3 // 4, case.minutes - 1):
         if 0 < minutes < case.minutes:
             yield replace(case, minutes=minutes)

@@ -1,4 +1,4 @@
-"""Whether relays keep bodies back: what a machine lacks of entries that count, and another has."""
+"""Finds withheld bodies: those of valid entries that one machine lacks and another has."""
 
 from collections.abc import Sequence
 
@@ -7,9 +7,9 @@ from sim.stage import Machine
 
 
 def kept_back(machines: Sequence[Machine]) -> list[str]:
-    """The first such body that each machine lacks, in a sentence. For machines that hold the same, and run.
+    """A sentence on the first such body of each machine. For running machines that have converged.
 
-    But for texts that some machine erased by words that count no longer: it may stand between the two.
+    Skips texts that some machine erased under orders that no longer count: it may be the only relay between the two.
     """
     found = []
     for machine in machines:

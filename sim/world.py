@@ -102,7 +102,7 @@ class World(Stage):
     # -- one machine ------------------------------------------------------------------------------
 
     def feed(self, machine: Machine, event: Event) -> None:
-        """Hand an event to a machine's engine and carry out what it says."""
+        """Hand an event to a machine's engine and carry out its outputs."""
         self.digest.update(f"{self.now_ns} {machine.number} {type(event).__name__}".encode())
         if isinstance(event, Received):
             self.digest.update(event.message)
@@ -206,7 +206,7 @@ class World(Stage):
                 )
         machine.engine = self._engine(machine.number, machine.key.public, machine.ledger)
         machine.alive = True
-        machine.skew_ms = 0  # whoever starts it again sets its clock
+        machine.skew_ms = 0  # the clock is set at a restart
         self.writers.start_again(machine)
         self.links.connect_soon(machine)
 
@@ -223,7 +223,7 @@ class World(Stage):
         self._restore(machine, Backup(self.founding.snapshot, {}))
 
     def _restore(self, machine: Machine, backup: Backup) -> None:
-        """What only this machine had is gone. Without their marks, its signers do not know that they signed it."""
+        """Restore a machine from a backup. Signers who lose their marks do not know what they signed since."""
         if self.calm or not machine.alive:
             return
         self._stop(machine, "it is restored")
@@ -249,7 +249,7 @@ class World(Stage):
     # -- the end ----------------------------------------------------------------------------------
 
     def calm_down(self) -> None:
-        """Faults and writing stop, everything is mended; only what is under way goes on."""
+        """Stop faults and writing, and restore all links. Work in progress continues."""
         self.calm = True
         self.links.heal()
         self.note("everything is mended")

@@ -1,4 +1,4 @@
-"""Those who write in a simulated world: officers, and thieves of officers' keys; and how anybody signs.
+"""The writers of a simulated world: officers and thieves of their keys; and the signing that all use.
 
 Everything that was ever signed is remembered here in a plain dictionary: what the model (`model.py`) is made from.
 A signer keeps a mark as a real one does (`keys/mark.py`), apart from the ledger's disk.
@@ -114,7 +114,7 @@ class Writers:
         self.hand_in(machine)
 
     def _sign(self, machine: Machine, signer: SigningKey, drafts: Drafts) -> Run | None:
-        """As `hamkor` does it: not without standing, not on a forked log, not behind the mark."""
+        """Sign as `hamkor` does: never without standing, on a forked log, or behind the mark."""
         head = machine.ledger.heads.get(signer.public)
         if not drafts or head.forked or not machine.ledger.authority.may_write(signer.public):
             return None
@@ -134,7 +134,7 @@ class Writers:
         return mark
 
     def _may_sign(self, machine: Machine, mark: Mark) -> str:
-        """What the mark says; one that was lost begins anew when all that another node holds is here."""
+        """The mark's verdict. A lost mark is recreated once the machine has caught up with a peer."""
         head = machine.ledger.heads.get(mark.public)
         try:
             state = mark.check(head.size, head.id)
@@ -149,13 +149,13 @@ class Writers:
         return state
 
     def _unstored(self, machine: Machine, mark: Mark) -> Run | None:
-        """What was signed here and is not in the log, if that is all that the log lacks."""
+        """The run that was signed here and never stored, if the log lacks nothing else."""
         if self._may_sign(machine, mark) != "resubmit" or not machine.ledger.authority.may_write(mark.public):
             return None
         return Run(mark.public, mark.first_seq, machine.ledger.heads.get(mark.public).id, mark.pending)
 
     def sign(self, machine: Machine, signer: SigningKey, place: Place, drafts: Drafts, *, bad: int = 0) -> Run:
-        """Entries at that place, whatever stands there. bad: the first so many get signatures that do not hold."""
+        """Sign entries at `place`, even if that forks the log. bad: this many get invalid signatures first."""
         log = machine.ledger.log(signer.public)
         wall_ms = self._stage.now(machine).wall_ms
         now_ms = max(wall_ms, 0 if log is None else log.time_ms)
@@ -177,7 +177,7 @@ class Writers:
     # -- copied keys ------------------------------------------------------------------------------
 
     def _use_copied_key(self) -> None:
-        """Somebody far away writes with the first officer's key, at or a little before the end of the log there."""
+        """Let a distant thief write with the first officer's key, at or just before the end of the log there."""
         stage = self._stage
         officer, thief = stage.machines[0].officers[0], stage.machines[len(stage.machines) // 2]
         head = thief.ledger.heads.get(officer.public)
@@ -224,7 +224,7 @@ class Writers:
         return machine.pending is not None
 
     def hand_in_signed(self, machine: Machine, run: Run) -> None:
-        """Hand in what was signed elsewhere."""
+        """Submit a run that was signed elsewhere."""
         machine.outbox.append(lambda: run)
         self.hand_in(machine)
 
@@ -238,7 +238,7 @@ class Writers:
                 self._submit(machine)
 
     def start_again(self, machine: Machine) -> None:
-        """After a restart: what was signed and never stored is handed in as it is, and not signed anew."""
+        """After a restart, resubmit the rows that were signed and never stored, without signing again."""
         machine.pending = None
         for mark in machine.marks.values():
             machine.outbox.append(partial(self._unstored, machine, mark))
@@ -270,7 +270,7 @@ class Writers:
         self._stage.at(0, self._in_this_life(machine, lambda: self.hand_in(machine)))
 
     def _check_rival(self, machine: Machine, run: Run) -> None:
-        """Who was shown an entry that another counts in the place of must know of a fork."""
+        """Check that a machine which saw a rival of an entry that it counts has recorded a fork."""
         log = machine.ledger.log(run.key)
         place = run.place
         for row in run.rows if log is not None else ():

@@ -1,7 +1,7 @@
 """Which accounts of this machine may use a node: its own, root, and those in the group that its settings name.
 
-The kernel says who asks (SO_PEERCRED), so nobody can ask in another's name: a consultation that nobody has signed names
-that account. Others than the node's own may do what officers do, and neither read its store nor change how it runs.
+The kernel identifies the caller (SO_PEERCRED), so nobody can ask in another's name. An unsigned consultation names that
+account. The group's accounts may do an officer's work, but cannot read the store or control the node.
 """
 
 import grp
@@ -31,7 +31,7 @@ class Caller:
 
 
 def caller(client: trio.socket.SocketType, group: int | None) -> Caller | None:
-    """Who asks; None: an account that is not served. group: whose accounts are, beside the node's own."""
+    """Identify the caller; None if its account may not use the node. group: also served, besides the owner."""
     _, uid, gid = struct.unpack("3i", client.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, struct.calcsize("3i")))
     own = uid in (os.getuid(), 0)
     if not own and group not in (gid, *_groups(client)):
@@ -51,7 +51,7 @@ def _groups(client: trio.socket.SocketType) -> tuple[int, ...]:
 def open_home_to(home: Home) -> int | None:
     """Let the accounts of the group in the settings reach the node's socket; returns its number, None: there is none.
 
-    They get the way through the folder, its settings and its charter; all else in it stays closed to them. Raises
+    They may enter the folder and read the settings and the charter, and nothing else. Raises
     HomeError where there is no such group, or this account may not do that.
     """
     name = home.settings.group

@@ -1,10 +1,10 @@
-"""Something that happens again and again, and wakes whoever waits for the next time."""
+"""A repeating event that wakes the tasks waiting for it."""
 
 import trio
 
 
 class Bell:
-    """Take `next` before looking at what it tells of, and wait for that if there was nothing: no ring is missed."""
+    """Take `next` before checking for work, and wait on it if there was none. Then no ring is missed."""
 
     def __init__(self) -> None:
         self.next = trio.Event()  # set at the next ring

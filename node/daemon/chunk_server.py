@@ -1,6 +1,6 @@
 """Chunks of attached files that peers ask for: read off this thread, and sent as each peer takes them (SPEC.md 6.7).
 
-Who can take `pieces` gets a chunk in as many as the link is slow, and none while entries wait for it.
+A peer that supports `pieces` gets smaller pieces on a slower link, and none while entries are queued for it.
 """
 
 from collections.abc import Callable
@@ -28,7 +28,7 @@ class ChunkLinks(Protocol):
         """Queue a message; False: there is no link."""
 
     def queued_bytes(self, peer: PublicKey) -> int:
-        """What waits to be sent to a peer."""
+        """The bytes queued for a peer."""
 
 
 def whole_only(_peer: PublicKey) -> None:
@@ -36,7 +36,7 @@ def whole_only(_peer: PublicKey) -> None:
 
 
 class ChunkServer:
-    """What peers are owed. pieces: how much of a chunk one takes now; None: it takes whole chunks only."""
+    """Sends peers the chunks that they asked for. pieces: the size that a peer takes now; None: whole chunks only."""
 
     def __init__(self, store: FileStore, links: ChunkLinks, pieces: Pieces) -> None:
         self._store = store
@@ -82,7 +82,7 @@ class ChunkServer:
         return Room(CHUNK_BYTES_MAX if self._links.queued_bytes(peer) < SERVE_QUEUE_BYTES_MAX else 0, _TURN_MS)
 
     async def _serve(self, peer: PublicKey, size_bytes: int) -> None:
-        """Send a peer the next part of what it asked for, or the word that it is not here."""
+        """Send a peer the next piece that it asked for, or say that the chunk is not here."""
         if peer not in self._owed:
             return  # its link was lost while another was served
         known = next(iter(self._owed[peer]))

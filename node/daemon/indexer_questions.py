@@ -1,4 +1,4 @@
-"""Questions of the daemon about what is sealed for its node, to the indexer, which alone has it open."""
+"""The daemon's channel for questions about sealed entries, which only the indexer has open."""
 
 import socket
 from collections.abc import Mapping
@@ -60,7 +60,7 @@ class Asking:
             return answer if isinstance(answer, dict) else {}
 
     async def _next(self) -> bytes:
-        """The next message. What has come of one stays, when whoever waits for it goes."""
+        """The next message. A partial message stays buffered if the caller is cancelled."""
         await self._fill(4)
         size = 4 + int.from_bytes(self._held[:4], "big")
         await self._fill(size)

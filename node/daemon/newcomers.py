@@ -1,4 +1,4 @@
-"""Gives keys, unasked, to those who are to read and lack them, such as a new laptop of a reader (SPEC.md 13.5)."""
+"""Gives missing keys to readers without being asked, such as to a reader's new laptop (SPEC.md 13.5)."""
 
 import logging
 from collections.abc import Sequence
@@ -19,7 +19,7 @@ async def helping(indexing: Indexing, projection: Projection, own: OwnLog) -> No
     """Seal keys for newcomers when it is this node's turn: at once for the first, a minute later for each next."""
 
     async def due() -> tuple[_Keys, float]:
-        """What is to be signed now, and in how many seconds there may be more without anything new."""
+        """The drafts to sign now, and the seconds until more may be due."""
         if await indexing.caught_up() or not projection.sealed(0, 1):
             return (), float("inf")
         match await indexing.ask({"op": "help"}):
@@ -38,7 +38,7 @@ async def helping(indexing: Indexing, projection: Projection, own: OwnLog) -> No
         try:
             found, again_s = await due()
             if found:
-                await own.write_keys(drafts)  # which are asked for anew: that may have had to wait
+                await own.write_keys(drafts)  # it drafts them again, in case it had to wait
                 log.info("keys given", extra={"entries": len(found)})
         except HamkorError as error:
             log.warning("keys not given", extra={"error": str(error)})

@@ -1,7 +1,7 @@
-"""Files that were attached by sealed steps go when these are erased, where the node could read them.
+"""Deletes the files attached by erased sealed steps, if the node could read those steps.
 
-Only what opens for the node names them, so the indexer is asked (`node/index/sealed_answers.py`) once it has followed.
-Without their steps nobody has their keys; but who has kept an old bundle has these, and shall not find the rest here.
+Only the opened steps name the files, so the indexer is asked once it has caught up (`node/index/sealed_answers.py`).
+Erasing a step destroys its file key, but an old bundle may still have that key. So the file must go too.
 """
 
 from collections import deque
@@ -37,7 +37,7 @@ class SealedFiles:
         self._more.ring()
 
     async def run(self) -> None:
-        """Delete what they attached, for ever."""
+        """Keep deleting the files of erased steps."""
         while True:
             more = self._more.next
             while self._texts:

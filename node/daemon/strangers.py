@@ -1,7 +1,7 @@
-"""Who was refused at the door, counted: the log has a line for the first time, and then for each tenfold.
+"""Counts refused connections. The log gets a line for the first, the tenth, the hundredth and so on.
 
-Any machine that reaches the port can knock as often as it likes, with a new key each time. So what is remembered is
-bounded, and so is what it writes into the log.
+Any machine that reaches the port can connect without limit, with a new key each time. So both the counters and the log
+lines are bounded.
 """
 
 import logging
@@ -12,7 +12,7 @@ from typing import Final
 from protocol.codec import Value
 
 log = logging.getLogger("hamkor")
-_KEPT_MAX: Final = 256  # keys and hosts that are told apart; all others are counted together
+_KEPT_MAX: Final = 256  # keys and hosts counted separately; all others share one count
 _HOSTS_MAX: Final = 16  # that are remembered of one key
 OTHERS: Final = "?"
 

@@ -1,4 +1,4 @@
-"""Codes that are good now at this node, and who comes with one (SPEC.md 8.9). `hamkor invite` opens and ends them."""
+"""This node's valid invitation codes, and their guests (SPEC.md 8.9). `hamkor invite` opens and ends them."""
 
 import logging
 from collections.abc import Callable
@@ -35,7 +35,7 @@ class Visitors:
         return bool(self._meetings) and not self._is_offline()
 
     def answer(self, question: bytes, come_from: str) -> bytes:
-        """What a visitor is told; nothing, where no code that is good now opens the question."""
+        """The answer to a visitor; empty if no valid code opens the question."""
         for meeting in self._meetings:
             if (answer := meeting.answer(question, come_from, system_entropy)) is not None:
                 return answer
@@ -44,7 +44,7 @@ class Visitors:
         return b""
 
     def control(self, request: Request) -> Value:
-        """The request "visit": open a meeting, change what its guest is told, see who came.
+        """The request "visit": open a meeting, set its answer, see who came.
 
         Without a secret a new one is made. Raises LocalError where its time is over.
         """

@@ -1,4 +1,4 @@
-"""Two linked nodes that hold the same, and how long they need not compare again. No I/O, no clock."""
+"""How long two linked nodes that match may skip comparing. No I/O, no clock."""
 
 from dataclasses import dataclass
 
@@ -7,7 +7,7 @@ from node.engine.settings import MS, EngineSettings
 
 @dataclass(slots=True)
 class Agreement:
-    """What both held when they last compared. The longer it stays the same, the longer it is taken for granted."""
+    """The digest that both had at their last comparison. The longer it lasts, the rarer the comparisons."""
 
     digest: bytes = b""
     until_ns: int = 0  # mono

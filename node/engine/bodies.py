@@ -1,12 +1,12 @@
-"""Whom to ask for bodies that are missing here, so that no relay can keep them back (SPEC.md 6.3). No I/O, no clock.
+"""Chooses whom to ask for missing bodies, so that no relay can withhold them (SPEC.md 6.3). No I/O, no clock.
 
-All missing bodies stand in one list, in the order in which their entries came. Each link has a place in it and is asked
-from there on, one link at a time, whoever was asked longest ago first. What one gives is missing no longer, so the next
-is asked for the rest alone. Who brought an entry without its body is not asked for it at first.
+All missing bodies are in one list, in order of arrival. Each link has a cursor in it. One link is asked at a time, the
+least recently asked first, and only for the bodies still missing. The peer that sent an entry without its body is not
+asked for it at first.
 
-Whoever may lack a body is sent that when it comes (`engine.py`, `_hand_on`): so it gets everywhere.
-Who was asked for the whole list is asked for it once more, each time after twice as long, up to a day, since others may
-have got there what is missing. So what nobody has costs less and less, however much joins it meanwhile.
+A body that arrives late is forwarded to the peers that may lack it (`_hand_on` in `engine.py`). A peer that was asked
+for the whole list is asked again, since it may have received more, after an interval that doubles up to a day. So a
+body that nobody has costs less and less.
 """
 
 from collections.abc import Container
@@ -36,7 +36,7 @@ class _Place:
 
 @dataclass(slots=True)
 class _Asked:
-    """What one link was asked for."""
+    """The open request to one link."""
 
     peer: PublicKey
     logs: set[PublicKey]  # that it has not sent yet
@@ -45,7 +45,7 @@ class _Asked:
 
 
 class Bodies:
-    """What is asked of the links for the sake of bodies. Bounded by their number."""
+    """The requests for missing bodies. Memory is bounded by the number of links."""
 
     def __init__(self, ledger: Ledger, settings: EngineSettings) -> None:
         self._ledger = ledger
@@ -98,7 +98,7 @@ class Bodies:
         return max(self._next_ns, min(time for time in times if time is not None)) if times else None
 
     def ask(self, mono_ns: int, busy: Container[tuple[PublicKey, PublicKey]]) -> tuple[PublicKey, Want] | None:
-        """Whom to ask now, and for what. busy: links, and logs that are wanted there: this would end that."""
+        """The peer to ask now, and for what. busy: the logs being fetched on each link; a want would cancel that."""
         for place in self._places.values():
             if place.again_ns is not None and place.again_ns <= mono_ns:
                 place.at, place.again_ns = 0, None
@@ -120,9 +120,9 @@ class Bodies:
         return None
 
     def _go_on(self, place: _Place, at: int, mono_ns: int) -> None:
-        """Ask a link from there on. At the end, set a time to begin anew, unless only what had come since was asked.
+        """Move a link's cursor to `at`. At the end of the list, schedule the next full round if none is scheduled.
 
-        Also where nothing is to be asked for: a log that does not count yet may, later, and with it what it lacks.
+        This also applies if nothing is wanted now: a log with missing bodies may start to count later.
         """
         place.at = at
         if at >= self._ledger.wanted > 0 and place.again_ns is None:

@@ -1,4 +1,4 @@
-"""What waits for the disk: the next commit takes all that has come, up to a size. No I/O, no clock."""
+"""The queue for the disk: the next commit takes all waiting items, up to a size. No I/O, no clock."""
 
 from collections import deque
 from dataclasses import dataclass
@@ -13,7 +13,7 @@ from node.engine.settings import MS, EngineSettings
 class Origin:
     """Where a queued item came from: a peer's frame (or fork proof), or a request on this machine."""
 
-    peer: Peer | None = None  # the link itself: what came over an older one is not credited to a newer one
+    peer: Peer | None = None  # the link itself, so that a new link is not credited with an old one's frames
     frame: int | None = None
     request: int | None = None
     size_bytes: int = 0
@@ -22,7 +22,7 @@ class Origin:
 
 @dataclass(frozen=True, slots=True)
 class CommitBatch:
-    """What one commit takes: the items, or a bundle, and where each came from."""
+    """The input of one commit: the items or a bundle, and their origins."""
 
     origins: tuple[Origin, ...] = ()
     items: tuple[Offered, ...] = ()
@@ -54,7 +54,7 @@ class CommitQueue:
         self._awaited = self._awaited or origin.request is not None
 
     def drop(self, peer: Peer) -> None:
-        """Forget what came over a link that is gone: sync finds it again."""
+        """Drop the items from a link that is gone: sync will fetch them again."""
         self._queue = deque(item for item in self._queue if item[0].peer is not peer)
 
     def clear(self) -> tuple[Origin, ...]:
@@ -64,13 +64,13 @@ class CommitQueue:
         return origins
 
     def due_ns(self) -> int | None:
-        """From when on it is to be committed, mono; None when there is nothing."""
+        """The monotonic time at which the next commit is due; None if the queue is empty."""
         if not self._queue:
             return None
         return 0 if self._awaited or self._size_bytes >= self._settings.gather_bytes else self._pace.due_ns()
 
     def take(self, mono_ns: int) -> CommitBatch:
-        """What the next commit takes, which begins now."""
+        """Take the batch for the commit that starts now."""
         origins: list[Origin] = []
         items: list[Offered] = []
         size_bytes = 0

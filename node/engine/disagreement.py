@@ -1,8 +1,8 @@
-"""Linked nodes that exchange all they have and still do not hold the same (SPEC.md 7.2). No I/O, no clock.
+"""Detects linked nodes that have exchanged everything and still differ (SPEC.md 7.2). No I/O, no clock.
 
-Two nodes compare their digests again and again, and each time whoever is behind asks for what it lacks. What it gets
-changes its digest. So where neither digest changes, comparison after comparison, nothing is on its way: both have what
-the other gives, and do not make the same of it.
+Two nodes compare digests repeatedly. The one that is behind fetches what it lacks, which changes its digest. If the
+digests keep differing and neither changes, nothing is in transit: each has the other's entries, and counts them
+differently.
 
 | what happens                                              | what it says                                        |
 |-----------------------------------------------------------|-----------------------------------------------------|
@@ -28,7 +28,7 @@ PRINT_BYTES: Final = 8  # of a digest: as much as each message of a reconciliati
 
 @dataclass(slots=True)
 class Disagreement:
-    """What is known of this node and another whose digests differ."""
+    """A lasting difference between this node's digest and a peer's."""
 
     ours: bytes  # the first PRINT_BYTES of the digest
     theirs: bytes
@@ -36,12 +36,12 @@ class Disagreement:
     since_ms: int  # wall
     last_ns: int  # mono: when they were last compared
     times: int = 1
-    logs: dict[PublicKey, None] = field(default_factory=dict)  # in which they differ, as far as they told each other
+    logs: dict[PublicKey, None] = field(default_factory=dict)  # the logs known to differ
     released: bool = False  # the other reads the acts as version 0.1 does, and that is all the difference
 
 
 class Disagreements:
-    """Of one node with all that it is linked with. `found` is kept until both hold the same, links or no links."""
+    """This node's disagreements with its peers. `found` keeps one until both match, even if the link drops."""
 
     def __init__(self, wait_ns: int) -> None:
         self.found: dict[PublicKey, Disagreement] = {}
@@ -50,7 +50,7 @@ class Disagreements:
         self._open: dict[PublicKey, Disagreement] = {}
 
     def compared(self, peer: PublicKey, ours: bytes, theirs: bytes, now: Now) -> Disagreement | None:
-        """Note that two digests differ. Returns what is found at that: not what was found before."""
+        """Note that two digests differ. Returns the disagreement if this comparison newly confirms it."""
         known = self._open.get(peer)
         pair = ours[:PRINT_BYTES], theirs[:PRINT_BYTES]
         if known is None or (known.ours, known.theirs) != pair:
@@ -73,7 +73,7 @@ class Disagreements:
                 known.logs.popitem()
 
     def excuse(self, peer: PublicKey) -> None:
-        """It, or this node, is behind and cannot help it."""
+        """Restart the count: one side is behind through no fault of its own."""
         self._open.pop(peer, None)
 
     def gone(self, peer: PublicKey) -> None:

@@ -1,4 +1,4 @@
-"""Whether a link lives (SPEC.md 6.6). No I/O, no clock.
+"""Decides whether a link is alive (SPEC.md 6.6). No I/O, no clock.
 
 | the link                                            | then                                               |
 |-----------------------------------------------------|----------------------------------------------------|
@@ -8,7 +8,7 @@
 | brings a large message, and was sent nothing lately | its last `ack` is repeated: older nodes end a link |
 |                                                     | on which they send for long and hear nothing       |
 
-Anything that comes is a sign of life, parts of messages included. So is that the other machine takes what is sent.
+Any received byte is a sign of life. So is the other machine's accepting our bytes.
 """
 
 from dataclasses import dataclass
@@ -25,7 +25,7 @@ class Life:
     told: bool = False  # anything was sent since the last look
 
     def sent(self, mono_ns: int, *, is_answered: bool) -> None:
-        """Something is sent. is_answered: the other side answers it at once."""
+        """Note a sent message. is_answered: the peer must answer it at once."""
         self.told = True
         if is_answered and self.asked_ns is None:
             self.asked_ns = mono_ns
@@ -47,11 +47,11 @@ class Life:
         return must
 
     def silence_ms(self, heard_ns: int, mono_ns: int) -> int:
-        """For how long nothing came, or an answer has been missing."""
+        """The time since the last received byte, or since an unanswered question if that is later."""
         return (mono_ns - max(heard_ns, self.asked_ns or 0)) // MS
 
     def is_due(self, silence_ms: int, clock_ms: int, settings: EngineSettings, *, inbound: bool) -> bool:
-        """Whether to ask for a sign of life. clock_ms: since the other side was told what time it is here.
+        """Whether to send a ping. clock_ms: the time since we last sent our clock.
 
         inbound: the other side dialled. Then it asks first, which is enough for both.
         """

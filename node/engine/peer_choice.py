@@ -24,7 +24,7 @@ def opens(own: PublicKey, peer: PublicKey) -> bool:
 
 
 def to_compare_with(peers: Mapping[PublicKey, Peer], rng: Random) -> Peer | None:
-    """With whom to sync next; None when nobody is linked."""
+    """The peer to sync with next; None if none is linked."""
     return peers[rng.choice(sorted(peers))] if peers else None
 
 

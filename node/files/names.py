@@ -1,6 +1,6 @@
-"""The names that a record's files get in a folder here: safe on every file system, and each its own.
+"""Safe, distinct local names for a record's files, on every file system.
 
-An attachment is called what its sender wrote. Most names stay as they are. Changed are those that are hidden or read
+The sender chooses an attachment's name. Most names stay as they are. The exceptions are names that are hidden or read
 as an option (`.bash_profile`, `-rf`), that Windows or a memory stick does not take, that are too long, and those that
 hide what they are: control characters and marks that turn the direction of writing.
 """

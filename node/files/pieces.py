@@ -1,4 +1,4 @@
-"""What has come of chunks that peers send piece by piece: after a cut they go on where it came (SPEC.md 6.7)."""
+"""Keeps partly received chunks, so that a transfer resumes after a cut (SPEC.md 6.7)."""
 
 from typing import Final
 

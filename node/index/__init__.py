@@ -1,4 +1,4 @@
-"""What keeps the search index, and opens what is sealed for the node: a process of its own beside the daemon.
+"""The indexer: a process beside the daemon that maintains the search index and opens the node's sealed entries.
 
 It loads neither the network nor the engine. Begin with `indexer.py`; `node/daemon/indexer_process.py` starts it.
 """

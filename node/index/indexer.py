@@ -1,14 +1,14 @@
 """The indexer: a process beside the daemon that keeps the search index up with the ledger.
 
-It has a core of its own where the machine has one, and steps back where it has not, so admission never waits for it.
-The daemon writes a byte to its standard input when entries have arrived; it answers a line for each step that it has
-taken. When its input ends, the daemon is gone, and it ends too: whoever stops a whole service tells every process of
-it to end, and this one leaves that to the daemon. It may be killed at any moment.
+It runs at low priority, so admission never waits for it. The daemon writes a byte to its standard input when entries
+arrive, and it prints a line after each step. It exits when its input closes. A service manager signals every process of
+a service; this one leaves stopping to the daemon. It may be killed at any moment.
 
     python -P -m node.index.indexer HOME [plain] [ask=N]
 
-plain: with the priority that it has, where the system ends whoever changes that. ask: the descriptor by which the
-daemon asks about what is sealed for its node; that is opened here, in memory (`daemon/indexer_questions.py`).
+plain: keep the current priority, on systems that kill a process for changing it.
+ask: the descriptor for the daemon's questions about sealed entries, which are opened here in memory
+(`daemon/indexer_questions.py`).
 """
 
 import gc
@@ -71,7 +71,7 @@ def main(path: Path, *, steps_back: bool = True, asked: int | None = None) -> in
 
 
 def _is_told(sealed: Answering | None) -> bool:
-    """Wait until the daemon says that entries have arrived, and answer what it asks meanwhile; False: it has gone."""
+    """Wait for the daemon's signal of new entries, answering its questions meanwhile; False if it has gone."""
     told = sys.stdin.fileno()
     while sealed is not None:
         ready, _, _ = select([told, sealed], [], [], 0 if sealed.more else None)
@@ -84,7 +84,7 @@ def _is_told(sealed: Answering | None) -> bool:
 
 
 def _open(sealed: Answering) -> bool:
-    """Open some of what is sealed; whether there is more. The daemon hears of what goes wrong when it asks."""
+    """Open some sealed entries; True if more are left. The daemon sees any error when it asks."""
     try:
         return sealed.follow()
     except (DamagedError, FormatError):
@@ -92,7 +92,7 @@ def _open(sealed: Answering) -> bool:
 
 
 def _step(index: IndexWriter, follower: Follower) -> bool:
-    """One step; whether there may be more: the entries, then what checkpoints say. A damaged index is built anew."""
+    """Index some entries, or else compare checkpoints; True if more may be left. A damaged index is rebuilt."""
     try:
         ledger = follower.ledger()
         if index.catch_up(ledger) > 0 and index.cursor() < ledger.arrival():

@@ -1,4 +1,4 @@
-"""What is printed, or opened in a browser? Reports, proofs and audits as pages of HTML that need nothing else.
+"""Reports, proofs and audits as self-contained HTML pages, to print or to open in a browser.
 
 Begin with `page.py`, which they share.
 """

@@ -1,6 +1,6 @@
-"""What pages have in common: HTML that needs nothing else, to look at or to print on A4.
+"""The shared parts of self-contained HTML pages, for the screen or for A4.
 
-What others wrote is cleaned and escaped; there is no script, no link and nothing is fetched.
+Users' text is cleaned and escaped. A page has no script or link, and fetches nothing.
 """
 
 from collections.abc import Callable, Iterable, Sequence
@@ -60,9 +60,9 @@ footer { margin-top: 2rem; border-top: 1px solid #888; }
 def whole_page(title: str, lang: str, parts: Iterable[str], mark: str = "", network: str = "") -> str:
     """The page. parts: HTML, the empty ones left out. mark: how it may be handled, shown above and on every sheet.
 
-    network: of what the page tells; an exercise is named beside the mark.
+    network: the page's network; if it is an exercise, that is shown beside the mark.
 
-    On paper it is the head and foot of a table around all, which every browser repeats on each sheet.
+    On paper the mark is the header and footer of an enclosing table, which browsers repeat on each sheet.
     """
     body = "\n".join(part for part in parts if part)
     mark = " · ".join(word for word in (exercise_name(network), mark) if word)

@@ -1,7 +1,7 @@
-"""The page of a proof: what it says, for a person who looks at it or prints it (SPEC.md 8.6).
+"""The readable page of a proof, for the screen or for print (SPEC.md 8.6).
 
 Everything on it comes from the proof itself, as it was checked when the page was made. Nobody signs the page, and it
-says so: what counts is what the checking program says. The payload goes where BEGIN and END stand, at the end.
+says so: only the verifier's output counts. The payload goes between BEGIN and END, at the end.
 """
 
 from collections.abc import Callable, Mapping
@@ -27,7 +27,7 @@ _UNPROVEN: Final = (
     noted("This page: nobody signed it. It is changed as easily as any file; the checking program tells when it was."),
 )  # fmt: skip
 _CERTIFIED: Final = 2  # a certificate and the root key that gave it
-_STEPS: Final = {"amend": noted("correction")}  # others are told by their codes
+_STEPS: Final = {"amend": noted("correction")}  # other steps are shown by their codes
 _RANKS: Final = {
     "agency": noted("root key of {agency}"), "admin": noted("admin {name} of {agency}"),
     "node": noted("node {name} of {agency}"), "officer": noted("officer {name} of {agency}"),
@@ -63,7 +63,7 @@ def _handling(view: Mapping[str, Any], _: Translate) -> str:
 
 
 def _head(view: Mapping[str, Any], title: str, _: Translate) -> str:
-    """The title, and what is read out: who wrote what, when, and who attests it."""
+    """The title, and the summary to read aloud: who wrote what, when, and who attests it."""
     created = view["created"]
     told = [_("On {time}, {who} wrote this record into the ledger of the network {network}.").format(
         time=when_of(created["time_ms"]), who=who(created, _), network=view["network"])]  # fmt: skip
@@ -87,13 +87,13 @@ def _head(view: Mapping[str, Any], title: str, _: Translate) -> str:
 
 
 def erased_by(view: Mapping[str, Any], _: Translate) -> str:
-    """Who let a text go, in a sentence."""
+    """A sentence on who erased the text."""
     names = ", ".join(dict.fromkeys(who(item, _) for item in view["erased"]))
     return _("Its text was erased by {names}.").format(names=names)
 
 
 def _gist(view: Mapping[str, Any]) -> str:
-    """What the record is about, in the words of its fields as they stand."""
+    """A one-line summary of the record's current fields."""
     stands = {item["field"]: item["values"][0]["value"] for item in view["fields"] if len(item["values"]) == 1}
     return gist(stands) or str(view["summary"] or type_label(view["type"]))
 
@@ -103,7 +103,7 @@ def _warning(text: str) -> str:
 
 
 def sealed_lines(view: Mapping[str, Any], _: Translate) -> list[str]:
-    """That something was sealed, for whom, and what this file opens of it; nothing where all was in plain."""
+    """Lines on which texts were sealed, for whom, and what this file opens; none if all are plain."""
     lines, total = [], 1 + len(view["steps"])
     for item in view["sealed"]:
         readers, count = "; ".join(_reader(one, _) for one in item["readers"]), item["count"]
@@ -130,14 +130,14 @@ def _reader(reader: Mapping[str, Any], _: Translate) -> str:
 
 
 def shortfall(view: Mapping[str, Any], _: Translate) -> str:
-    """What is missing for the record to be proven, in a sentence."""
+    """A sentence on why the record is not proven."""
     agencies = view["created"]["agencies"]
     told = _("Not proven: its creation is attested by nodes of {count} agencies ({names}); {threshold} are needed.")
     return told.format(count=len(agencies), names=", ".join(agencies) or "–", threshold=view["threshold"])
 
 
 def attested_by(view: Mapping[str, Any], _: Translate) -> str:
-    """Who attests a record that is proven, in a sentence."""
+    """A sentence on which agencies attest a proven record."""
     told = _("Its creation is attested by nodes of {count} agencies ({names}); {threshold} are needed.")
     agencies = view["created"]["agencies"]
     return told.format(count=len(agencies), names=", ".join(agencies), threshold=view["threshold"])
@@ -200,7 +200,7 @@ def _gone(view: Mapping[str, Any], _: Translate) -> str:
 
 
 def text_line(view: Mapping[str, Any], _: Translate) -> str:
-    """What is still known of an erased text."""
+    """A sentence with the size and hash of an erased text."""
     told = _("The text had {count} bytes; their SHA-256 is {hash}.")
     return told.format(count=view["text"]["bytes"], hash=view["text"]["sha256"])
 
@@ -224,13 +224,13 @@ def _steps(view: Mapping[str, Any], _: Translate) -> str:
 
 
 def step_name(step: Mapping[str, Any], _: Translate) -> str:
-    """What a step is called."""
+    """A step's translated name."""
     name = step.get("step")
     return _(_STEPS.get(name, name)) if name else ""
 
 
 def step_text(step: Mapping[str, Any], _: Translate) -> str:
-    """What a step says, a line for each field."""
+    """A step's content, a line for each field."""
     if step["state"] == "withheld":
         return _("its content is withheld; that it was signed is proved all the same")
     if step["state"] == "erased":

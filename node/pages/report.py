@@ -1,7 +1,7 @@
 """A report as one page: HTML that needs nothing else, to look at or to print.
 
-What records say is escaped; there is no script, no link and nothing is fetched. Colour never says anything alone.
-An absence is told with the nodes that are not heard from, for they may know more.
+Users' text is escaped. The page has no script or link, and fetches nothing. Colour is never the only signal. An empty
+result lists the nodes that are not heard from, since they may know more.
 """
 
 import re
@@ -376,7 +376,7 @@ def _count(row: Mapping[str, Any]) -> int:
 
 
 def _grams(value: object) -> Decimal:
-    """A mass; 0 for what is none."""
+    """A mass in grams; 0 if the value is not a usable number."""
     try:
         found = Decimal(str(value or 0))
     except InvalidOperation:

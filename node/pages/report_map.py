@@ -117,7 +117,7 @@ _WHOLE_NAME: Final = ("UZ-TK", "UZ-TO")  # the city and the region around it sha
 
 @dataclass(frozen=True, slots=True)
 class _Place:
-    """Where a region's words stand, in pixels.
+    """The positions of a region's labels, in pixels.
 
     count: the middle of the box with the count. name: the middle of the first line, where that is outside the region.
     leader: the two ends of the line to the name.
@@ -149,9 +149,9 @@ _LEGEND_PX: Final = (24, 446)
 
 @dataclass(frozen=True, slots=True)
 class Region:
-    """What the map shows of a region: plain text, not escaped; the mass in grams.
+    """A region's data for the map: unescaped text, and the mass in grams.
 
-    title: the whole of it in words, for a pointer that rests on the region and for a reader of screens.
+    title: a full description, for the tooltip and for screen readers.
     """
 
     name: str

@@ -1,6 +1,6 @@
-"""What a node writes about what it holds: checkpoints of its own, and alarms about others' (SPEC.md 7.1, 7.2).
+"""Drafts a node's own checkpoints, and its alarms about other nodes' (SPEC.md 7.1, 7.2).
 
-All of it is drafted from what lies in the store and the index, so a restart changes nothing: the last checkpoint and
+The drafts depend only on the store and the index, so a restart changes nothing: the last checkpoint and
 the alarms that were raised are read from the node's own log.
 """
 

@@ -1,4 +1,4 @@
-"""What is said, and done, about a clock that contradicts what the ledger knows (`ledger/entries/clock_check.py`)."""
+"""Warnings and refusals for a clock that contradicts the ledger (`ledger/entries/clock_check.py`)."""
 
 from collections.abc import Iterator, Mapping
 from typing import Final
@@ -19,7 +19,7 @@ _AGAINST: Final = {
 
 
 def told(doubt: Mapping[str, Value], now_ms: int) -> str:
-    """What speaks against the clock, both times named."""
+    """A sentence on why the clock is doubted, with both times."""
     return _(_AGAINST.get(str(doubt["why"]), _AGAINST["quiet"])).format(now=when(now_ms), known=when(doubt["known_ms"]))
 
 
@@ -37,7 +37,7 @@ def hold(doubt: Value, now_ms: int, *, insisted: bool) -> None:
 
 
 def hold_founding(founded_ms: int, now_ms: int, *, insisted: bool) -> None:
-    """Hold the date of a charter to the clock of whoever drafts or signs it: all later dates are held to that.
+    """Check a charter's date against this clock before drafting or signing it: later dates are checked against it.
 
     Raises ClockError where one of the two must be wrong.
     """

@@ -1,4 +1,4 @@
-"""Whose clock is off, as this node can tell: from what the ledger knows, and from what linked nodes say."""
+"""Finds wrong clocks, from the dates in the ledger and the times that linked nodes report."""
 
 from collections.abc import Mapping
 from statistics import median_low
@@ -13,9 +13,9 @@ from protocol.limits import CLOCK_OFF_MS
 def clock_view(
     ledger: Ledger, me: PublicKey | None, now_ms: int, linked: Mapping[PublicKey, int | None]
 ) -> dict[str, Value]:
-    """What speaks against this machine's clock, and the nodes whose clock is off, or was.
+    """Any doubt about this machine's clock, and the nodes whose clocks are or were wrong.
 
-    linked: by how much the clocks of linked nodes are ahead of this one; None: they have not said it yet.
+    linked: how far each linked node's clock is ahead of ours; None if it has not reported yet.
     """
     found = doubt(ledger, me, now_ms) if me is not None else None
     nodes: list[Value] = []
@@ -38,7 +38,7 @@ def clock_view(
 
 
 def _alone(ledger: Ledger, linked: Mapping[PublicKey, int | None]) -> int | None:
-    """By how much this clock is ahead of those of several agencies, where none of theirs is with it."""
+    """How far this clock is ahead, if several agencies' clocks all differ from it in the same direction."""
     by_agency: dict[str, list[int]] = {}
     for key, off_ms in linked.items():
         standing = ledger.authority.of(key)

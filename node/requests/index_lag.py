@@ -1,4 +1,4 @@
-"""Answers of a search index that lacks entries: nobody may take "none known here" from it for the whole truth.
+"""Flags answers from a lagging search index, so that nobody takes "none known here" as final.
 
 The node says beside such an answer how many entries are missing, and why. The command line shows the answer, says so on
 standard error, and ends with a status of its own, which is neither "found" nor "nothing known".
@@ -23,7 +23,7 @@ class Partial:
     why: str = ""
 
     def beside(self) -> dict[str, Value]:
-        """What is told beside the answer."""
+        """The note that is sent with the answer."""
         return {"missing": self.missing, "why": self.why}
 
 
@@ -36,13 +36,13 @@ def with_missing(op: object, answer: Value, missing: int, why: str) -> "Value | 
 
 
 class _Heard:
-    """What was told beside the answers to this command."""
+    """The lag note that came with an answer to this command."""
 
     beside: Mapping[str, Value] | None = None
 
 
 def hear(beside: Value) -> None:
-    """Keep what a node told beside an answer, for the end of the command."""
+    """Keep an answer's lag note until the command ends."""
     if isinstance(beside, dict):
         _Heard.beside = beside
 
@@ -57,12 +57,12 @@ def told_behind(beside: Mapping[str, Value]) -> str:
 
 
 def is_partial() -> bool:
-    """Whether an answer to this command was not of all that is held."""
+    """Whether any answer to this command came from a lagging index."""
     return _Heard.beside is not None
 
 
 def heard() -> str:
-    """The sentence, where an answer to this command was not of all that is held; it is forgotten then."""
+    """Take the warning about a lagging index, clearing it; "" if there is none."""
     beside, _Heard.beside = _Heard.beside, None
     return "" if beside is None else told_behind(beside)
 

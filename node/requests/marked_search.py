@@ -1,8 +1,8 @@
-"""What searches and statistics tell of marked records: nothing without a purpose, not even whether a word is in one.
+"""Keeps marked records out of searches and statistics that have no purpose.
 
-Hidden words could be guessed letter by letter from which records are found, and a figure may be that of one record. So
-without a purpose marked records are found by no more than anybody is told of them, and not counted; the answers say
-how many there are. Of the past, what is marked by now is hidden in the same way.
+Hidden words could be guessed letter by letter from which records match, and a total may be that of one record. So
+without a purpose, marked records match only by their public facts and are not counted. The answer says how many there
+are. A view of the past also hides the records that were marked since.
 """
 
 from collections.abc import Callable, Collection, Mapping, Sequence
@@ -34,7 +34,7 @@ class Searched:
         self.elsewhere: Callable[[bool], frozenset[bytes]] = lambda _: frozenset()  # what is counted in plain
 
     def find(self, query: Query, limit: int, authors: Authors, after: int) -> list[Hit]:
-        """What fits, as `Index.find`."""
+        """The matching records, as `Index.find` gives them."""
         asks = query.asks_content or query.since_ms is not None or query.until_ms is not None
         most = limit
         while True:
@@ -52,13 +52,13 @@ class Searched:
         return self._search.marked() if query.asks_content and not query.marked else 0
 
     def looked_into(self, query: Query) -> int:
-        """How many marked records a search did look into by what they say. Of the past one, where nobody knows."""
+        """How many marked records' content a search covered. In a view of the past, at least 1."""
         if not query.asks_content or not query.marked:
             return 0
         return self._search.marked() or int(self._marks is not None)
 
     def stats(self, query: Query, by: str, authors: Authors) -> dict[str, Value]:
-        """The figures; under "counted" the marked records in them, which are not told but written down."""
+        """The figures. "counted" lists the marked records in them, for the reading log and not for the caller."""
         search, now_ms = self._search, self._now_ms()
         every = search.counted(Query(), now_ms=now_ms, marked_only=False) if self._marks is not None else []
         since = self._marked_by_now(every)
@@ -86,7 +86,7 @@ class Searched:
         }  # fmt: skip
 
     def _marked_by_now(self, records: Sequence[EntryId]) -> frozenset[EntryId]:
-        """Those of some records of the past that are marked now."""
+        """In a view of the past, those of `records` that are marked now."""
         if self._marks is None:
             return frozenset()
         parts = [records[at : at + _ASKED_AT_ONCE] for at in range(0, len(records), _ASKED_AT_ONCE)]

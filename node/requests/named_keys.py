@@ -1,4 +1,4 @@
-"""Whose key is meant by a name, as people say it: "imt-1", "Karimov", or a key's first digits."""
+"""Finds a key by a name as people say it: "imt-1", "Karimov", or the key's first digits."""
 
 from collections.abc import Iterable
 
@@ -30,9 +30,9 @@ def one_standing(authority: Authority, name: str) -> Standing:
 
 
 def meant(people: Iterable[Standing], name: str) -> set[PublicKey]:
-    """The keys that begin with these digits, and those whose owner is called just so; else those of all these people.
+    """The keys that start with these digits or whose owner has this name; all of `people` if none match.
 
-    A name is whole, or a word of one: "Karimov" is A. Karimov, and neither Karimova nor one whose unit has that name.
+    The whole name or a whole word must match: "Karimov" finds A. Karimov, but not Karimova or a unit of that name.
     """
     wanted = name.casefold()
     names = {one.key: one.name.casefold() for one in people}
@@ -42,6 +42,6 @@ def meant(people: Iterable[Standing], name: str) -> set[PublicKey]:
 
 
 def refusal(name: str, *, several: bool) -> UsageError:
-    """What to tell whoever named no key, or several."""
+    """The error for a name that matches no key, or several."""
     what = told("several keys") if several else told("no key")
     return UsageError("{name} names {what}; give a key's first digits (hamkor who)", name=repr(name), what=what)

@@ -24,7 +24,7 @@ _AWAITED: Final = noted(
 def prepare(sources: Sources, request: Request) -> Value:
     """Where the next entry of `key`'s log goes, if the key may write entries of `kind`.
 
-    can: the words that every node's program must have, or it would go by other acts than the rest.
+    can: the capabilities that every node must have, or it would read the acts differently.
     """
     key = request.get("key")
     if not isinstance(key, bytes) or len(key) != 32:
@@ -98,7 +98,7 @@ def _check_all_read(sources: Sources, words: Value) -> None:
 
 
 def _doubt(sources: Sources, key: PublicKey, request: Request) -> Value:
-    """What speaks against the clock by which `key` is about to sign: the asker's, "now_ms", or else ours."""
+    """Any doubt about the clock that `key` will sign by: the caller's "now_ms", or else ours."""
     now_ms = request.get("now_ms")
     found = doubt(sources.ledger, key, now_ms if type(now_ms) is int else wall_ms())
     return None if found is None else found._asdict()

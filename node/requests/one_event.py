@@ -1,4 +1,4 @@
-"""Which reports of one event are here in plain, for whoever opens others that are sealed (SPEC.md 4.9).
+"""Finds the plain reports of an event, so that they can be grouped with sealed ones (SPEC.md 4.9).
 
 A node that opens them asks its own index; an officer's own program asks the node by the request "same".
 """
@@ -19,7 +19,7 @@ Said = dict[tuple[bytes, bytes], set[str]]
 
 @dataclass(frozen=True, slots=True)
 class InPlain:
-    """said: who says that two records are one event; seizures: those that count in plain, and whose they are."""
+    """said: the agencies that link each pair as one event; seizures: the valid plain ones, with their agencies."""
 
     said: Mapping[tuple[bytes, bytes], Collection[str]]
     seizures: Mapping[bytes, str]
@@ -62,7 +62,7 @@ def _is_sealed(ledger: Ledger, known: bytes) -> bool:
 
 
 def read_same(rows: Sequence[Mapping[str, Value]]) -> InPlain:
-    """What such an answer says; of rows that are masked nothing."""
+    """Parse the answer to "same", skipping masked rows."""
     said: Said = {}
     seizures = {}
     for row in rows:

@@ -1,7 +1,7 @@
-"""A copy, in the store, of the readings that wait in the journal: who deletes the journal's file deletes none of them.
+"""A copy of the reading journal in the store, so that deleting the journal's file hides no reading.
 
-Table `meta`, key `reading` and a u32: one line of the journal each, its first included. Whoever deletes the store, too,
-is found out by the node's own mark, or by the ledger that is gone.
+Table `meta`, key `reading` and a u32: one line of the journal each, its first included. Deleting the store too is
+noticed, by the node's mark or by the missing ledger.
 """
 
 from collections.abc import Sequence

@@ -2,15 +2,15 @@
 
 A file in the home, one consultation a line, each with a checksum. The daemon makes an entry of each in the node's own
 log, in order, and deletes the file when it has made the last. Commands without a daemon, and a node that may not sign
-yet, only add lines. What waits is copied into the store (`reading_copy.py`), from which the file is mended.
+yet, only add lines. Pending lines are copied into the store (`reading_copy.py`), from which the file is repaired.
 
 **Exactly once.** The first line says how far the node's log went when the file was begun. Nothing else writes
 consultations into that log, so as many lines are done as it holds consultations from there on: after a crash at any
 moment, once what was signed has been submitted again, the log itself says which line is next.
 
 **Sealed.** A line about a sealed record is sealed to the node's own key, so that a stolen disk does not tell who read
-what, and what for. Receipts for sealed records wait here, too: from outside they are entries like these. What was
-sealed to a key that the node had before, `hamkor rekey` seals to the new one.
+what, and what for. Receipts for sealed records wait here, too: from outside they are entries like these. `hamkor rekey`
+reseals pending lines to the node's new key.
 """
 
 import fcntl
@@ -51,7 +51,7 @@ _WRITTEN: Final = frozenset({KIND, SEARCH, "sealed"})  # what becomes of a line
 BYTES_MAX: Final = 4 * 1024 * 1024  # about 10,000 readings of one record: what a node may owe its log
 _PAGE: Final = 100  # entries read at once
 _DIGITS: Final = 16  # of each line's checksum
-_UNSIGNED_MAX: Final = 64  # readings that wait for a signature: whoever asked for older ones has gone
+_UNSIGNED_MAX: Final = 64  # readings awaiting a signature; older ones are taken as abandoned
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,9 +86,9 @@ class _Start:
 class ReadingJournal:
     """The journal in one home. Several processes may add to it; the daemon alone takes from it.
 
-    copies: whether all is copied into the store as it is noted. A daemon, whose store may be busy for long, does that
-    by `keep` with what has not become an entry at once. unseal: of the node's key; without it, lines about sealed
-    records wait, and are not told.
+    copies: copy each line into the store at once. A daemon, whose store may be busy for long, instead calls `keep` for
+    the lines that are still pending.
+    unseal: opens boxes with the node's key. Without it, lines about sealed records wait and are not listed.
     """
 
     def __init__(
@@ -104,7 +104,7 @@ class ReadingJournal:
         self._last_ms = 0
 
     def to_sign(self, notes: Sequence[Noted], officer: PublicKey) -> dict[str, Value]:
-        """What an officer signs for a reading (`signed_reading.py`); {} where this node has no key."""
+        """The statement that an officer signs for a reading (`signed_reading.py`); {} if this node has no key."""
         if self._me is None:
             return {}
         time_ms = self._last_ms = max(wall_ms(), self._last_ms + 1)  # a signature in a log opens nothing
@@ -186,13 +186,13 @@ class ReadingJournal:
         copy(self._ledger.storage, waits.splitlines(keepends=True))
 
     def pending(self) -> list[Noted]:
-        """What is no entry yet, in order, but for what cannot be opened here."""
+        """The readings that are not entries yet, in order, except those that cannot be opened here."""
         with self._open() as (_, raw):
             left = self._left(raw)
         return [note for note in map(self._opened, left) if note is not None and not note.step]
 
     def add_steps(self, record: EntryId, steps: Sequence[str]) -> None:
-        """Note what this node says of a sealed record, but for what it is about to say already. Raises as `add`."""
+        """Queue this node's receipts for a sealed record, unless they are already queued. Raises as `add` does."""
         with self._open() as (_, raw):
             left = [note for note in map(self._opened, self._left(raw)) if note is not None and note.step]
         waiting = {(note.read.records[0], note.step) for note in left}
@@ -210,10 +210,10 @@ class ReadingJournal:
         return {}
 
     def next(self) -> Noted | None:
-        """What is to be written into the log next, by the daemon; deletes a journal of which all is written.
+        """The next line for the daemon to write into the log. Deletes the journal once all lines are written.
 
-        The log must hold all that the key has signed. Begins the journal anew where the node has another key now.
-        Raises LocalError where the next is sealed, and does not open.
+        The log must hold everything that the key has signed. Restarts the journal if the node has a new key. Raises
+        LocalError if the next line is sealed and does not open.
         """
         with self._open() as (descriptor, raw):
             start, lines, _ = self._read(raw)
@@ -252,7 +252,7 @@ class ReadingJournal:
         return _line({"sealed": b64encode(seal_text(_text(value), self._me)).decode()})
 
     def _opened(self, line: Noted | _Closed) -> Noted | None:
-        """What a line says; None: it is sealed, and not for the key that is at hand."""
+        """A line's content; None if it is sealed to a key that is not available."""
         if isinstance(line, Noted):
             return line
         text = self._unseal(line.box) if self._unseal is not None else None
@@ -263,14 +263,14 @@ class ReadingJournal:
         return notes[self._done(start) :] if start is not None else []
 
     def _mended(self, raw: bytes, copied: Sequence[bytes]) -> bytes:
-        """The file's content, with what was taken from it since it was copied."""
+        """The file's content, with any deleted lines restored from the store's copy."""
         kept = b"".join(copied)
         if raw.startswith(kept):
             return raw
         lines = [line for line in raw.splitlines(keepends=True) if _is_whole(line[:-1])]
         if lines[:1] == copied[:1]:
             return kept + b"".join(line for line in lines if line not in copied)
-        return kept if self._left(kept) else raw  # all that was copied is written: this one was begun since
+        return kept if self._left(kept) else raw  # the copy is fully written, so this file is newer
 
     def _done(self, start: _Start) -> int:
         """How many lines are entries: consultations, searches that found nothing, and all that this log has sealed."""
@@ -369,7 +369,7 @@ def _is_whole(line: bytes) -> bool:
 
 
 def _value(line: bytes) -> dict[str, Any]:
-    """What a line says. Raises ValueError on a damaged one."""
+    """Parse a line. Raises ValueError if it is damaged."""
     value = json.loads(line[_DIGITS:]) if _is_whole(line) else None
     if not isinstance(value, dict):
         raise ValueError(line)  # noqa: TRY004  # as json raises it

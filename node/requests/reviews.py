@@ -1,4 +1,4 @@
-"""Which records somebody must look at again, and what is said of one's time where it is shown (SPEC.md 4.14)."""
+"""The records that are due for review, and each record's review dates (SPEC.md 4.14)."""
 
 from collections.abc import Callable, Mapping
 from typing import Final
@@ -50,7 +50,7 @@ class Reviews:
         return self._search.count_due(self._clock(), closed=True)
 
     def of(self, type_name: str, document: Document) -> dict[str, Value]:
-        """What is to be said of a record's time: "ended_ms", "review_ms", "due", "closed", "reviewed"."""
+        """A record's review state: "ended_ms", "review_ms", "due", "closed", "reviewed"."""
         now_ms, terms = self._clock(), self._search.terms()
         found = ended(type_name, document.fields(), now_ms)
         due_ms = terms.due_ms(review_ms(document, self._ledger.charter.founded_ms), document.agency, type_name)

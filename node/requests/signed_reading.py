@@ -1,12 +1,12 @@
-"""How an officer signs what they read of marked records (SPEC.md 4.11): before they are told what was found.
+"""How an officer signs a reading of marked records before seeing the results (SPEC.md 4.11).
 
     ask {..., "why", "command", "officer": key, "sign": true}
         -> {"to_sign": {"network_id", "node", "read", "time_ms"}}, or the answer, where there is nothing to sign
     ask {"op": "signed", "time_ms", "signature"}
         -> {"answer", "read": [[salt, ids], ...]}
 
-The node keeps the answer until the signature has come and is written down. `read` is a root over the records in it, of
-which it tells nothing. With the answer come the records, so that whoever signed sees that these are what was shown.
+The node holds the answer until the signature has arrived and is logged. `read` is a root over the answer's records, and
+reveals nothing about them. Their ids come with the answer, so the signer can check that they match what is shown.
 """
 
 import re
@@ -35,7 +35,7 @@ def check_purpose(why: str) -> None:
 def to_be_signed(
     reads: Sequence[Consultation], officer: PublicKey, time_ms: int, salts: Sequence[bytes]
 ) -> tuple[bytes, list[Consultation]]:
-    """The root that an officer signs for all that is read at once, and the consultations, which lack that signature."""
+    """The root that an officer signs for a batch of consultations, and those consultations, still unsigned."""
     leaves = [read_leaf(salt, read.records) for salt, read in zip(salts, reads, strict=True)]
     root, paths = inclusion_proofs(leaves, range(len(leaves)))
     found = []
@@ -46,7 +46,7 @@ def to_be_signed(
 
 
 def sign_reading(signer: SigningKey, given: Value, command: str, why: str) -> dict[str, Value]:
-    """What the request "signed" holds. given: what the node would have signed. Raises FormatError on another form."""
+    """The arguments of the request "signed". given: the node's "to_sign". Raises FormatError if that is malformed."""
     match given:
         case {
             "network_id": bytes() as network, "node": bytes() as node, "read": bytes() as root,

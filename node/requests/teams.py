@@ -1,4 +1,4 @@
-"""Which units there are, and of which agencies joint teams are made, by the word of which (SPEC.md 13.6)."""
+"""The units, and each agency's definition of the joint teams (SPEC.md 13.6)."""
 
 from ledger.compartments.people import members
 from ledger.compartments.teams import agencies, entries, words
@@ -22,7 +22,7 @@ def units_view(ledger: Ledger) -> list[Value]:
 
 
 def teams_view(ledger: Ledger) -> dict[str, Value]:
-    """What each agency says, and as "signed" the entries that say so: header, signature and body of each."""
+    """Each agency's teams, and under "signed" the header, signature and body of each entry that defines one."""
     who = members(ledger.authority)
     codes = {who.member(code): code for code in who.authority.council.members}
     said = entries(ledger)

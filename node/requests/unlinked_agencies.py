@@ -1,4 +1,4 @@
-"""The agencies with whose nodes this one has no links, by the word of whoever looks after it: `hamkor unlink`."""
+"""The agencies whose nodes this one refuses to link with, as set by `hamkor unlink`."""
 
 import json
 from collections.abc import Mapping

@@ -1,4 +1,4 @@
-"""Whether a home can be written to. Where its disk is full or read-only, reading goes on, and people are told."""
+"""Checks whether a home is writable. On a full or read-only disk, reading continues and users are warned."""
 
 import os
 from pathlib import Path

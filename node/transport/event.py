@@ -1,4 +1,4 @@
-"""What a transport tells, and what it allows peers and strangers to cost."""
+"""A transport's events, and its limits on peers and strangers."""
 
 from dataclasses import dataclass, field
 from typing import TypeAlias
@@ -9,13 +9,13 @@ from keys.signing import PublicKey
 
 @dataclass(frozen=True, slots=True)
 class TransportLimits:
-    """What peers and strangers may cost. Nodes with different limits understand each other."""
+    """Limits on peers and strangers. Nodes with different limits still work together."""
 
     message_bytes_max: int = 2 * 1024 * 1024  # protocol.limits.MESSAGE_BYTES_MAX and room to grow
     queue_bytes_max: int = 8 * 1024 * 1024  # outgoing, per peer: a slower peer is dropped and syncs later
     window_bytes: int = 4 * 1024 * 1024  # received and unread, per peer: 80 MB/s at 50 ms
     unread_bytes_max: int = 8 * 1024 * 1024  # the same from a peer that ignores its window: then it is dropped
-    events_max: int = 16  # told and not yet read; every message in it may have message_bytes_max
+    events_max: int = 16  # unread events; each may hold a message of message_bytes_max
     peers_max: int = 256  # links
     strangers_max: int = 256  # TCP connections that have not proved a key; the oldest goes first
     dial_timeout_s: float = 15.0  # TCP, handshake and the peer's word
@@ -52,7 +52,7 @@ class Down:
 
 @dataclass(frozen=True, slots=True)
 class Refused:
-    """Somebody was not admitted. peer: None when no key was proved. Some may be missing: for counting only."""
+    """A connection was refused. peer: None if it proved no key. These events may be dropped: use them to count."""
 
     peer: PublicKey | None
     reason: str

@@ -1,4 +1,4 @@
-"""Exercises: a case that teams work over a network of its own, and a debrief that shows how the word went round.
+"""Exercises: a case that teams work over a network of its own, and a debrief that shows how the news spread.
 
     case.py       what an exercise consists of            file.py     read from one TOML file (`cases/` has three)
     network.py    its network: keys, homes, nodes         course.py   what is due now, by clock, answer or record

@@ -1,4 +1,4 @@
-"""The ledger of an exercise as scores look at it: only read, beside the node that has it or long after.
+"""Reads an exercise's ledger for scoring, while its node runs or long after.
 
 with board_of(home) as board:
     board.records("type:alert 01B204CA")
@@ -46,7 +46,7 @@ class Deed:
 
 
 class Board:
-    """What can be read in plain in one ledger."""
+    """The plain records of one ledger."""
 
     def __init__(self, ledger: Ledger, search: Search, now_ms: int) -> None:
         self._ledger, self._search, self._now_ms = ledger, search, now_ms
@@ -66,7 +66,7 @@ class Board:
         return self._found[words]
 
     def steps(self, record: Deed) -> Sequence[Deed]:
-        """What officers did on a record, oldest first."""
+        """Officers' steps on a record, oldest first."""
         steps = step_operations(self._ledger, self._search.steps_of(bytes.fromhex(record.id)))
         found = [self._deed(op.id.hex(), record.type, op.step, op.author, op.time_ms, op.fields) for op in steps]
         return sorted((one for one in found if one.step not in _BY_NODES), key=lambda deed: (deed.time_ms, deed.id))

@@ -1,7 +1,7 @@
-"""Exercises in MISP's Common Exercise Format, as far as they fit: a draft of our own file, to be gone on with by hand.
+"""Converts an exercise in MISP's Common Exercise Format into a draft of our own file, to be finished by hand.
 
-What happens, in which order and what is scored is taken over. Teams, and who answers by which record, it does not have:
-the draft has two teams, each inject goes to the first, and a search holds the words that were to be found.
+Events, their order and their scores are taken over. The format has no teams and no expected records. So the draft has
+two teams, each inject goes to the first, and each search holds the words that were to be found.
 """
 
 import base64

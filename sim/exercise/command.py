@@ -1,6 +1,6 @@
 """`hamkor exercise`: a case that teams work over a network of its own, and the debrief.
 
-This file knows the words; the rest is loaded when it is asked for.
+This file declares the arguments; the rest is imported on demand.
 """
 
 import argparse
@@ -158,7 +158,7 @@ def convert_case(args: argparse.Namespace) -> int:
 
 
 def play_case(args: argparse.Namespace) -> int:
-    """`exercise play`: exit 0 where all that was expected came in time and the ledger is sound, else 1."""
+    """`exercise play`: exit 0 if every expectation was met in time and the ledger is sound, else 1."""
     from sim.exercise.conduct import Conductor, play
     from sim.exercise.debrief import debrief
     from sim.exercise.lead import SPEED_MAX
@@ -330,7 +330,7 @@ def _tell(args: argparse.Namespace, found: "Debrief", spoken: str) -> int:
 
 
 def tell_scores(found: "Debrief", spoken: str) -> None:
-    """What came of all that was expected, and where the word stopped, line by line."""
+    """Print the result of each expectation, and where each fact stopped spreading."""
     from sim.exercise.page import judged, sentence, stopped
 
     (scored, most, states), sound = judged(found), found.audit.get("verdict") == "sound"

@@ -1,4 +1,4 @@
-"""The course of an exercise carried out on its network: what happens is told, links are cut, and moves are made.
+"""Runs an exercise on its network: delivers injects, cuts links, and makes moves.
 
 What happened is kept in the ledger itself: the instructor's node has a sealed `inject` for each, tagged with its name,
 and each team it was told to has one that only it and the instructor can read.
@@ -20,7 +20,7 @@ from sim.exercise.network import Network, until
 from sim.exercise.remote_teams import CLOCK
 from sim.exercise.score import Came, came_of
 
-BY_HAND: Final = "by-hand-"  # with a number, the name of what the instructor lets happen
+BY_HAND: Final = "by-hand-"  # with a number, names an inject that the instructor improvises
 ENDED: Final = "exercise.end"  # no inject is called so, for it has a dot
 _HERE_WAIT_S: Final = 5.0  # for a record that a move is about
 _SETTLE_WAIT_S: Final = 30.0
@@ -28,7 +28,7 @@ _INSTRUCTOR: Final = f"{CONTROL}@{CONTROL}"
 
 
 class Conductor:
-    """Leads one exercise. ids: what was written, by the name of the move, or (inject, team)."""
+    """Leads one exercise. ids: the entries written, by the name of the move or by (inject, team)."""
 
     def __init__(self, network: Network, case: Case, language: str, *, played: bool) -> None:
         self.network, self.case, self.language = network, case, language
@@ -40,7 +40,7 @@ class Conductor:
     # -- before -----------------------------------------------------------------------------------
 
     def prepare(self) -> None:
-        """Write what is known at the start, an hour before the beginning; then the clock stands at that."""
+        """Write the initial records, dated an hour before the start. Then stop the clock at the start."""
         self.network.set(speed=0, shown_ms=self.case.begins_ms - 3_600_000)
         for move in self.case.known:
             self._make(move)
@@ -48,7 +48,7 @@ class Conductor:
         self.network.set(speed=0, shown_ms=self.case.begins_ms)
 
     def resume(self) -> None:
-        """Take up an exercise that has begun: what was told stands in the ledger."""
+        """Resume a running exercise, reading the delivered injects from the ledger."""
         found = self.network.ask("find", "type:inject", "--limit", 1000, unit=CONTROL)
         self.course.happened |= told_injects(found)
         self.ids |= copies(found)
@@ -62,7 +62,7 @@ class Conductor:
     # -- the course -------------------------------------------------------------------------------
 
     def look(self) -> None:
-        """See what has come of all so far, at the instructor's node: what a team writes without links is not there."""
+        """Update the results from the instructor's node. It cannot see the entries of a team that is cut off."""
         with board_of(open_home(self.network.nodes[CONTROL].home), self.network.now_ms()) as board:
             self.came = came_of(self.case, self.course.happened, board)
             self.course.look(self.came, board)
@@ -117,7 +117,7 @@ class Conductor:
             self._note(_INSTRUCTOR, CLOCK, json.dumps(asdict(pace)), readers)
 
     def end(self) -> None:
-        """Write down that it is over: what is not due by then is not judged."""
+        """Record the end of the exercise. Expectations that are not due by then are not judged."""
         self._note(_INSTRUCTOR, ENDED, _("the exercise is over"), f"unit {CONTROL}")
 
     def _by_hand(self) -> str:
@@ -126,7 +126,7 @@ class Conductor:
     # -- moves ------------------------------------------------------------------------------------
 
     def _make(self, move: Move) -> str:
-        """Make a move as the officer would: first look at what the team was told, and what it is about."""
+        """Make a move as the officer would: first read the team's injects and the record concerned."""
         unit = move.officer.partition("@")[2]
         here = {name for name in self.ids if isinstance(name, tuple) and name[1] == unit}
         for name in sorted(here - self._read):
@@ -172,9 +172,9 @@ class Conductor:
     # -- waiting ----------------------------------------------------------------------------------
 
     def settle(self) -> bool:
-        """Wait until every team that has links has said what it holds; False: that took too long.
+        """Wait until every linked team has attested its entries; False on timeout.
 
-        Before the clock leaps: else it would seem that they could know it only then.
+        Call it before the clock jumps, or the teams would seem to have received them only afterwards.
         """
         try:
             until(self._settled, _SETTLE_WAIT_S, "")
@@ -192,18 +192,18 @@ class Conductor:
 
 
 def told_injects(found: Mapping[str, Any]) -> dict[str, int]:
-    """When each inject was told, by the instructor's own entries. found: what `find type:inject` answers there."""
+    """When each inject was delivered. found: the answer to `find type:inject` at the instructor's node."""
     own = [hit for hit in found["hits"] if is_own(hit)]
     return {inject_name(hit): int(hit["time_ms"]) for hit in sorted(own, key=lambda hit: -int(hit["time_ms"]))}
 
 
 def is_own(hit: Mapping[str, Any]) -> bool:
-    """Whether it is the instructor's own entry about an inject, not what a team was told, nor how the clock goes."""
+    """Whether a hit is the instructor's own record of an inject, rather than a team's copy or a clock setting."""
     return hit["author"]["unit"] == CONTROL and "player" not in hit["fields"] and inject_name(hit) != CLOCK
 
 
 def copies(found: Mapping[str, Any]) -> dict[tuple[str, str], str]:
-    """The ids of the entries by which teams were told: (inject, team) -> id."""
+    """The ids of the teams' copies of injects: (inject, team) -> id."""
     told = [hit for hit in found["hits"] if "player" in hit["fields"]]
     return {(inject_name(hit), str(hit["fields"]["player"])): str(hit["id"]) for hit in told}
 

@@ -1,4 +1,4 @@
-"""The course of an exercise: what is due, by the clock, by an answer, or by what was written.
+"""Decides which events of an exercise are due: by the clock, by an answer, or by a record.
 
     course.look(came, board)        # what has happened meanwhile
     for event in course.due(now_ms): ...; course.happened[event.name] = now_ms
@@ -35,7 +35,7 @@ class Course:
                 self.found[words] = records[0].time_ms
 
     def left(self) -> list[Inject | Move]:
-        """What has not happened yet."""
+        """The events that have not happened yet."""
         events: Iterable[Inject | Move] = self.case.events() if self.played else self.case.injects
         return [event for event in events if event.name not in self.happened]
 
@@ -58,7 +58,7 @@ class Course:
         return min(due, default=None)
 
     def due(self, now_ms: int) -> list[Inject | Move]:
-        """What is due now, in order."""
+        """The events that are due now, in order."""
         times = [(time, at, event) for at, event in enumerate(self.left()) if (time := self.time_of(event)) is not None]
         return [event for time, _at, event in sorted(times, key=lambda item: item[:2]) if time <= now_ms]
 

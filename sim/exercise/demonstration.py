@@ -96,7 +96,7 @@ def _seal(network: Network, tell: Callable[[str], None]) -> bool:
 
 
 def _come_together(network: Network) -> bool:
-    """Whether all nodes come to hold the same."""
+    """Wait for all nodes to converge; False on timeout."""
 
     def same() -> bool:
         return len({str(network.ask("status", unit=unit)["root"]) for unit in network.nodes}) == 1

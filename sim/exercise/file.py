@@ -1,8 +1,8 @@
-"""The file of an exercise: TOML, with what is wrong in it named by its line.
+"""Reads an exercise's TOML file, reporting each mistake with its line.
 
     case = read_case(path)
 
-Each entry is read through `Part`, which knows where in the file it stands.
+Each entry is read through `Part`, which knows its line in the file.
 """
 
 import re
@@ -74,7 +74,7 @@ def parse_case(raw: bytes, name: str) -> Case:
 
 
 class _Reader:
-    """Reads the parts in order, each held to those before it."""
+    """Reads the parts in order, checking each against the earlier ones."""
 
     def __init__(self, values: Mapping[str, Any], file: str, lines: Lines) -> None:
         self._top = Part(values, file, lines, "")
@@ -228,7 +228,7 @@ class _Reader:
         return do
 
     def _key(self, part: Part, do: str) -> str:
-        """Whose key an act is about: a team's node, or agency@team; empty where there is no act."""
+        """The subject of an act: a team's node, or agency@team; "" if the move is not an act."""
         if do not in ACTS:
             return ""
         known = [*self._teams, *(f"{one}@{team.unit}" for team in self._teams.values() for one in team.officers)]

@@ -26,7 +26,7 @@ end                    to the debrief""")
 
 @dataclass(slots=True)
 class Lead:
-    """One exercise under way. unopened: the injects that each team was told and has not looked at."""
+    """A running exercise. unopened: the injects that each team has received and not read."""
 
     conductor: Conductor
     speed: float = 1
@@ -42,7 +42,7 @@ class Lead:
         self.conductor.pace(self.speed)
 
     def go_on(self) -> None:
-        """`tick`; what goes wrong in it is said, once, and tried again the next time."""
+        """Run `tick`. An error is logged once, and the next call tries again."""
         try:
             self.tick()
         except HamkorError as error:
@@ -51,7 +51,7 @@ class Lead:
                 self._note(told)
 
     def tick(self) -> None:
-        """See what teams have done, and let happen what is due."""
+        """Update the teams' results, and carry out the events that are due."""
         conductor = self.conductor
         conductor.look()
         for event in [] if self.paused else conductor.course.due(conductor.network.now_ms()):
@@ -74,7 +74,7 @@ class Lead:
     # -- what the instructor says -----------------------------------------------------------------
 
     def obey(self, line: str) -> None:
-        """Do what was typed; what is wrong with it goes to the log."""
+        """Run a typed command. Errors go to the log."""
         word, _space, rest = line.strip().partition(" ")
         known: dict[str, Callable[[str], None]] = {
             "pause": self._pause, "go": self._go, "speed": self._faster, "tell": self._tell, "say": self._say,
@@ -140,7 +140,7 @@ class Lead:
     # -- what the instructor sees -----------------------------------------------------------------
 
     def view(self, width: int, height: int) -> list[str]:
-        """The screen: the clock, the teams, what is expected and has not come, what comes next, what happened.
+        """The screen: the clock, the teams, open expectations, the next events, and the log.
 
         With the line to type on, and the one above it, it fits `height`, as long as the teams do.
         """
@@ -186,7 +186,7 @@ class Lead:
         return lines
 
     def _waiting(self) -> list[str]:
-        """What has not come, the most pressing first."""
+        """Lines for the open expectations, the most urgent first."""
         now_ms, language = self.conductor.network.now_ms(), self.conductor.language
         waiting = [(one.due_ms, one) for one in self.conductor.came if one.due_ms is not None and one.deed is None]
         lines = []

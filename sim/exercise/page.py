@@ -47,7 +47,7 @@ def _head(found: Debrief, title: str, language: str) -> str:
 
 
 def judged(found: Debrief) -> tuple[int, int, list[str]]:
-    """Points, those that there were, and in a word what came of each expectation."""
+    """The points scored, the points possible, and each expectation's result in a word."""
     told = [one for one in found.came if one.is_judged]
     return sum(one.points for one in told), sum(one.expected.points for one in told), [*map(_state, found.came)]
 
@@ -82,7 +82,7 @@ def clock(time_ms: int | None) -> str:
 
 
 def sentence(came: Came) -> str:
-    """What is behind a score, in a sentence."""
+    """A sentence that explains a score."""
     limit = span(came.expected.within_ms)
     if came.told_ms is None:
         return _("it was never told, so nothing was expected")
@@ -120,7 +120,7 @@ def _scores(found: Debrief, language: str) -> str:
 
 
 def stopped(word: FactSpread, knew: Knew) -> str:
-    """Where the word stopped on its way to one team; empty: it did not."""
+    """Where a fact stopped on its way to one team; "" if the team read it."""
     if word.deed is None:
         return _("nobody wrote it down")
     if knew.could_ms is None:

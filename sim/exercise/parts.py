@@ -1,4 +1,4 @@
-"""A TOML file read table by table: what is asked for in its form, and what is wrong named by its line."""
+"""Reads a TOML file table by table, checking types and reporting each mistake with its line."""
 
 import re
 from collections.abc import Iterator, Mapping
@@ -17,7 +17,7 @@ _HEAD: Final = re.compile(r"\s*(\[\[?)\s*([^\[\]]+?)\s*\]\]?\s*(?:#.*)?")
 
 
 class Lines:
-    """Where the keys of a TOML text stand. It has been read already, so it has no mistakes."""
+    """The line numbers of the keys in a TOML text that is known to be valid."""
 
     def __init__(self, text: str) -> None:
         self._lines: dict[tuple[str, int, str], int] = {}
@@ -37,7 +37,7 @@ class Lines:
             quote = _left_open(line, quote)
 
     def of(self, table: str, at: int, key: str) -> int:
-        """The line of a key, which may be dotted, else of what has it, else 1."""
+        """The line of a key, which may be dotted; else that of its table; else 1."""
         inner, _dot, last = key.rpartition(".")
         places = [(table, at, key), (f"{table}.{inner}", at, last), (f"{table}.{key}", at, ""), (table, at, "")]
         return next((self._lines[place] for place in places if place in self._lines), 1)
@@ -56,7 +56,7 @@ def _left_open(line: str, quote: str) -> str:
 
 
 class Part:
-    """A table of the file: gives what is asked for, in its form, and complains with the line."""
+    """A table of the file: returns typed values, and reports mistakes with their line."""
 
     def __init__(self, values: object, file: str, lines: Lines, table: str, at: int = 0) -> None:
         self._file, self._lines, self._table, self._at = file, lines, table, at
@@ -67,7 +67,7 @@ class Part:
 
     def refuse(self, key: str, why: Told) -> NoReturn:
         """Raise FormatError about one key."""
-        what = f"{key}: " if key and "." not in key else ""  # what is wrong within a record names its field itself
+        what = f"{key}: " if key and "." not in key else ""  # a record's error names its own field
         line = self._lines.of(self._table, self._at, key)
         raise FormatError("{file}, line {line}: {what}{why}", file=self._file, line=line, what=what, why=why)
 

@@ -65,7 +65,7 @@ def pack(network: Network, unit: str) -> Path:
 
 @contextmanager
 def expecting(files: Mapping[str, Path]) -> Iterator[dict[str, str]]:
-    """Hand each team's file to the first who says its code; team -> what is typed there, after the host's address.
+    """Give each team's file to the first guest with its code. Yields team -> the code in words.
 
     Raises BusyError where something else has the port.
     """
@@ -141,7 +141,7 @@ def join(network: Network, say: Callable[[str], None]) -> None:
 
 
 def follow(network: Network, unit: str) -> None:
-    """Set the clock as the instructor's node said last."""
+    """Set the clock to the instructor's latest setting."""
     with suppress(HamkorError):  # then the next time
         hits = network.ask("find", "type:inject", "--limit", 1000, unit=unit)["hits"]
         said = [

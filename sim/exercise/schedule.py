@@ -10,7 +10,7 @@ from sim.world import World
 
 
 def planned(case: Case) -> list[tuple[int, Inject | Move]]:
-    """When each event comes where all that is expected is done at the last moment: (ms since the beginning, event)."""
+    """(ms since the start, event) for each event, assuming that every expectation is met at the last moment."""
     times: dict[str, int] = {}
     left = list(case.events())
     while left:

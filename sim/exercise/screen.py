@@ -1,4 +1,4 @@
-"""The instructor's screen: drawn anew twice a second, with a line to type on. Without a terminal it is lines."""
+"""The instructor's screen: redrawn twice a second, with an input line. Without a terminal it prints lines."""
 
 import os
 import select
@@ -59,7 +59,7 @@ def _keys() -> Iterator[bool]:
         return
     before = termios.tcgetattr(sys.stdin)
     try:
-        tty.setcbreak(sys.stdin, termios.TCSADRAIN)  # what was typed while the nodes started stays
+        tty.setcbreak(sys.stdin, termios.TCSADRAIN)  # keeps input typed while the nodes started
         yield True
     finally:
         termios.tcsetattr(sys.stdin, termios.TCSADRAIN, before)

@@ -1,7 +1,7 @@
 """An exercise as a scenario of the simulator: its records and cuts in a world as bad as the seed makes it.
 
-Nobody answers there, so what waits for an answer comes when that was due. Each team is a machine, and so is whoever
-leads. Steps on records are left out: what is tried is that what was written arrives, whatever happens to the machines.
+Nobody answers there, so an event that waits for an answer happens when that answer was due. Each team is a machine, and
+so is the instructor. Steps are left out: the test is that records arrive whatever happens to the machines.
 """
 
 from dataclasses import replace
