@@ -7,8 +7,9 @@ import stat
 import sys
 from collections.abc import Sequence
 from contextlib import suppress
+from contextvars import ContextVar
 from textwrap import wrap
-from typing import Final
+from typing import Final, Protocol
 
 from keys.errors import UsageError
 from node.i18n import _, language
@@ -22,9 +23,22 @@ _NO: Final = ("n", "no", "yoq", "нет", "н", "йўқ", "йук")
 _APOSTROPHES: Final = str.maketrans("", "", "'‘’ʻʼ`")  # every keyboard has another one for yo‘q
 
 
+class Prompter(Protocol):
+    """Asks the person in place of a terminal, as `hamkor page` does with buttons."""
+
+    def choose(self, question: str, options: Sequence[str]) -> int:
+        """The index of the option that is meant."""
+
+    def agree(self, question: str, *, default: bool) -> bool:
+        """Yes or no."""
+
+
+PROMPTER: Final[ContextVar[Prompter | None]] = ContextVar("prompter", default=None)
+
+
 def can_ask() -> bool:
-    """Whether there is a terminal with somebody at it."""
-    return sys.stdin.isatty() and sys.stderr.isatty()
+    """Whether somebody can answer: at a terminal, or through a `Prompter`."""
+    return PROMPTER.get() is not None or (sys.stdin.isatty() and sys.stderr.isatty())
 
 
 def line(prompt: str, typed: str = "") -> str:
@@ -89,6 +103,8 @@ def waiting_line() -> str:
 
 def agreed(question: str, *, default: bool = True) -> bool:
     """Yes or no; Enter is the default, which is shown in capitals."""
+    if (prompter := PROMPTER.get()) is not None:
+        return prompter.agree(question, default=default)
     while True:
         said = line(f"{question} {_('[Y/n]') if default else _('[y/N]')} ").casefold()
         if not said:
@@ -99,6 +115,8 @@ def agreed(question: str, *, default: bool = True) -> bool:
 
 def choose(question: str, options: Sequence[str]) -> int:
     """Which of the options is meant, by its number; Enter is the first. Raises UsageError where nobody can be asked."""
+    if (prompter := PROMPTER.get()) is not None:
+        return prompter.choose(question, options)
     listed = "  ".join(f"{number} {option}" for number, option in enumerate(options, 1))
     if not can_ask():
         raise UsageError(_("{question} It may be any of: {options}").format(question=question, options=listed))
@@ -126,7 +144,7 @@ def confirmed(*, yes: bool) -> bool:
 
     Unless a "no" waits there, as from `echo n | hamkor revoke`.
     """
-    if yes or not sys.stdin.isatty():
+    if yes or not (sys.stdin.isatty() or can_ask()):
         return yes or not is_no(waiting_line())
     with suppress(EOFError):
         return agreed(_("Sign this?"), default=False)

@@ -23,7 +23,7 @@ from node.render import note
 from node.requests.reader_names import reader_text
 from node.session import Session
 from node.session.answers import answer_rows
-from node.session.prompt import confirmed
+from node.session.prompt import can_ask, confirmed
 from node.session.sealed import seal, told_readers
 from protocol.codec import Value
 from protocol.compartment import Definition, Grantee, definition
@@ -176,5 +176,5 @@ def _confirm(session: Session, sealed: Sealed, found: Definition, key: PublicKey
     note(_("who will be able to read it: {readers}").format(readers=told_readers(sealed, found)))
     if not isinstance(named, list) or not named or session.yes:
         return
-    if not sys.stdin.isatty() or not confirmed(yes=session.yes):
+    if not (sys.stdin.isatty() or can_ask()) or not confirmed(yes=session.yes):
         raise UsageError(_("nothing was written: these readers are confirmed once, by answering or with --yes"))

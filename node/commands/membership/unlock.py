@@ -22,7 +22,7 @@ from node.i18n import _
 from node.render import print_json, say, when
 from node.session import Session
 
-_FOR_S: Final = 8 * 3600
+SHIFT_S: Final = 8 * 3600
 _FOR_S_MAX: Final = 24 * 3600
 _SPAN: Final = re.compile(r"([0-9]{1,4})([hm])")
 _FILES_MAX: Final = 256  # key files in a folder that are looked at
@@ -90,7 +90,7 @@ def _says(view: Mapping[str, Any]) -> str:
 def _seconds(words: str | None) -> int:
     """A span such as 8h or 90m."""
     found = _SPAN.fullmatch(words) if words is not None else None
-    seconds = _FOR_S if found is None else int(found[1]) * (3600 if found[2] == "h" else 60)
+    seconds = SHIFT_S if found is None else int(found[1]) * (3600 if found[2] == "h" else 60)
     if (words is not None and found is None) or not 0 < seconds <= _FOR_S_MAX:
         raise UsageError(_("a key is open for up to 24 hours: --for 8h, --for 90m"))
     return seconds
@@ -98,20 +98,24 @@ def _seconds(words: str | None) -> int:
 
 def _refuse_shared(session: Session, path: Path, owner: KeyOwner) -> None:
     """Raise KeyFileError where another officer uses this account: they would write and read in this one's name."""
-    found = opened()
-    others = [(found.path, found.owner)] if found is not None else []
-    for file, other in (*others, *_officers(session, path)):
-        if (other.agency, other.name) != (owner.agency, owner.name):
-            raise KeyFileError(
-                "the key of {other} is on this account, too ({file}). While one of you had a key open, the other "
-                "could sign with it: each officer needs an account of their own",
-                other=other.name, file=file,
-            )  # fmt: skip
+    if (other := other_officer(session, path, owner)) is not None:
+        raise KeyFileError(
+            "the key of {other} is on this account, too ({file}). While one of you had a key open, the other "
+            "could sign with it: each officer needs an account of their own",
+            other=other[1].name, file=other[0],
+        )  # fmt: skip
 
 
-def _officers(session: Session, path: Path) -> Iterator[tuple[Path, KeyOwner]]:
-    """Key files of officers that this account has: beside this one, in the node's home and in the account's own."""
-    folders = {path.parent}
+def other_officer(session: Session, path: Path, owner: KeyOwner) -> tuple[Path, KeyOwner] | None:
+    """The key file of another officer who uses this account, and whose it is."""
+    held = opened()
+    keys = [*([(held.path, held.owner)] if held is not None else []), *officer_keys(session, path)]
+    return next(((file, one) for file, one in keys if (one.agency, one.name) != (owner.agency, owner.name)), None)
+
+
+def officer_keys(session: Session, path: Path | None) -> Iterator[tuple[Path, KeyOwner]]:
+    """Key files of officers that this account has: beside `path`, in the node's home and in the account's own."""
+    folders = {path.parent} if path is not None else set()
     with suppress(HamkorError):  # some accounts have none
         folders.add(account_folder())
     with suppress(HamkorError):  # a laptop may have no node
