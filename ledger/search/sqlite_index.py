@@ -128,6 +128,29 @@ class Search(CheckpointTables):
             rows = db.execute(sql, (after, after, most)).fetchall()
         return [(arrival, EntryId(entry), EntryId(record)) for arrival, entry, record in rows]
 
+    def came_for(self, after: int, author: bytes, most: int) -> list[tuple[int, EntryId, EntryId]]:
+        """See `Index`."""
+        sql = (
+            "SELECT arrival, record, record FROM docs WHERE counts AND type IN ('alert', 'rfi') AND arrival > ?1"
+            " UNION ALL SELECT s.arrival, s.id, s.record FROM steps s CROSS JOIN docs d ON d.arrival = s.doc"
+            " WHERE s.arrival > ?1 AND s.type NOT IN ('receipt', 'read') AND (d.type IN ('alert', 'rfi')"
+            " OR (s.author != d.author AND d.author IN (SELECT number FROM authors WHERE key = ?2)))"
+            " ORDER BY 1 DESC LIMIT ?3"
+        )
+        with self.connection() as db:
+            rows = db.execute(sql, (after, author, most)).fetchall()
+        return [(arrival, EntryId(entry), EntryId(record)) for arrival, entry, record in rows]
+
+    def count_came(self, after: int, but: bytes) -> int:
+        """See `Index`."""
+        sql = (
+            "WITH own AS (SELECT number FROM authors WHERE key = ?2) SELECT count(*) FROM ("
+            "SELECT arrival FROM docs WHERE arrival > ?1 AND counts AND author NOT IN own UNION SELECT doc FROM steps"
+            " WHERE arrival > ?1 AND doc IS NOT NULL AND type NOT IN ('receipt', 'read') AND author NOT IN own)"
+        )
+        with self.connection() as db:
+            return int(db.execute(sql, (after, but)).fetchone()[0])
+
     def links_to(self, record: bytes) -> list[tuple[EntryId, str]]:
         """See `Index`."""
         sql = "SELECT DISTINCT source, relation FROM links WHERE target = ? ORDER BY source, relation LIMIT 1000"

@@ -8,6 +8,7 @@ from protocol.codec import Value
 from protocol.limits import SEQ_MAX
 
 LIMIT_MAX: Final = 1000
+COUNTED_MAX: Final = 10_000  # rows that are counted beyond those shown: more would slow every wide search
 
 Request = Mapping[str, Value]
 

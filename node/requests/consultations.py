@@ -7,7 +7,7 @@ from typing import Final
 from keys.errors import FormatError
 from ledger.records.view import author_view, entry_view, short_id
 from ledger.search.moments import span
-from node.requests.arguments import Request, limit_in
+from node.requests.arguments import COUNTED_MAX, Request, limit_in
 from node.requests.masking import record_id_of
 from node.requests.named_keys import standings_named
 from node.requests.one_record import entry_at
@@ -36,9 +36,9 @@ def consultations(sources: Sources, request: Request) -> Value:
     officers = frozenset(one.key for one in standings_named(sources.ledger.authority, about)) if about else None
     if record is not None:
         officers = None
-    ids = sources.index.consultations(record, officers, about, since, until, limit_in(request, 100))
+    ids = sources.index.consultations(record, officers, about, since, until, COUNTED_MAX)
     rows: list[Value] = []
-    for entry in map(sources.ledger.entry, ids):
+    for entry in map(sources.ledger.entry, ids[: limit_in(request, 100)]):
         standing = sources.ledger.authority.of(entry.key) if entry is not None else None
         read = read_of(entry) if entry is not None else None
         if (
@@ -58,7 +58,8 @@ def consultations(sources: Sources, request: Request) -> Value:
             or (record is None and (note.read.user == about or note.read.officer in (officers or ())))
         )
     ]  # fmt: skip
-    return {"rows": rows, "pending": waiting}
+    total = len(ids) if len(ids) > limit_in(request, 100) else len(rows)
+    return {"rows": rows, "pending": waiting, "total": total}
 
 
 def _record_named(sources: Sources, about: str) -> EntryId | None:

@@ -76,12 +76,13 @@ class Disclosure:
             row["marked"] = row["marked"] or late.get(record_id_of(row), "")
         if self._ledger.charter.exercise:
             self._note_plain(request, {record_id_of(row) for row in rows if not row["marked"]})
-        rows = [row for row in rows if row["marked"]]
+        every, rows = rows, [row for row in rows if row["marked"]]
         counted, plain, sealed = _looked_into(request, answer)
         if not request.get("why"):
             for row in rows:
                 hide(row)
-            drop_links(answer)
+            for row in every:
+                drop_links(row)
             return answer
         read = {record_id_of(row) for row in rows} | counted
         if not read and (follows or not plain + sealed):

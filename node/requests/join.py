@@ -14,7 +14,10 @@ from heapq import merge
 from typing import Any, Final, cast
 
 from ledger.records.workflow import area
+from node.requests.alert_chain import last_word_first
+from node.requests.masking import content_rows
 from node.requests.table import TABLE, load, row_of
+from node.requests.workflows import note_meeting
 from protocol.codec import Value
 
 _Row = dict[str, Any]
@@ -41,13 +44,30 @@ class Join:
 def question(request: Mapping[str, Value], plain: Value) -> dict[str, Value] | None:
     """What to ask of opened entries, given the answer about plain ones; None: nothing of them belongs to it."""
     join = _join_of(request)
-    return join.ask(request, _map(plain)) if join else None
+    asked = join.ask(request, _map(plain)) if join else None
+    alerts = {one: row["author"]["agency"] for row in _alerts(request, plain) for one in _chain(row)} if asked else {}
+    return {**asked, "alerts": alerts} if asked and alerts else asked
 
 
 def joined(request: Mapping[str, Value], plain: Value, read: Mapping[str, Value]) -> Value:
     """The answer to a request, of both. read: what `SealedReader.answer` gave for `question`."""
     join = _join_of(request)
+    followers = _map(_map(read.get("answer")).get("followers"))
+    for row in _alerts(request, plain) if followers else ():  # a sealed alert may cancel a plain one
+        if sealed := [later for one in _chain(row) for later in _sealed(followers.get(one))]:
+            row["followed_by"] = last_word_first([*row.get("followed_by", ()), *sealed])
     return join.merge(request, plain, read) if join else plain
+
+
+def _alerts(request: _Map, answer: Value) -> list[_Row]:
+    rows = content_rows(str(request.get("op")), answer)
+    return [row for row in rows if row.get("type") == "alert" and "author" in row]
+
+
+def _chain(alert: _Row) -> list[str]:
+    """The ids of an alert and of its updates."""
+    later = [one["id"] for one in alert.get("followed_by", ()) if one["binding"] and not one["marked"]]
+    return [alert["id"], *later]
 
 
 def _join_of(request: _Map) -> Join | None:
@@ -125,7 +145,7 @@ def _both(plain: Value, read: _Map) -> tuple[_Row, _Row]:
     answer["sealed_unread"] = read.get("unread", 0)
     if "searched" in answer:
         answer["searched_sealed"] = opened.get("searched", 0)
-    return answer, opened
+    return answer | _added(answer, opened, "total"), opened
 
 
 def _ask_log(_: _Map, plain: _Map) -> _Row | None:
@@ -174,6 +194,16 @@ def _merge_rows(request: _Map, plain: Value, read: _Map) -> _Row:
     return answer
 
 
+def _ask_news(request: _Map, plain: _Map) -> _Row:
+    return {"op": "news", "after": plain.get("start", -1), "by": request.get("by")}
+
+
+def _merge_news(_: _Map, plain: Value, read: _Map) -> _Row:
+    answer, opened = _both(plain, read)
+    rows = sorted([*_rows(answer["rows"]), *_sealed(opened.get("rows"))], key=lambda row: -int(row["arrival"]))
+    return answer | {"rows": rows, "more": bool(answer["more"] or opened.get("more"))}
+
+
 def _merge_reviews(request: _Map, plain: Value, read: _Map) -> _Row:
     answer = _merge_rows({**request, "due": True}, plain, read)
     return answer | _added(answer, _map(read.get("answer")), "count")
@@ -185,6 +215,8 @@ def _merge_operations(_: _Map, plain: Value, read: _Map) -> _Row:
     _meet(rows, more)
     if any(row["meets"] for row in (*rows, *more)):
         answer["answer"] = "conflict"
+    elif rows and more and answer.get("total", 0) > len(rows) + len(more):
+        answer["answer"] = "unknown"  # not every sealed one was compared with every plain one
     return answer | {"rows": _by_time(rows, more)}
 
 
@@ -213,8 +245,7 @@ def _meet(plain: list[_Row], opened: list[_Row]) -> None:
         place = area(row)
         for other, where in places:
             if place and where and other["lead_unit"] != row["lead_unit"] and place.meets(where):
-                for one, met in ((row, other), (other, row)):
-                    one["meets"] = [*one["meets"], {name: met[name] for name in ("id", "short", "lead_unit")}]
+                note_meeting(row, other)
 
 
 def _totals(request: Mapping[str, Value], plain: _Map, opened: _Map) -> _Row:
@@ -265,6 +296,7 @@ HISTORY: Final = Join(_merge_history, _ask_history)
 ERASURE: Final = Join(_merge_erasure, _ask_erasure)
 LOG: Final = Join(_merge_log, _ask_log)
 HITS: Final = Join(_merge_hits, _ask_hits)
+NEWS: Final = Join(_merge_news, _ask_news)
 TOTALS: Final = Join(_merge_totals)
 LIST: Final = Join(_merge_list)  # the answer is a list, the newest first
 ROWS: Final = Join(_merge_rows)  # the answer has such a list in "rows"

@@ -16,8 +16,9 @@ from protocol.entry import EntryId
 _KEPT: Final = frozenset({  # what a row may say of a record whose content is hidden
     "id", "short", "kind", "type", "seq", "time_ms", "header_ms", "author", "agency", "status", "marked", "arrival",
     "record", "to", "for_us", "urgency", "units", "open", "due_ms", "late", "lead_unit", "meets", "acknowledged",
-    "missing", "named", "sealed", "new", "mine", "ours", "review_ms", "due", "closed",
+    "missing", "named", "sealed", "new", "mine", "ours", "review_ms", "due", "closed", "followed_by",
 })  # fmt: skip
+_LINKS: Final = ("linked_from", "followed_by", "follows")  # lists in a row that hold rows of other records
 
 
 def content_rows(op: str, answer: Value) -> list[dict[str, Value]]:
@@ -26,7 +27,8 @@ def content_rows(op: str, answer: Value) -> list[dict[str, Value]]:
     if where is None:
         return []
     found = answer.get(where) if where and isinstance(answer, dict) else answer
-    rows = found if isinstance(found, list) else [found, *_links(found)]
+    rows = found if isinstance(found, list) else [found]
+    rows = [*rows, *(link for row in rows for name in _LINKS for link in _links(row, name))]
     return [row for row in rows if isinstance(row, dict) and "marked" in row]
 
 
@@ -41,6 +43,7 @@ record_of = record_id_of  # its name in 0.1
 
 def hide(row: dict[str, Value]) -> None:
     """Take the content out of a row; every name stays, so that whoever reads it finds what it looks for."""
+    row.pop("follows", None)
     live = row.get("live")  # by slot, whose names say what is in the record
     if isinstance(live, dict):
         row["live"] = {slot: ops for slot, ops in live.items() if slot in (RETRACTED, REVIEWED)}
@@ -54,12 +57,15 @@ def hide(row: dict[str, Value]) -> None:
 
 def drop_links(answer: Value) -> None:
     """Take out the links by which hidden records point to the one that is shown: what they link to is their content."""
-    if isinstance(answer, dict) and _links(answer):
-        answer["linked_from"] = [link for link in _links(answer) if not link.get("masked")]
+    for name in _LINKS:
+        if isinstance(answer, dict) and _links(answer, name):
+            answer[name] = [link for link in _links(answer, name) if not link.get("masked")]
+            if not answer[name] and name != "linked_from":  # which is always there
+                del answer[name]
 
 
-def _links(found: Value) -> list[dict[str, Value]]:
-    links = found.get("linked_from") if isinstance(found, dict) else None
+def _links(row: Value, name: str) -> list[dict[str, Value]]:
+    links = row.get(name) if isinstance(row, dict) else None
     return [link for link in links if isinstance(link, dict)] if isinstance(links, list) else []
 
 

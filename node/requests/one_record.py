@@ -5,9 +5,11 @@ from collections.abc import Iterable, Mapping
 from keys.errors import IndexBehindError, UsageError
 from ledger.records.document import FIELD, Document
 from ledger.records.handling import document_mark, handling_level
-from ledger.records.view import document_view, entry_view, history_view, short_id
+from ledger.records.view import author_view, document_view, entry_view, history_view, short_id
+from ledger.records.workflow import names
 from ledger.search import HISTORY_MAX, operation, step_operations
 from ledger.search.marked_records import record_marks
+from node.requests.alert_chain import validity
 from node.requests.arguments import Request, text_in
 from node.requests.erasures import check_there, erasure_view, gone_view
 from node.requests.masking import record_id_of
@@ -26,10 +28,11 @@ def show(sources: Sources, request: Request) -> Value:
     if found is not None:
         view = entry_view(sources.ledger, entry) | _document_view(sources, found[1])
         view |= sources.reviews.of(str(view["type"]), found[1])
+        view |= validity(sources.ledger, sources.index, str(view["type"]), found[1], sources.clock())
     else:
         view = marked_views(sources, [entry])[0]
     steps: list[Value] = []
-    for step_id in sources.index.all_steps_of(entry.id):
+    for step_id in sources.index.all_steps_of(entry.id, HISTORY_MAX):
         step = sources.ledger.entry(step_id)
         if step is not None:
             steps.append(entry_view(sources.ledger, step))
@@ -80,7 +83,8 @@ def record(sources: Sources, request: Request) -> Value:
     }
     return {
         "record": record, "type": parse_record(creation.body or b"").type, "agency": document.agency,
-        "marked": document_mark(document),
+        "marked": document_mark(document), "author": author_view(sources.ledger.authority, document.author),
+        "to": [*names(document.fields().get("to"))],
         "named": entry.id.hex(), "live": live, "values": document.fields(),
         "conflicting": {
             name or "retracted": [[said.op.hex(), said.value] for said in values]
@@ -121,9 +125,11 @@ def history(sources: Sources, request: Request) -> Value:
         if step_id not in counted and (left_out := sources.ledger.entry(step_id)) is not None
         and (view := entry_view(sources.ledger, left_out))
     ]  # fmt: skip
+    first = marked_views(sources, [entry])[0]
+    state_keys = ("id", "type", "author", "ended_ms", "retracted", "followed_by") if first["type"] == "alert" else ()
     return {
         "record": entry.id.hex(), "short": short_id(sources.ledger, entry.id), "history": rows,
-        "marked": marked_views(sources, [entry])[0]["marked"],
+        "marked": first["marked"], **{name: first[name] for name in state_keys if name in first},
     }  # fmt: skip
 
 
@@ -147,13 +153,16 @@ def entry_at(sources: Sources, prefix: str) -> Entry | None:
 
 
 def marked_views(sources: Sources, entries: Iterable[Entry]) -> list[dict[str, Value]]:
-    """`entry_view` of each, with the mark that its record has now."""
+    """`entry_view` of each, with the mark that its record has now; an alert with whether it still holds."""
     views = [entry_view(sources.ledger, entry) for entry in entries]
     told = [view for view in views if view["kind"] in ("record", "step")]
     first = {bytes(record_id_of(view)): _own_mark(view) for view in told if view["kind"] == "record"}
     marks = record_marks(sources.ledger, sources.index, [bytes(record_id_of(view)) for view in told], first)
     for view in told:
         view["marked"] = marks[bytes(record_id_of(view))]
+        is_alert = (view["kind"], view["type"]) == ("record", "alert")
+        for alert in sources.boards.documents([record_id_of(view)] if is_alert else []):
+            view.update(validity(sources.ledger, sources.index, "alert", alert, sources.clock()))
     return views
 
 

@@ -10,6 +10,7 @@ What is asked of it, and how its answers join those about plain records: `join.p
 
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
+from typing import cast
 
 from keys.signing import PublicKey
 from ledger.entries.in_memory import InMemory
@@ -21,12 +22,15 @@ from ledger.search.marked_records import record_marks
 from ledger.search.projection import MemoryIndex
 from ledger.search.query import Query
 from ledger.search.reviews import Terms
+from node.requests.alert_chain import followers
 from node.requests.desk import Desk
+from node.requests.news import News
 from node.requests.one_event import Events, indexed
 from node.requests.one_record import marked_views
 from node.requests.workflows import receipts_due
 from protocol.codec import Value
 from protocol.entry import EntryId
+from protocol.limits import SEQ_MAX
 
 
 class _Index(MemoryIndex):
@@ -45,6 +49,27 @@ class _Index(MemoryIndex):
         hits = super().find(query, limit + late, now_ms=now_ms, authors=authors, after=after)
         found = [replace(hit, arrival=self._memory.came[hit.arrival]) for hit in hits]
         return sorted(found, key=lambda hit: -hit.arrival)[:limit] if late else found
+
+    def came(self, after: int, most: int) -> list[tuple[int, EntryId, EntryId]]:
+        """As for every index, by the arrivals of the ledger."""
+        return self._as_they_came(super().came(self._opened_before(after), SEQ_MAX), after)[:most]
+
+    def came_for(self, after: int, author: bytes, most: int) -> list[tuple[int, EntryId, EntryId]]:
+        """As for every index, by the arrivals of the ledger."""
+        return self._as_they_came(super().came_for(self._opened_before(after), author, SEQ_MAX), after)[:most]
+
+    def count_came(self, after: int, but: bytes) -> int:
+        """As for every index; what was opened late may be counted besides."""
+        return super().count_came(self._opened_before(after), but)
+
+    def _opened_before(self, arrival: int) -> int:
+        """The place here up to which nothing came into the ledger after that arrival."""
+        came = self._memory.came
+        return next((place for place, one in enumerate(came) if one > arrival), len(came)) - 1
+
+    def _as_they_came(self, rows: list[tuple[int, EntryId, EntryId]], after: int) -> list[tuple[int, EntryId, EntryId]]:
+        came = self._memory.came
+        return sorted(((came[at], entry, record) for at, entry, record in rows if came[at] > after), reverse=True)
 
     def terms(self) -> Terms:
         """What agencies say of their records' times holds for sealed ones, too."""
@@ -118,8 +143,20 @@ class Opened:
 
         "entries": the opened ones of `ids`, by their ids. "about": what is sealed on the plain record `record`.
         "steps": which entries are steps on `record`, and of which agencies.
+        With `alerts` (id -> agency) of another answer, "followers" has the opened alerts that cancel or replace those.
         """
+        answer, alerts = self._answer(question), question.get("alerts")
+        if isinstance(answer, dict) and isinstance(alerts, dict):
+            answer["followers"] = {
+                alert: cast("Value", followers(self.ledger, self._index, bytes.fromhex(alert), str(agency)))
+                for alert, agency in alerts.items()
+            }
+        return answer
+
+    def _answer(self, question: Mapping[str, Value]) -> Value:
         match question:
+            case {"op": "news", "after": int() as start}:
+                return News(self.ledger, self._index, self._me).after(start, question, self.desk.clock())
             case {"op": "entries", "ids": list() as ids}:
                 entries = [self.ledger.opened(bytes.fromhex(str(known))) for known in ids]
                 views = marked_views(self.desk, (entry for entry in entries if entry is not None))

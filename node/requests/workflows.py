@@ -3,9 +3,9 @@
 What is not known is said: a unit that has not been heard may have written what is not here.
 """
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict
-from typing import Final
+from typing import Any, Final
 
 from keys.signing import PublicKey
 from ledger.authority.units import Voices
@@ -13,15 +13,19 @@ from ledger.entries.ledger import Ledger
 from ledger.records.document import Document, Operation
 from ledger.records.handling import document_mark
 from ledger.records.view import author_view, plain, short_id, summary
-from ledger.records.workflow import Area, area, asked_units, custody, in_name_of, names, told_units
+from ledger.records.workflow import Area, area, asked_units, custody, in_name_of, message_of, names, told_units
 from ledger.search import Index, step_operations
 from ledger.search.marked_records import record_marks
 from node.clock import wall_ms
-from node.requests.reviews import ended
+from node.requests.alert_chain import validity
 from protocol.codec import Value
 from protocol.entry import EntryId
+from protocol.limits import SEQ_MAX
 
-_ROWS_MAX: Final = 1000
+ROWS_MAX: Final = 1000  # in one answer; its "total" says how many there are
+_AT_ONCE: Final = 256  # documents in memory
+_NEVER_MS: Final = 2**53
+_MET_MAX: Final = 64  # operations that are named as meeting one
 RECEIPTED: Final = ("alert", "rfi", "sop")  # types whose coming to a unit its node writes down
 _CHANGING: Final = frozenset({"move", "service", "score"})  # steps that say how something stands
 _CHANGED: Final = frozenset({"holder_unit", "condition", "next_service", "score"})
@@ -41,51 +45,56 @@ class Boards:
     def requests(self, request: Mapping[str, Value]) -> Value:
         """Requests for information with their clocks; `due`: only the unanswered, the most urgent first."""
         now_ms, voices = wall_ms(), self._projection.voices(self._ledger)
-        rows: list[dict[str, Value]] = []
-        for head, document, steps in self._records("rfi"):
-            units: list[Value] = []
-            dues: list[int] = []
-            for asked in asked_units(document.fields(), steps, voices, document.agency):
-                late = asked.overdue(now_ms)
-                unit = self._plain(asdict(asked)) | {"overdue": late}
-                unit["others"] = self._others(asked.unit, document, steps, voices)
-                if isinstance(asked.answer, bytes):
-                    unit["answer"] = asked.answer.hex()
-                units.append(unit)
-                if asked.state not in ("replied", "refused"):
-                    dues.append(asked.due_ms if asked.due_ms is not None else 2**53)
-            head |= {
-                "question": document.fields().get("question"), "urgency": document.fields().get("urgency"),
-                "units": units, "open": bool(dues), "due_ms": min(dues, default=None), "late": _late(units),
-            }  # fmt: skip
-            rows.append(head)
-        if request.get("due") is True:
+        due = request.get("due") is True
+        ids = self.ids("rfi", "unanswered" if due else "")
+        rows = [self.request_row(document, voices, now_ms) for document in self.documents(ids[:ROWS_MAX])]
+        if due:
             rows = sorted((row for row in rows if row["open"]), key=lambda row: int(str(row["due_ms"])))
-        return {"rows": list(rows), "now_ms": now_ms, "not_heard": self._absent()}
+        return self._board(rows, len(ids)) | {"now_ms": now_ms}
+
+    def request_row(self, document: Document, voices: Voices, now_ms: int) -> dict[str, Value]:
+        """One request, and where it stands with each unit."""
+        fields, steps = document.fields(), self._steps(document)
+        units: list[Value] = []
+        dues: list[int] = []
+        for asked in asked_units(fields, steps, voices, document.agency):
+            unit = self._plain(asdict(asked)) | {"overdue": asked.overdue(now_ms)}
+            unit["others"] = self._others(asked.unit, document, steps, voices)
+            if isinstance(asked.answer, bytes):
+                unit["answer"] = asked.answer.hex()
+            units.append(unit)
+            if asked.state not in ("replied", "refused"):
+                dues.append(asked.due_ms if asked.due_ms is not None else _NEVER_MS)
+        return self._head("rfi", document) | {
+            "question": fields.get("question"), "urgency": fields.get("urgency"),
+            "units": units, "open": bool(dues), "due_ms": min(dues, default=None), "late": _late(units),
+        }  # fmt: skip
 
     def alerts(self, _: Mapping[str, Value]) -> Value:
-        """Alerts, and how far each has come with each unit: delivered, read, acknowledged."""
-        rows: list[Value] = []
-        now_ms = wall_ms()
-        voices = self._projection.voices(self._ledger)
-        for head, document, steps in self._records("alert"):
-            fields = document.fields()
-            kept = ("kind", "status", "headline", "instruction", "valid_until")
-            units: list[Value] = [
-                {**self._plain(asdict(told)), "others": self._others(told.unit, document, steps, voices)}
-                for told in told_units(fields, steps, voices, document.agency)
-            ]
-            rows.append(
-                head | {name: fields.get(name) for name in kept} | {"units": units} | ended("alert", fields, now_ms)
-            )
-        return {"rows": rows, "not_heard": self._absent()}
+        """Alerts, the newest first."""
+        now_ms, voices, ids = wall_ms(), self._projection.voices(self._ledger), self.ids("alert")
+        return self._board([self.alert_row(one, voices, now_ms) for one in self.documents(ids[:ROWS_MAX])], len(ids))
+
+    def alert_row(self, document: Document, voices: Voices, now_ms: int) -> dict[str, Value]:
+        """One alert, whether it holds, and how far it has come with each unit: delivered, read, acknowledged."""
+        fields, steps = document.fields(), self._steps(document)
+        units: list[Value] = [
+            {**self._plain(asdict(unit)), "others": self._others(unit.unit, document, steps, voices)}
+            for unit in told_units(fields, steps, voices, document.agency)
+        ]
+        return {
+            **self._head("alert", document), "units": units, "message": message_of("alert", fields),
+            **{name: fields.get(name) for name in ("kind", "status", "headline", "instruction", "valid_until")},
+            **validity(self._ledger, self._projection, "alert", document, now_ms),
+        }  # fmt: skip
 
     def procedures(self, _: Mapping[str, Value]) -> Value:
         """Standing procedures, who has acknowledged each, and which certified officers have not."""
         rows: list[Value] = []
         officers = {key: item for key, item in self._ledger.authority.standings.items() if item.rank == "officer"}
-        for head, document, steps in self._records("sop"):
-            fields = document.fields()
+        ids = self.ids("sop")
+        for document in self.documents(ids[:ROWS_MAX]):
+            head, fields, steps = self._head("sop", document), document.fields(), self._steps(document)
             units = names(fields.get("to"))
             done = {step.author: step.time_ms for step in reversed(steps) if step.step == "ack"}
             wanted = {key for key in officers if not units or self._ledger.authority.unit_of(key) in units}
@@ -97,16 +106,20 @@ class Boards:
                 ],
                 "missing": [author_view(self._ledger.authority, key) for key in sorted(wanted - set(done))],
             })  # fmt: skip
-        return {"rows": rows, "not_heard": self._absent()}
+        return self._board(rows, len(ids))
 
     def custody(self, _: Mapping[str, Value]) -> Value:
-        """Exhibits: every move with both sides' word, what is pending, and where masses or seals differ."""
-        rows: list[Value] = []
-        for head, document, steps in self._records("evidence"):
-            fields = document.fields()
-            kept = ("exhibit_no", "object", "seal_no", "net_mass_g")
-            rows.append(head | {name: plain(fields.get(name)) for name in kept} | {"moves": self._moves(steps)})
-        return {"rows": rows, "not_heard": self._absent()}
+        """Exhibits; those with a pending move come first where not all fit."""
+        ids = self.ids("evidence")
+        if len(ids) > ROWS_MAX:
+            ids = list(dict.fromkeys([*self.ids("evidence", "pending"), *ids]))
+        return self._board([self.exhibit_row(one) for one in self.documents(ids[:ROWS_MAX])], len(ids))
+
+    def exhibit_row(self, document: Document) -> dict[str, Value]:
+        """One exhibit: every move with both sides' word, what is pending, and where masses or seals differ."""
+        fields = document.fields()
+        kept = {name: plain(fields.get(name)) for name in ("exhibit_no", "object", "seal_no", "net_mass_g")}
+        return self._head("evidence", document) | kept | {"moves": self._moves(self._steps(document))}
 
     def moves(self, request: Mapping[str, Value]) -> Value:
         """The moves of one exhibit, `record`: for whoever writes the next one, as "record" for other steps."""
@@ -134,58 +147,68 @@ class Boards:
         one that is not here; else "none". request "all": those that have ended too.
         """
         now_ms = wall_ms()
-        found: list[tuple[dict[str, Value], str, Area | None]] = []
-        for head, document, _ in self._records("operation"):
+        planned: list[tuple[dict[str, Any], Area | None]] = []
+        for document in self.documents(self.ids("operation")):
             fields = document.fields()
             place = area(fields)
-            if place is not None and place.to_ms < now_ms and request.get("all") is not True:
-                continue
-            kept = ("kind", "window", "area", "lead_unit", "participants")
-            found.append((head | {name: plain(fields.get(name)) for name in kept}, str(fields.get("lead_unit")), place))
-        rows: list[Value] = []
-        meetings = 0
-        for row, lead, place in found:
-            met: list[Value] = [
-                {"id": other["id"], "short": other["short"], "lead_unit": other_lead}
-                for other, other_lead, other_place in found
-                if other is not row and other_lead != lead and place and other_place and place.meets(other_place)
-            ]
-            meetings += len(met)
-            rows.append(row | {"meets": met})
-        missing = self._absent()
-        answer = "conflict" if meetings else "unknown" if missing else "none"
-        return {"rows": rows, "answer": answer, "not_heard": missing, "now_ms": now_ms}
+            if place is None or place.to_ms >= now_ms or request.get("all") is True:
+                kept = ("kind", "window", "area", "lead_unit", "participants")
+                row = self._head("operation", document) | {name: plain(fields.get(name)) for name in kept}
+                planned.append((row | {"meets": []}, place))
+        _note_meetings([(row, place) for row, place in planned if place is not None])
+        rows = [row for row, _ in planned]
+        if len(rows) > ROWS_MAX:
+            rows.sort(key=lambda row: not row["meets"])
+        board = self._board(rows[:ROWS_MAX], len(rows))
+        answer = "conflict" if any(row["meets"] for row in rows) else "unknown" if board["not_heard"] else "none"
+        return board | {"answer": answer, "now_ms": now_ms}
 
     def records(self, request: Mapping[str, Value]) -> Value:
         """The records of a `type`: their fields, with what a move or a service changed, and the latest such step."""
         rows: list[Value] = []
-        for head, document, steps in self._records(str(request.get("type"))):
+        type_name = str(request.get("type"))
+        ids = self.ids(type_name)
+        for document in self.documents(ids[:ROWS_MAX]):
+            head, steps = self._head(type_name, document), self._steps(document)
             told = sorted((step for step in steps if step.step in _CHANGING), key=lambda step: (step.time_ms, step.id))
             fields: dict[str, Value] = {name: plain(value) for name, value in document.fields().items()}
             for step in told:
                 fields |= {name: plain(value) for name, value in step.fields.items() if name in _CHANGED}
             latest = f"{told[-1].step} {told[-1].agency}/{told[-1].unit}" if told else ""
             rows.append(head | {"fields": fields, "latest": latest})
-        return {"rows": rows, "not_heard": self._absent()}
+        return self._board(rows, len(ids))
 
     # -- parts ------------------------------------------------------------------------------------
 
-    def _records(self, type_name: str) -> Iterator[tuple[dict[str, Value], Document, list[Operation]]]:
-        """(what heads a row, document, steps) of each record of a type that is not retracted, newest first."""
+    def ids(self, type_name: str, status: str = "") -> list[EntryId]:
+        """All records of a type that are not retracted, newest first; with a status only those, the first due first."""
+        listed = self._projection.listed(type_name, limit=SEQ_MAX)
+        if status:
+            listed = [one for one in listed if status in one.status.split()]
+            listed.sort(key=lambda one: _NEVER_MS if one.due_ms is None else one.due_ms)
+        return [one.record for one in listed]
+
+    def documents(self, ids: Sequence[bytes]) -> Iterator[Document]:
+        """The records with these ids, as they stand."""
+        for at in range(0, len(ids), _AT_ONCE):
+            yield from [one for _type, _entry, one in self._projection.documents(self._ledger, ids[at : at + _AT_ONCE])]
+
+    def _board(self, rows: Iterable[Value], total: int) -> dict[str, Value]:
+        return {"rows": list(rows), "total": total, "not_heard": self._absent()}
+
+    def _steps(self, document: Document) -> list[Operation]:
+        return step_operations(self._ledger, self._projection.steps_of(document.record))
+
+    def _head(self, type_name: str, document: Document) -> dict[str, Value]:
         unit = self._ledger.authority.unit_of(self._me) if self._me is not None else ""
-        for listed in self._projection.listed(type_name, limit=_ROWS_MAX):
-            found = self._projection.document(self._ledger, listed.record)
-            if found is None:
-                continue
-            document = found[1]
-            to = names(document.fields().get("to"))
-            head: dict[str, Value] = {
-                "id": listed.record.hex(), "short": short_id(self._ledger, listed.record), "type": type_name,
-                "author": author_view(self._ledger.authority, document.author), "time_ms": document.time_ms,
-                "to": list(to), "summary": summary(document.fields()), "conflicts": len(document.conflicts()),
-                "for_us": unit != "" and unit in to, "marked": document_mark(document),
-            }  # fmt: skip
-            yield head, document, step_operations(self._ledger, self._projection.steps_of(listed.record))
+        fields = document.fields()
+        to = names(fields.get("to"))
+        return {
+            "id": document.record.hex(), "short": short_id(self._ledger, document.record), "type": type_name,
+            "author": author_view(self._ledger.authority, document.author), "time_ms": document.time_ms,
+            "to": list(to), "summary": summary(fields), "conflicts": len(document.conflicts()),
+            "for_us": unit != "" and unit in to, "marked": document_mark(document),
+        }  # fmt: skip
 
     def _others(self, unit: str, document: Document, steps: list[Operation], voices: Voices) -> Value:
         """Who said something in the name of a unit for which they do not speak, and what kind of thing."""
@@ -210,6 +233,24 @@ class Boards:
         return {name: value for name, value in fields.items() if value is None or isinstance(value, (str, int))}
 
 
+def _note_meetings(planned: list[tuple[dict[str, Any], Area]]) -> None:
+    """Name in each row the operations of other units that it meets. Cost: O(pairs that overlap in time)."""
+    running: list[tuple[dict[str, Any], Area]] = []
+    for row, place in sorted(planned, key=lambda pair: pair[1].from_ms):
+        running = [pair for pair in running if pair[1].to_ms >= place.from_ms]
+        for other, other_place in running:
+            if other["lead_unit"] != row["lead_unit"] and place.meets(other_place):
+                note_meeting(row, other)
+        running.append((row, place))
+
+
+def note_meeting(one: dict[str, Any], other: dict[str, Any]) -> None:
+    """Let the rows of two operations name each other."""
+    for row, met in ((one, other), (other, one)):
+        if len(row["meets"]) < _MET_MAX:
+            row["meets"] = [*row["meets"], {"id": met["id"], "short": met["short"], "lead_unit": str(met["lead_unit"])}]
+
+
 def _late(units: list[Value]) -> list[Value]:
     return [unit["unit"] for unit in units if isinstance(unit, dict) and unit["overdue"]]
 
@@ -225,7 +266,7 @@ def receipts_due(ledger: Ledger, projection: Index, me: PublicKey, after: int) -
         return [], after
     found: list[tuple[int, EntryId]] = []
     for type_name in RECEIPTED:
-        for listed in projection.listed(type_name, after=after):
+        for listed in projection.listed(type_name, after=after, limit=SEQ_MAX):
             document = projection.document(ledger, listed.record)
             if document is None or unit not in names(document[1].fields().get("to")):
                 continue

@@ -144,6 +144,7 @@ def questions(marked: Marked) -> dict[str, list[dict[str, Value]]]:
         "prepare": [{"key": key}], "signed": [], "cannot": [{"can": "sealed", "keys": [key]}],
         "teams": [{}], "units": [{}], "same": [{}, {"records": ids}], "erasure": each, "void": [],
         "gone": [{"ids": ids}], "review": [{"agency": "*"}],
+        "waiting": [{"unit": "imt-1", "by": key, "exhibits": True}], "progress": [{"records": ids}],
         "news": [{"after": -1}, {"since": "30d"}],
     }  # fmt: skip
 
