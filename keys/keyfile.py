@@ -1,4 +1,4 @@
-"""Key files: a seed encrypted with a passphrase, and beside it, in the clear, whose it is.
+"""Key files: a seed encrypted with a passphrase, and its owner's details in the clear.
 
     "hamkor key 1" LF   one JSON object, keys sorted, one line LF   SHA-256 of all before it, hex LF
 
@@ -32,7 +32,7 @@ from keys.signing import SEED_BYTES, PublicKey, SigningKey
 
 MAGIC: Final = b"hamkor key 1\n"
 FILE_BYTES_MAX: Final = 64 * 1024
-TEXT_BYTES_MAX: Final = 200  # each of what a key file says of its owner; a card allows no more
+TEXT_BYTES_MAX: Final = 200  # for each detail of the owner; the same limit as in a card
 OPS_MAX: Final = 20  # a file cannot ask for more work than this,
 MEM_BYTES_MAX: Final = 1024 * 1024 * 1024  # nor for more memory
 
@@ -55,7 +55,7 @@ COSTS: Final[Mapping[str, KdfCost]] = {
 
 @dataclass(frozen=True, slots=True)
 class KeyOwner:
-    """Whose key a file holds; what its card says. Readable without the passphrase."""
+    """The owner of a key file, as on their card. Readable without the passphrase."""
 
     public: PublicKey
     rank: str  # agency, admin, node or officer

@@ -1,4 +1,4 @@
-"""Whether the system may write a process's memory to a disk in plain, when it runs short of it."""
+"""Detects whether the system may swap a process's memory to an unencrypted disk."""
 
 from contextlib import suppress
 from os import major, minor
@@ -19,7 +19,7 @@ def is_swapped(root: Path = _ROOT) -> bool:
 
 
 def _is_closed(root: Path, place: str) -> bool:
-    """Whether a swap device or file keeps what is on it from whoever has the disk. Where nothing tells, it does not."""
+    """Whether a swap device or file is safe from a thief of the disk. False if that cannot be determined."""
     with suppress(OSError):
         found = (root / place.lstrip("/")).stat()
         number = found.st_rdev or found.st_dev  # of a file the disk that it is on
@@ -28,7 +28,7 @@ def _is_closed(root: Path, place: str) -> bool:
 
 
 def _is_encrypted(root: Path, device: Path) -> bool:
-    """Whether a block device is in memory, or encrypted, or all those are on which it lies."""
+    """Whether a block device is in memory, is encrypted, or is built only on such devices."""
     name = _attribute(device / "dm/uuid")
     if name.startswith("CRYPT-") and not name.startswith(_ONLY_CHECKED):
         return True

@@ -1,4 +1,4 @@
-"""Signing entries on this machine, and reading what became of them. Used by the client and by the daemon.
+"""Signs entries on this machine, and reports the result of submitting them. Used by the client and the daemon.
 
 The order is what makes a signature safe: prepare (where does the log stand?), build and sign the rows, make
 the high-water mark durable, and only then let the rows out. After a crash between the last two steps the mark
@@ -124,7 +124,7 @@ def refuse_other_network(mark: Mark, network_id: NetworkId) -> None:
 
 
 def submit_answer(outcome: "Outcome") -> dict[str, Value]:
-    """What to tell the writer: how many entries are durable. Raises what they were refused for."""
+    """The answer to a writer: how many entries are durable. Raises the reason if they were refused."""
     if outcome.refused is not None:
         raise outcome.refused
     for aside in outcome.set_aside:
@@ -160,7 +160,7 @@ def commit_bundle(ledger: "Ledger", path: str) -> "CommitResult":
 
 
 def import_answer(outcome: "Outcome") -> dict[str, Value]:
-    """What a bundle brought."""
+    """The counts of a bundle's import."""
     reasons = outcome.aside()
     return {
         "admitted": sum(stretch.count for stretch in outcome.new),

@@ -37,7 +37,7 @@ class Adapter:
         return self.call(session_of(args) if self.takes_session else None, args, *more, **named)
 
     def call(self, session: "Session | None", args: Namespace, /, *more: Any, **named: Any) -> Any:
-        """Call it in this session. What it changes in a dataclass of options, the caller finds in `args` afterwards."""
+        """Call the function in this session. Its changes to a dataclass of options are copied back to `args`."""
         options = {one.name: _option(one, vars(args)) for one in self.options if one.name not in named}
         result = self.function(*([session] if self.takes_session else []), *more, **options, **named)
         for one in self.options:

@@ -19,7 +19,7 @@ class Each(argparse.Action):
     """An option that takes several values, with commas between or repeated."""
 
     def __call__(self, _parser: Any, namespace: argparse.Namespace, given: Any, *_rest: Any) -> None:
-        """Add them to what was given before."""
+        """Append the comma-separated values to the earlier ones."""
         more = [part.strip() for part in str(given).split(",") if part.strip()]
         setattr(namespace, self.dest, [*(getattr(namespace, self.dest) or []), *more])
 
@@ -31,7 +31,7 @@ class Parser(argparse.ArgumentParser):
         super().__init__(**{"allow_abbrev": False, **settings})
 
     def print_help(self, file: Any = None) -> None:
-        """The help, no line wider than the terminal: descriptions are left as they are by what formats the rest."""
+        """Print the help, wrapped to the terminal: argparse's formatter leaves descriptions unwrapped."""
         stream, text = file or sys.stdout, self.format_help()
         if stream.isatty() and max(map(len, text.split("\n"))) > get_terminal_size().columns:
             from node.render import flowing  # not above: most help fits
@@ -107,20 +107,20 @@ def add_passphrase(parser: argparse.ArgumentParser, *, creates: bool = False) ->
 
 
 def add_signing(parser: argparse.ArgumentParser) -> None:
-    """What every command that signs something with a date takes."""
+    """Add the options of every command that signs: the passphrase and the clock."""
     add_passphrase(parser)
     add_clock(parser)
 
 
 def add_clock(parser: argparse.ArgumentParser) -> None:
-    """How a person insists on a clock that contradicts what is known."""
+    """Add --clock-is-right, which overrides the check of the clock."""
     parser.add_argument(
         "--clock-is-right", action="store_true", help=_("sign by this machine's clock, whatever the ledger knows")
     )
 
 
 def add_why(parser: argparse.ArgumentParser) -> None:
-    """What marked records are read for."""
+    """Add --why, the purpose for reading marked records."""
     parser.add_argument(
         "--why", metavar="TEXT",
         help=_("what you read marked records for (default: HAMKOR_WHY); it is written into the ledger"),

@@ -52,7 +52,7 @@ def dispatch(args: argparse.Namespace, session: "Session | None" = None) -> int:
 
 
 def by_selector(args: argparse.Namespace, session: "Session | None" = None) -> None:
-    """Where a plate or a phone stands in place of an id, put the id of the record that has it."""
+    """Replace a plate or phone given as an id by the id of the record that has it."""
     args.id = import_module("node.commands.records.record_ids").record_named(session or session_of(args), str(args.id))
 
 

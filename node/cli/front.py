@@ -1,4 +1,4 @@
-"""The first page of help, what becomes of a first word that is no command, and how a command fails."""
+"""The first page of help, the handling of an unknown first word, and the reporting of errors."""
 
 import argparse
 import sys
@@ -34,7 +34,7 @@ class Chosen(argparse._SubParsersAction):  # type: ignore[type-arg]  # noqa: SLF
     only: str | None = None
 
     def add_parser(self, name: str, **settings: Any) -> Any:
-        """The command's parser, or what stands for it."""
+        """The command's parser, or a stand-in if another command was chosen."""
         if self.only is None or name == self.only:
             return super().add_parser(name, **settings)
         self.choices[name] = Unused()
@@ -82,7 +82,7 @@ def _one_off(word: str, name: str) -> bool:
 
 
 def alone(words: Sequence[str], word: str) -> bool:
-    """Whether `word` is all that was typed, beside where and in which language."""
+    """Whether `word` is the whole command line, apart from --home and --lang."""
     rest = list(words)
     for option in ("--home", "--lang"):
         while option in rest:

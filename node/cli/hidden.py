@@ -1,4 +1,4 @@
-"""What is typed after `hamkor` is in the list of processes, which every account can read: it is taken out there."""
+"""Hides the command's arguments from the process list, which every account can read."""
 
 import ctypes
 from contextlib import suppress

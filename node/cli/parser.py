@@ -12,7 +12,7 @@ from node.i18n import LANGUAGES, _
 
 
 def parse(words: Sequence[str]) -> argparse.Namespace:
-    """The arguments. Where a command takes a list, options may stand between its items: argparse stops there."""
+    """Parse the arguments. Unlike plain argparse, this allows options between the items of a list."""
     word = command_in(words)
     parser = build_parser(words, whole=False)
     if word is not None and word not in (known := names_of(parser)):

@@ -13,7 +13,7 @@ def _add(names: str, commands: Commands) -> None:
 
 
 def grouped(name: str) -> bool:
-    """Whether a command stands in a group."""
+    """Whether a command belongs to a group."""
     return name in COMMANDS
 
 

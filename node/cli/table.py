@@ -12,7 +12,7 @@ class CommandRow(NamedTuple):
     group: str
     module: str  # in `node/commands`; "": found by entry point, since it lives above this floor
     summary: str
-    daily: bool = False  # stands on the first page of help
+    daily: bool = False  # shown on the first page of help
 
 
 GROUPS: Final = {

@@ -4,7 +4,7 @@ The guest chooses the protocol as any libp2p peer does, and sends its question a
 
     line("/multistream/1.0.0") ‖ line("/hamkor/visit/1") ‖ u32 length ‖ question     and hears the same with the answer
 
-A length of 0 is the answer to whoever does not know the secret.
+A guest who does not know the secret gets a length of 0.
 """
 
 import socket
@@ -78,7 +78,7 @@ def visit(host: str, port: int, question: bytes) -> Visited:
 
 @contextmanager
 def hosting(port: int, answer: Callable[[bytes, str], bytes], hosts: Sequence[str] = ("",)) -> Iterator[int]:
-    """Answer visitors beside what the block does; gives the port. answer: is given a question and whence it came.
+    """Answer visitors while the block runs; yields the port. answer: called with a question and its sender's address.
 
     hosts: the addresses to listen on; by default every IPv4 interface. Raises BusyError where one cannot be had.
     """

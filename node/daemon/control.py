@@ -1,9 +1,9 @@
 """The control socket: how the command line talks to the daemon on the same machine.
 
-A message is a u32 length (big-endian) and a canonical map. A request is {"op": name, ...}; the answers are
-{"item": value} any number of times, then {"ok": value} or {"error": {"kind", "message"}}, with a "reason" where an
-entry was not admitted. Beside "ok" stands "behind" if the search index lags (`requests/index_lag.py`). Who is
-served, `accounts.py` says.
+A message is a u32 length (big-endian) and a canonical map. A request is {"op": name, ...}; the answers are {"item":
+value} any number of times, then {"ok": value} or {"error": {"kind", "message"}}, with a "reason" where an entry was not
+admitted. "ok" comes with "behind" if the search index lags (`requests/index_lag.py`). `accounts.py` decides who is
+served.
 """
 
 import os
@@ -135,14 +135,14 @@ async def _while_there(stream: trio.SocketStream, answering: Awaitable["Value | 
 async def _cancel_when_gone(stream: trio.SocketStream, scope: trio.CancelScope) -> None:
     await trio.lowlevel.wait_readable(stream.socket)
     said = b""
-    with suppress(ConnectionError):  # it has gone, and did not read all that it was sent
+    with suppress(ConnectionError):  # the client left without reading everything
         said = await stream.socket.recv(1, socket.MSG_PEEK)
     if not said:
         scope.cancel()
 
 
 async def _read(stream: trio.SocketStream, held: bytearray) -> Request | None:
-    """The next request, or None at the end. held: what has come of it, and then of the one after it."""
+    """The next request, or None at the end. held: the receive buffer, kept between calls."""
     if not await _fill(stream, held, 4):
         return None
     size = int.from_bytes(held[:4], "big")

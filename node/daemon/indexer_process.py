@@ -1,7 +1,7 @@
-"""The indexer as the daemon sees it: a process of its own that is told when entries have arrived, and says what it did.
+"""Runs the indexer process for the daemon: signals new entries to it, and reads its progress.
 
-It is never a reason to refuse an entry: where it ends, another begins, after a pause that grows. Meanwhile `failure`
-says why, and answers say how much of the ledger they are not of (`requests/index_lag.py`).
+An indexer failure never refuses an entry. If the process exits, it is restarted after a growing pause. Meanwhile
+`failure` has the reason, and answers say how many entries were not searched (`requests/index_lag.py`).
 """
 
 import logging
@@ -46,9 +46,9 @@ _SILENT: Final = noted("the process that keeps the search index ended without a 
 
 
 class Indexing:
-    """Keeps the index in the folder `home` up with the ledger. arrived: rung when entries have.
+    """Keeps the index in the folder `home` up to date with the ledger. arrived: rung when entries arrive.
 
-    key: the node's; the indexer opens in memory what is sealed for it, and is asked about that.
+    key: the node's. The indexer opens the node's sealed entries in memory, and answers questions about them.
     """
 
     def __init__(
@@ -59,7 +59,7 @@ class Indexing:
         self._projection = projection
         self._arrived = arrived
         self.indexed = Bell()  # it has more
-        self.rebuilding = False  # the index is built anew, by the next indexer
+        self.rebuilding = False  # the next indexer rebuilds the index
         self.failure = ""  # why the last indexer ended, until another has taken a step
         self._failures = 0  # one after another
         self._asked: float | None = None  # when the indexer was told of entries, until it answers
@@ -108,7 +108,7 @@ class Indexing:
             try:
                 if self._key is not None:
                     self._asking = Asking(ours, self._key)
-                    with suppress(trio.BrokenResourceError):  # it has ended: why is told below
+                    with suppress(trio.BrokenResourceError):  # it has exited; the reason is reported below
                         await self._asking.start()
                 last = await self._follow(process)
                 status = await process.wait()
@@ -122,7 +122,7 @@ class Indexing:
                     await process.wait()
 
     async def _follow(self, process: trio.Process) -> str:
-        """Until the process ends; returns the last line that it said."""
+        """Follow the process until it exits; returns its last line of output."""
         assert process.stdin is not None
         assert process.stdout is not None
         said = b""
@@ -169,7 +169,7 @@ class Indexing:
     async def seal(
         self, space: bytes, kind: str, body: bytes, refs: Sequence[EntryId] = ()
     ) -> list[tuple[str, bytes | None, bytes]]:
-        """(kind, space, body) of what this node signs, so that the readers of a compartment can read an entry."""
+        """The (kind, space, body) drafts that this node must sign to seal an entry for a compartment."""
         answer = await self.ask({"op": "seal", "space": space, "kind": kind, "body": body, "refs": [*refs]})
         return cast("list[tuple[str, bytes | None, bytes]]", answer["drafts"])
 
@@ -201,7 +201,7 @@ def _why_not_started(error: OSError) -> str:
 
 
 def _why_ended(status: int, last: str) -> str:
-    """In words for a person. last: what the process said last; dots are steps."""
+    """Why the indexer exited, in words. last: its last line of output, in which dots only mark progress."""
     if status == -signal.SIGSYS:
         return _FORBIDDEN
     if status == -signal.SIGKILL:

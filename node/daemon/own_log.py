@@ -1,4 +1,4 @@
-"""What a node writes into its own log, by itself: its addresses, receipts, checkpoints, alarms, consultations.
+"""The entries that a node writes by itself: its addresses, receipts, checkpoints, alarms, consultations.
 
 Each is a task of the daemon. All sign through `_write_own`, one at a time, and none begins before the node has had its
 chance to learn how far its log went.
@@ -45,11 +45,11 @@ Sealed: TypeAlias = tuple[str, bytes | None, bytes]  # kind, space, body
 Seal: TypeAlias = Callable[[bytes, str, bytes, Sequence[EntryId]], Awaitable[Sequence[Sealed]]]  # space, kind, ...
 Due: TypeAlias = Callable[[], Awaitable[Sequence[EntryId]]]
 _SAID_MAX: Final = 1000
-_GAP_S: Final = 0.5  # between looks at what is new for this node's unit
-_SHOW_MS: Final = 5000  # a peer that is linked for so long has told its heads
-_GATHER_S: Final = 2.0  # after a quiet time, before a checkpoint: what comes together is attested together
+_GAP_S: Final = 0.5  # between checks for records addressed to this node's unit
+_SHOW_MS: Final = 5000  # a peer linked this long has sent its heads
+_GATHER_S: Final = 2.0  # the wait after a quiet time, so that one checkpoint covers a burst
 _ERASED_S: Final = 10.0  # between checkpoints that tell of erased texts: many may be erased one by one
-_ALARM_S: Final = 1.0  # between alarms: a node that lies without end does not make this one write without end
+_ALARM_S: Final = 1.0  # between alarms, so that a lying node cannot make this one flood its log
 _CLOCK_S: Final = 2.0  # between looks at a clock that cannot be right
 _KEEP_S: Final = 1.0  # after a reading was noted: mostly it is in the log by then
 _AGAIN_S: Final = 30.0  # until what could not be signed is tried again
@@ -81,12 +81,12 @@ class _Turn:
 
 
 class OwnLog:
-    """The log of the node whose key `signer` is.
+    """Writes the log of the node whose key is `signer`.
 
-    peers: who is linked; ask: hands an event to the engine and waits for what becomes of it; arrived and indexed: rung
-    when the ledger, or the index, has more. clock_is_right: sign by it whatever the ledger knows. seal: makes an entry
-    that only readers can read; without it, readings of what is sealed wait. scrub: takes from the disk what it still
-    holds of erased texts, or raises StorageError. send: taken as before, and needed no longer.
+    peers: who is linked; ask: hands an event to the engine and waits for its result; arrived and indexed: rung when the
+    ledger, or the index, has more. clock_is_right: sign by it whatever the ledger knows. seal: makes an entry that only
+    readers can read; without it, readings of what is sealed wait. scrub: wipes erased texts from the disk, or raises
+    StorageError. send: accepted for compatibility, and unused.
     """
 
     def __init__(
@@ -122,7 +122,7 @@ class OwnLog:
         return self._turn.failure
 
     async def publish_addresses(self, addresses: Sequence[str]) -> None:
-        """Write the node's program and its addresses into its log, once its certificate is here, where they changed.
+        """Once the node is certified, write its version and addresses into its log if they have changed.
 
         addresses: are read when the entry is signed, which may be much later. A node that may not write, or cannot,
         goes on reading and syncing, and tries again: a full disk has room again one day.
@@ -140,7 +140,7 @@ class OwnLog:
                 await trio.sleep(_AGAIN_S)
 
     def _presenting(self, addresses: Sequence[str]) -> Sequence[Draft]:
-        """What the log does not say yet. A version is always followed by the addresses: by these it is found."""
+        """Drafts for a changed version or addresses. The addresses always follow a version: readers find it so."""
         me, addresses = self._signer.public, tuple(addresses)
         published: Draft = ("address", encode_address(addresses), ())
         if versions(self._ledger).get(me) != THIS:
@@ -167,10 +167,11 @@ class OwnLog:
     async def _write_own(
         self, make: Callable[[], Sequence[Draft]], time_ms: int = 0, spaces: Sequence[bytes | None] = ()
     ) -> None:  # fmt: skip
-        """Sign and admit what `make` gives, which is asked once all that was signed before is in the log.
+        """Sign and admit the drafts from `make`, which is called once all earlier signed rows are in the log.
 
-        The entries stand one right after another. time_ms: when that was; now by default, and where a wrong clock said
-        it. Where `make` gives nothing, nothing is signed. spaces: of the drafts, looked at once `make` has been asked.
+        The entries are consecutive. If `make` returns none, nothing is signed.
+        time_ms: their date; now by default, or if a wrong clock gave it.
+        spaces: those of the drafts, read after `make` has run.
         """
         async with self._turn:
             me = self._signer.public
@@ -198,9 +199,9 @@ class OwnLog:
                 acts = []
 
     async def _clock_can_be_right(self) -> None:
-        """Wait while the clock contradicts what is known: what is signed by a wrong one stays dated by it.
+        """Wait while the clock contradicts the ledger: a wrong date, once signed, stays for ever.
 
-        It is set, or what others write shows that it was right all the time: so much time has passed.
+        The wait ends when the clock is set, or when others' entries show that it was right after all.
         """
         said = False
         while not self.clock_is_right:
@@ -214,9 +215,9 @@ class OwnLog:
             await trio.sleep(_CLOCK_S)
 
     async def _heard_of(self) -> None:
-        """Wait until another node had its chance to show what it holds of our log: it may have what we lost.
+        """Wait until a peer could show its copy of our log: it may have entries that we lost.
 
-        Nobody misses what a node without links does not write into its own log. Officers' entries do not wait.
+        Without links nobody would receive the node's own entries anyway. Officers' entries do not wait.
         """
         while not self.met and (self._ledger.awaited or not alone(self._ledger.authority, self._signer.public)):
             now_ms = wall_ms()
@@ -227,7 +228,7 @@ class OwnLog:
             self.note_met()
 
     def is_back(self) -> bool:
-        """Whether the log holds all that the mark says was signed, or nothing here says what was."""
+        """Whether the log has every entry that the mark records, or no mark records any."""
         me = self._signer.public
         try:
             self._home.open_mark(me).refuse_copy(self._ledger.heads.get(me).size)
@@ -250,7 +251,7 @@ class OwnLog:
         self._erased.set()
 
     def check(self, result: CommitResult) -> None:
-        """Where our own log grew by entries that were not signed here, there is another copy of this key: bar ours."""
+        """Bar our key if our log grew by entries that were not signed here: another copy of the key exists."""
         me = self._signer.public
         for log_state in result.logs:
             if log_state.key == me and log_state.forked_at is None:
@@ -263,7 +264,7 @@ class OwnLog:
                     log.error("this node signs nothing more", extra={"error": str(error)})
 
     async def receipts(self) -> None:
-        """Write into the node's own log that what is for its unit has come here, and that it was looked at here."""
+        """Write receipts: that records for this node's unit have arrived, and that somebody read them."""
         after = -1
         while True:
             indexed = self._indexed.next
@@ -274,7 +275,7 @@ class OwnLog:
             except StorageError as error:
                 if not isinstance(error, IndexDamagedError):
                     log.error("receipts not written", extra={"error": str(error)})
-                await indexed.wait()  # until the index is built anew, or there is more
+                await indexed.wait()  # until the index is rebuilt, or grows
                 continue
             drafts = [(record, "receipt") for record in [*due, *await self._due_of_sealed()]]
             drafts += [(record, "read") for record in sorted(self._read)]
@@ -341,12 +342,12 @@ class OwnLog:
                 await changed.wait()
 
     def _attesting(self) -> Sequence[Draft]:
-        """A checkpoint; none while the disk holds what it would say is gone. Raises StorageError."""
+        """Draft a checkpoint, after wiping the texts that it will attest as erased. Raises StorageError."""
         self._scrub()
         return draft_checkpoint(self._ledger, self._signer)
 
     async def alarms(self) -> None:
-        """Say in the node's own log that another's checkpoint contradicts what it says is in it."""
+        """Write an alarm when another node's checkpoint does not match the entries that it names."""
         make = partial(draft_alarms, self._ledger, self._projection, self._signer.public)
         while True:
             indexed = self._indexed.next
@@ -355,7 +356,7 @@ class OwnLog:
                     await self._write_own(make)
                     log.warning("alarm", extra={"why": "a node's checkpoint contradicts what it says is in it"})
             except IndexDamagedError:
-                await indexed.wait()  # whoever asks it next has it built anew
+                await indexed.wait()  # the next query triggers a rebuild
             except HamkorError as error:
                 log.error("alarm not written", extra={"error": str(error)})
             await trio.sleep(_ALARM_S)
@@ -364,7 +365,7 @@ class OwnLog:
     async def consulting(self) -> None:
         """Make entries of the journal's lines, one by one, as long as this node may sign.
 
-        What cannot be written now waits until more is noted, or for a while. Nothing is lost meanwhile.
+        A line that cannot be written now is retried after the next reading, or after a pause. Nothing is lost.
         """
         async with trio.open_nursery() as nursery:
             nursery.start_soon(self._keep_readings)

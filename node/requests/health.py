@@ -1,4 +1,4 @@
-"""What of this node does not work, though the rest does: nobody who asks how it is may be told that all is well.
+"""The parts of a running node that have failed, so that `status` never wrongly reports all as well.
 
 Parts: "disk", on which nothing can be written; "store", which was made anew; "index", the process that keeps the search
 index; "own log", what the node signs (addresses, receipts, checkpoints, who read what); "peers", the addresses to dial.
@@ -26,9 +26,9 @@ _FORKED = noted("the log of this node's key is forked: make a new key (hamkor re
 def unwell(
     index: str, signing: str, addresses: Sequence[str] = (), *, disk: str = "", awaited: bool = False
 ) -> list[Value]:
-    """The parts that do not work and why, each "" where it does. addresses: to dial, that are none.
+    """The failed parts, with reasons. A reason of "" means that the part works. addresses: invalid ones to dial.
 
-    awaited: the store was made anew, and is not whole. "told": the same as "why", for any language.
+    awaited: a lost store is still being refilled. "told" is "why" in translatable form.
     """
     parts = [("disk", disk), ("store", _AWAITED if awaited else ""), ("index", index), ("own log", signing)]
     parts += [("peers", told("{address} in the settings is no address of a node", address=one)) for one in addresses]
@@ -36,7 +36,7 @@ def unwell(
 
 
 def has_passphrase(home: Home) -> bool:
-    """Whether the node's key has one. Without it, whoever has the disk opens what is sealed for the node anyway."""
+    """Whether the node's key has a passphrase. Without one, the disk alone opens the node's sealed entries."""
     try:
         return read_cost(home.key_path) != COSTS["none"]
     except KeyFileError:  # it was taken away while the node runs
@@ -44,7 +44,7 @@ def has_passphrase(home: Home) -> bool:
 
 
 def may_be_swapped(home: Home) -> bool:
-    """Whether what is sealed for this node may come to its disk in plain, though its key has a passphrase."""
+    """Whether swap may put this node's sealed texts on its disk in plain, although its key has a passphrase."""
     return has_passphrase(home) and is_swapped()
 
 
@@ -52,7 +52,7 @@ def why_silent(home: Home, ledger: Ledger, me: PublicKey | None) -> str:
     """Why the node's own key may sign nothing here, or "". Changes nothing. Cost: reading the mark."""
     standing = ledger.authority.of(me) if me is not None else None
     if me is None or standing is None or home.past is not None:
-        return ""  # not certified yet, which is told as such
+        return ""  # not certified yet, which is reported separately
     if standing.ended is not None:
         return _REVOKED
     log = ledger.log(me)

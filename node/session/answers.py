@@ -1,4 +1,4 @@
-"""What a node answers, for commands that show it; with what only the officer's own key opens among it."""
+"""A node's answers for reading commands, joined with the records that only the officer's key opens."""
 
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
@@ -38,7 +38,7 @@ class _Reading:
         self.running = node.running
 
     def ask(self, op: str, **fields: Value) -> Value:
-        """As every node. Nobody is asked for a passphrase where it opens nothing more."""
+        """See `Node.ask`. It prompts for a passphrase only if the key would open something more."""
         answer = ask(self._session, self._node, op, fields)
         if isinstance(answer, dict) and not (answer.get("sealed_unread") or _is_closed(op, answer)):
             return answer
@@ -49,11 +49,11 @@ class _Reading:
         return with_mine(self._session, self._node, {"op": op, **fields}, answer)
 
     def submit(self, run: Run) -> Value:
-        """As every node."""
+        """See `Node.submit`."""
         return self._node.submit(run)
 
     def follow(self, op: str, **fields: Value) -> Iterator[Value]:
-        """As every node."""
+        """See `Node.follow`."""
         signer = reader(self._session)
         if signer is None:
             return follow(self._session, self._node, op, fields)
@@ -70,13 +70,13 @@ def _is_closed(op: str, answer: Mapping[str, Value]) -> bool:
 
 @contextmanager
 def open_reading(session: Session) -> Iterator[Node]:
-    """The node of the home, for commands that show what is known."""
+    """The home's node, for reading commands."""
     with session.node() as node:
         yield _Reading(session, node)
 
 
 def tell_unread(answer: Mapping[str, Value]) -> None:
-    """Say how much of what is here nobody here can read: absence is never plain "none"."""
+    """Say how many sealed entries could not be read, so that an empty result is not taken as final."""
     if not answer.get("sealed_unread"):
         return
     if answer.get("must_run"):

@@ -1,4 +1,4 @@
-"""What is typed in an editor: in a file beside the officer's key until it is in the ledger, whatever goes wrong."""
+"""Keeps an editor's text in a file beside the officer's key until it is in the ledger, whatever fails."""
 
 import os
 import shlex
@@ -18,7 +18,7 @@ _BYTES_MAX = 1 << 24
 
 
 class Typed:
-    """The text about one thing. before: what was typed and not sent the last time, or ""."""
+    """One editor text. before: the unsent text from the last time, or ""."""
 
     def __init__(self, path: Path) -> None:
         self.path = path
@@ -45,14 +45,14 @@ class Typed:
         return found
 
     def forget(self) -> None:
-        """It is in the ledger, or nobody wants it."""
+        """Delete the text, once it is written or abandoned."""
         self.before = ""
         self.path.unlink(missing_ok=True)
 
 
 @contextmanager
 def typed(session: Session, about: str) -> Iterator[Typed]:
-    """The text about a type or a record, until it is written. Where that fails it stays, and it is told where."""
+    """The editor text for a type or a record. If the block fails, the text is kept and its path is printed."""
     text = Typed(own_file(session, f"{about}.json"))
     try:
         yield text

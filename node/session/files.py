@@ -15,7 +15,7 @@ from protocol.card import Card, decode_card_file, encode_card_file
 
 
 def check_own(home: Home) -> None:
-    """For what uses the files of a home itself. Raises HomeError where they are closed to this account."""
+    """Raise HomeError if this account cannot access the home's files directly."""
     if is_closed(home):
         from node.requests.reading_journal import account_name  # not above: no command needs it but to refuse
 

@@ -13,7 +13,7 @@ _ID: Final = re.compile(r"[0-9a-f]{1,64}")
 
 @contextmanager
 def misuse() -> Iterator[None]:
-    """What breaks a rule of the protocol here was typed by a person: FormatError becomes UsageError."""
+    """Turn a FormatError into a UsageError: in this block, the bad value was typed by the user."""
     try:
         yield
     except FormatError as error:

@@ -1,6 +1,6 @@
-"""What an officer saw last, and what they typed and did not send: small files of mode 0600 beside their key file.
+"""An officer's reading position and unsent drafts: small files of mode 0600 beside their key file.
 
-There, and not in the home: that may be another account's, and several officers may share it.
+They are not in the home, which may belong to another account and be shared by several officers.
 """
 
 import json
@@ -21,11 +21,11 @@ from protocol.codec import Value
 
 
 def officer_of(session: Session) -> tuple[Path, KeyOwner] | None:
-    """Whose key file is named, or is the only one in the home; None: nobody's."""
+    """The officer's key file and its owner: the one named, or the only one in the home; None if there is none."""
     path = session.own_key()
     if path is None:
         return None
-    with suppress(HamkorError):  # then nobody is known; whoever signs with it is told what is wrong
+    with suppress(HamkorError):  # a bad key file is reported when somebody signs with it
         owner = read_owner(path)
         return (path, owner) if owner.rank == "officer" else None
     return None
@@ -53,7 +53,7 @@ def own_file(session: Session, what: str) -> Path:
 
 
 def read_own(path: Path) -> dict[str, Value]:
-    """What is in such a file; nothing where there is none, or it cannot be read."""
+    """The content of such a file; {} if it is missing or unreadable."""
     try:
         found = json.loads(path.read_text(encoding="utf-8"))
     except (OSError, ValueError):

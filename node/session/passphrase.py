@@ -18,7 +18,7 @@ _PASSPHRASE_BYTES_MAX: Final = 1024
 
 
 def choose_passphrase(what: str) -> bytes:
-    """A new passphrase, asked for until one was typed twice: whoever mistypes it loses nothing typed before."""
+    """Ask for a new passphrase until it is typed the same twice, so that a typo loses no earlier input."""
     while True:
         given = ask_passphrase(_("Choose a passphrase for {what}: ").format(what=spoken(what)))
         if not given:

@@ -10,7 +10,7 @@ from node.render import note
 
 
 def tell_plain(home: Home, officer: PublicKey) -> None:
-    """Tell an officer, once at each machine, who reads what is written in plain: before it is signed."""
+    """Warn an officer, once per machine and before signing, that every agency reads plain records."""
     known = ""
     with suppress(OSError):
         known = home.told_path.read_text(encoding="ascii", errors="replace")

@@ -1,9 +1,10 @@
-"""What marked records are read for: said with --why or HAMKOR_WHY, or asked for; the node notes it (SPEC.md 4.11).
+"""The purpose for reading marked records: from --why, HAMKOR_WHY or a prompt. The node logs it (SPEC.md 4.11).
 
-Who reads signs that, where their key is open or its passphrase was given; else the node names the account alone.
+The reader signs the reading if their key is unlocked or its passphrase was given. Otherwise the node names only the
+account.
 
-Lists show that marked records are there, and their content when a purpose is given. A command about one record does
-nothing without.
+Without a purpose, lists show that marked records exist but hide their content, and a command about one marked record
+refuses.
 """
 
 import sys
@@ -36,7 +37,7 @@ def ask(session: Session, node: Node, op: str, fields: Mapping[str, Value]) -> V
 
 
 def follow(session: Session, node: Node, op: str, fields: Mapping[str, Value]) -> Iterator[Value]:
-    """The same of what a node tells as it comes."""
+    """Like `ask`, for a stream of answers."""
     signer = reader(session) if fields.get("why") else None
     if signer is None:
         yield from node.follow(op, **fields)
@@ -96,7 +97,7 @@ def consult(session: Session, records: Iterable[bytes], mark: str = "") -> bool:
 
 
 def reader(session: Session) -> SigningKey | None:
-    """The key of whoever reads, where it is open or its passphrase was given. Nobody is asked for that."""
+    """The reader's key, if it is available without a passphrase prompt."""
     path = session.own_key()
     if path is None or not path.exists() or read_owner(path).rank != "officer":
         return None
@@ -107,7 +108,7 @@ def reader(session: Session) -> SigningKey | None:
 
 
 def asked(mark: str) -> str:
-    """The purpose, from whoever sits at the terminal. Raises UsageError where nobody does, or nothing is said."""
+    """Prompt for the purpose. Raises UsageError if there is no terminal, or the answer is empty."""
     if sys.stdin.isatty() and sys.stderr.isatty():
         sys.stderr.write(_("This record is marked {mark}. What do you read it for? ").format(mark=mark))
         sys.stderr.flush()
@@ -128,7 +129,7 @@ def tell_masked(rows: Iterable[Mapping[str, Any]]) -> None:
 
 
 def to_write(session: Session) -> dict[str, Value]:
-    """What to ask with for content that the next step rests on: the purpose that was given, else this very one."""
+    """The purpose for reading a record in order to write a step: the user's own, or else a default."""
     return session.purpose() or session.purpose(_("to write the next step on it"))
 
 

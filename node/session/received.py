@@ -1,4 +1,4 @@
-"""What people hand to one another: a file or its text form (SPEC.md 8.7), from a path or, as `-`, a paste or a pipe."""
+"""Reads a file that people hand over, or its text form (SPEC.md 8.7): from a path or, as `-`, a paste or a pipe."""
 
 import os
 import sys
@@ -19,7 +19,7 @@ from protocol.text_form import from_text, is_over
 _SIZES: Final = {"card": CARD_BYTES_MAX, "charter": CHARTER_BYTES_MAX, "invitation": INVITATION_BYTES_MAX}
 _WHAT: Final = {"card": "a card", "charter": "a charter", "invitation": "an invitation"}
 _LINE_BYTES: Final = 64  # the first line of a file
-_MAIL_BYTES: Final = 1024 * 1024  # what may stand around a text form
+_MAIL_BYTES: Final = 1024 * 1024  # allowed for the mail around a text form
 _TEXT_COSTS: Final = 4  # bytes of text for one of the file: base32 with quoting, twice that in UTF-16
 _PASTED_S: Final = 0.2  # without a further line: the paste is over
 
@@ -55,7 +55,7 @@ def begins(path: Path, start: bytes) -> bool:
     try:
         with path.open("rb") as file:
             return path != Path("-") and file.read(len(start)) == start
-    except OSError:  # whoever reads it next is told why
+    except OSError:  # the next read reports the error
         return False
 
 
@@ -91,7 +91,7 @@ def _read(path: Path, size_max: int, kind: str) -> bytes:
 
 
 def _pasted(terminal: int, size_max: int) -> bytes:
-    """The lines of a paste up to the end of its text form. What comes after is dropped: a shell would run it."""
+    """Read a paste up to the end of its text form. The rest is discarded, or the shell would run it."""
     raw = bytearray()
     line = b"-"
     while line and len(raw) <= size_max and not (b"END" in line.upper() and is_over(bytes(raw))):

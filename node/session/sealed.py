@@ -35,7 +35,7 @@ from protocol.sealed_body import contents
 
 
 def open_mine(session: Session, sealed: Sealed, only: EntryId | None = None) -> Mine | None:
-    """What the officer's key opens; None where no key is named, or nothing is for it: then no passphrase is asked for.
+    """Open the entries with the officer's key. None, without a prompt, if there is no key or nothing is for it.
 
     only: the entry that is wanted.
     """
@@ -62,7 +62,7 @@ def open_mine(session: Session, sealed: Sealed, only: EntryId | None = None) -> 
 
 
 def help_newcomers(session: Session, node: Node, mine: Mine | None) -> None:
-    """Seal keys for those who lack them, such as a colleague who was certified today. Reading goes on in any case."""
+    """Give missing keys to other readers, such as a newly certified colleague. A failure does not stop the reading."""
     path = session.own_key()
     if mine is None or path is None or session.home.past is not None:
         return
@@ -103,7 +103,7 @@ def with_mine(session: Session, node: Node, request: Mapping[str, Value], answer
 def _in_plain(
     session: Session, node: Node, request: Mapping[str, Value], records: Collection[bytes], _marked: object
 ) -> InPlain:
-    """What the node has in plain of events whose reports are sealed; of marked ones for the purpose of the request."""
+    """The node's plain reports of the same events as these sealed ones, using the request's purpose."""
     said = {name: request[name] for name in ("why", "command") if name in request}
     try:
         found = ask(session, node, "same", {"records": [*sorted(records)], **said})
@@ -116,7 +116,7 @@ def _in_plain(
 def note_or_hide(
     session: Session, node: Node, mine: Mine, request: Mapping[str, Value], rows: Iterable[dict[str, Value]]
 ) -> None:
-    """Have what is marked among rows that the officer's own key opened written down, or without a purpose hide it."""
+    """Log the reading of marked rows that the officer's key opened, or hide them if there is no purpose."""
     marked = [row for row in rows if row["marked"]]
     if marked and request.get("why"):
         read = {record_id_of(row) for row in marked}
@@ -127,7 +127,7 @@ def note_or_hide(
 
 
 def _opened(session: Session, node: Node, only: EntryId | None) -> Mine | None:
-    """What the officer's key opens and the node's does not, once for a command; None: nothing, or it stays closed."""
+    """The entries that only the officer's key opens, cached for the command; None if none, or it stays locked."""
     known = session.memory.opened
     if only in known:
         return known[only]
@@ -150,7 +150,7 @@ def _opened(session: Session, node: Node, only: EntryId | None) -> Mine | None:
 
 
 def sealed_target(session: Session, node: Node, known: str) -> tuple[Value, Mine, Definition]:
-    """What a step needs to know of a sealed record (`Desk.record`), and for whom it is sealed. Raises LocalError."""
+    """The answer to "record" for a sealed record, with its opened entries and its readers. Raises LocalError."""
     sealed = fetch(session.home, node)
     mine = open_mine(session, sealed, EntryId(bytes.fromhex(known)))
     found = mine.desk.look_up({"op": "record", "prefix": known}) if mine is not None else None
@@ -161,7 +161,7 @@ def sealed_target(session: Session, node: Node, known: str) -> tuple[Value, Mine
 
 
 def closed(known: str) -> LocalError:
-    """That an entry cannot be read with the key that was given, if any was."""
+    """The error for a sealed entry that the given key, if any, cannot open."""
     return LocalError(
         _("{id} is sealed, and only its readers can open it, each with their own key (--key); who they are says:"
           " hamkor show {id}").format(id=known[:10])
@@ -203,7 +203,7 @@ def seal(session: Session, node: Node, mine: Mine, where: Definition, drafts: Se
 def note_reading(
     session: Session, node: Node, mine: Mine, records: Collection[EntryId], command: str, why: str
 ) -> None:
-    """Write down that the officer reads marked records which their own key opens: for those who can read them, too.
+    """Log the officer's reading of marked sealed records, sealed for the same readers.
 
     Durable when this returns. It is the officer's own entry, so it is signed.
     """

@@ -1,6 +1,6 @@
-"""What an officer's own key opens of what comes while a command follows a node that cannot read it.
+"""Opens sealed entries with the officer's key as they arrive, while a command follows a node that cannot read them.
 
-The key is open (`hamkor unlock`), or its passphrase was given: nobody is asked for it while things come.
+The key must be unlocked (`hamkor unlock`) or its passphrase given: a stream never prompts.
 """
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
@@ -23,7 +23,7 @@ from protocol.codec import Value
 def following(
     session: Session, node: Node, signer: SigningKey, asked: Mapping[str, Value], told: Iterable[Value]
 ) -> Iterator[Value]:
-    """What a node tells as it comes, with what only this key opens. asked: "op", and what the node was asked with."""
+    """A node's stream, joined with the entries that only this key opens. asked: the request, with its "op"."""
     own = _Own(session, node, signer, asked)
     for item in told:
         match item:
@@ -36,7 +36,7 @@ def following(
 
 
 class _Own:
-    """What was opened so far."""
+    """The entries opened so far."""
 
     def __init__(self, session: Session, node: Node, signer: SigningKey, asked: Mapping[str, Value]) -> None:
         self._session = session
@@ -47,8 +47,8 @@ class _Own:
         self._opened: Opened | None = None
 
     def found(self, arrivals: Collection[int]) -> Iterator[Value]:
-        """Those of these entries that fit what is watched for, the oldest first."""
-        if self._opened is None:  # new steps are told with the records that they are on
+        """Yield those of these entries that match the watched query, oldest first."""
+        if self._opened is None:  # new steps need their records, so open the older entries first
             self._take(self._unread() - set(arrivals))
         before = self._take(arrivals)
         answer = self._answer({**self._asked, "op": "find", "after": before - 1, "limit": LIMIT_MAX, "why": "own"})

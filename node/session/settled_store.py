@@ -1,7 +1,7 @@
-"""A store at a moment when all is in it that nodes attest there.
+"""Waits for a view of a store that has every entry which its checkpoints attest.
 
-Logs come one by one. In between a node's word on what it holds is often here before the entries that it is about, and
-an audit of that moment would say that they are held back.
+Logs arrive one by one, so a checkpoint often arrives before the entries that it attests. An audit of that moment would
+report them as held back.
 """
 
 from collections.abc import Iterator
@@ -14,15 +14,15 @@ from ledger.entries.ledger import load
 from ledger.storage import Reader, Storage
 from node.home import Home, is_alive
 
-WAIT_S: Final = 20.0  # what has not come by then is held back, or whoever has it is away
+WAIT_S: Final = 20.0  # entries still missing by then are held back, or their holder is offline
 _LOOK_S: Final = 0.05
 
 
 @contextmanager
 def settled_view(home: Home, storage: Storage) -> Iterator[tuple[Reader, bool]]:
-    """A view of a home's store, and whether it lacks nothing that nodes attest there.
+    """A view of a home's store, and whether it has every attested entry.
 
-    Where the node runs, that is waited for. Where it does not, nothing more comes, and nothing is looked at.
+    If the node runs, this waits for them. If it does not, nothing can arrive, so nothing is checked.
     """
     deadline = perf_counter() + WAIT_S if is_alive(home) else 0.0
     while deadline:

@@ -70,7 +70,7 @@ def write_bundle(
 def write_bundle_file(ledger: Ledger, path: Path, logs: Mapping[PublicKey, int], *, whole: bool = False) -> int:
     """`write_bundle` into a file, mode 0600, in place of an older bundle, wholly or not at all; durable then.
 
-    Raises LocalError: the disk, or a file of another kind that stands there; StorageError: the store is damaged, and
+    Raises LocalError: the disk, or a file of another kind at `path`; StorageError: the store is damaged, and
     what can be read of it would replace a bundle.
     """
     check_target(path, "bundle")

@@ -46,7 +46,7 @@ async def open_listeners(listen: Sequence[str]) -> list[trio.SocketListener]:
 def published_addresses(
     public: PublicKey, listen: Sequence[str], announce: Sequence[str], ports: Sequence[int]
 ) -> tuple[str, ...]:
-    """What others may dial: `announce`, or else what is listened on, wildcards (which nobody can dial) left out."""
+    """The addresses to publish: `announce`, or else the listening addresses without wildcards."""
     suffix = f"/p2p/{peer_name(public)}"
     own = [f"/{address.split('/')[1]}/{parse_listen(address)[0]}" for address in listen]
     listened = [f"{host}/tcp/{port}" for host, port in zip(own, ports, strict=True) if host not in _WILDCARDS]

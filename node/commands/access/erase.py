@@ -95,7 +95,7 @@ def _erase_these(
 def _erase_void(
     session: Session, path: Path, owner: KeyOwner, *, void: str | None, reason: str, ground: str, undo: bool
 ) -> int:
-    """All that a revoked key wrote after what counts, as far as it is held here."""
+    """Erase all of a revoked key's void texts that are held here."""
     found = _void(session, owner, void=void)
     author, kinds = found["author"], ", ".join(f"{count} {_(kind)}" for kind, count in found["kinds"].items())
     if not found["ids"]:
@@ -143,7 +143,7 @@ def _sign(
 
 
 def _tell(row: dict[str, Any]) -> None:
-    """What goes, what refers to it, who read it."""
+    """Print the text's entry, its steps, the records that link to it, and its readers."""
     say_row(f"{row['short']}  {_(row['kind'])}  {who_of(row)}  {when(row['time_ms'])}")
     if row["steps"]:
         say("  " + _("with it go {count} steps, but for receipts").format(count=row["steps"]))

@@ -18,7 +18,7 @@ def declare(parser: Parser) -> None:
 
 
 def gone_page(found: dict[str, Any]) -> None:
-    """`show` of a text that was erased, or is closed until it is: what is left of it, and who said so."""
+    """`show` for an erased or closed text: its remaining header, and who ordered the erasure."""
     state = found["gone"]["state"]
     entry_head({**found, "status": state, "sealed": None} | ({"told": None, "note": ""} if state == "closed" else {}))
     _say_words(found["gone"]["words"])
@@ -27,7 +27,7 @@ def gone_page(found: dict[str, Any]) -> None:
 
 
 def _say_words(words: Iterable[dict[str, Any]]) -> None:
-    """By whom and why a text goes."""
+    """Print each erasure: its time, signer, ground and reason."""
     for word in words:
         ground = spoken(GROUNDS_TOLD[word["ground"]]) if word["ground"] else _("taken back")
         say_row(f"  {when(word['time_ms'])}  {who_of(word)}  {ground}: {word['reason']}")

@@ -19,7 +19,7 @@ STATES = {
 
 
 def erasure_rows(session: Session, ids: list[str], key: bytes | None = None) -> list[dict[str, Any]]:
-    """What the node knows of each of these texts. Raises UsageError for an unknown id."""
+    """The node's erasure facts for each of these texts. Raises UsageError for an unknown id."""
     with session.node() as node:
         clean_mark(session, node)
         found = [(known, _with_sealed_steps(session, node, digits(known), key)) for known in ids]
@@ -30,12 +30,12 @@ def erasure_rows(session: Session, ids: list[str], key: bytes | None = None) -> 
 
 
 def _with_sealed_steps(session: Session, node: Node, prefix: str, key: bytes | None) -> Value:
-    """What stands around a text; whoever lets it go also learns which sealed steps on it their key opens."""
+    """A text's erasure facts, plus the sealed steps on it that the caller's key opens."""
     request: dict[str, Value] = {"op": "erasure", "prefix": prefix, "key": key}
     row = node.ask("erasure", prefix=prefix, key=key)
     if key is None or not isinstance(row, dict) or row["kind"] != "sealed":
         return row
-    from node.session.sealed import with_mine  # not above: most of what goes is in plain
+    from node.session.sealed import with_mine  # imported late: most erased texts are plain
 
     return with_mine(session, node, request, row)
 

@@ -1,4 +1,4 @@
-"""What may be written in plain, where every agency reads it, and what is sealed (`sealing.py`) or refused."""
+"""Decides which records may be written in plain, and which are sealed (`seal.py`) or refused."""
 
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final, TypeAlias
@@ -27,7 +27,7 @@ def is_sealed(fields: Mapping[str, Value], *, readers: Readers = None) -> bool:
 
 
 def refuse_mark(before: Mapping[str, Value], changed: Mapping[str, Value]) -> None:
-    """Raise UsageError where a change marks a record in plain as what is never written so."""
+    """Raise UsageError if a change gives a plain record a TLP level that requires sealing."""
     tlp = never_plain(changed)
     if tlp and not never_plain(before):
         raise UsageError(
@@ -37,6 +37,6 @@ def refuse_mark(before: Mapping[str, Value], changed: Mapping[str, Value]) -> No
 
 
 def refuse_editor(*, sealed: bool) -> None:
-    """Raise UsageError where what is sealed would be handed to an editor."""
+    """Raise UsageError if a sealed text would be handed to an editor."""
     if sealed:
         raise UsageError(_("an editor would leave in plain on the disk what is sealed: give the words without --edit"))

@@ -1,6 +1,6 @@
-"""Writing what only some can read: `--to`, and what TLP RED and AMBER+STRICT ask for (SPEC.md 13).
+"""Writes sealed records: for `--to`, and for TLP RED and AMBER+STRICT (SPEC.md 13).
 
-Sealed and signed in this process; the node is handed nothing else. Who reads is worked out from what it has heard.
+This process seals and signs them, so the node sees no plain text. The readers are derived from the node's entries.
 """
 
 import sys
@@ -45,7 +45,7 @@ def write_sealed(
     assert path is not None, "whoever writes has named a key"
     signer, _owner = session.signer(path)
     with session.node() as node:
-        node.ask("prepare", key=signer.public, kind="sealed")  # who may not write is told so at once
+        node.ask("prepare", key=signer.public, kind="sealed")  # fails early if the key may not write
         sealed = fetch(session.home, node)
         who = replace(sealed.held.people, teams=agencies(team_words(sealed, node, signer.public)))
         groups: dict[Definition, list[int]] = {}
@@ -66,7 +66,7 @@ def write_sealed(
 def _readers_for(
     who: People, key: PublicKey, type_name: str, fields: Mapping[str, Value], *, readers: Readers = None
 ) -> Definition:
-    """For whom a record is sealed."""
+    """The readers that a record is sealed for."""
     given = readers or ()
     if isinstance(given, Definition):
         return given
@@ -100,8 +100,8 @@ def _words(who: People, given: str) -> list[str]:
 def readers_named(who: People, word: str) -> list[Grantee]:
     """The circles of a unit or agency, or the person of that name. Raises UsageError with the nearest names.
 
-    A unit stands for the people there of those agencies that the writer's own has named (`hamkor team`); where it has
-    named none, of every agency that has some.
+    A unit means its people from the agencies that the writer's agency has named (`hamkor team`). If it has named none,
+    people of every agency are included.
     """
     found = _named(who, word)
     if len(found) == 1 and not next(iter(found.values())):
@@ -126,7 +126,7 @@ def readers_named(who: People, word: str) -> list[Grantee]:
 
 
 def _named(who: People, word: str) -> dict[str, list[Grantee]]:
-    """What a name may mean: how to write it so that it can mean nothing else -> its readers."""
+    """The possible meanings of a name: its unambiguous spelling -> the readers."""
     wanted = word.casefold()
     found: dict[str, list[Grantee]] = {}
     agencies = {Grantee(agency) for code in who.authority.council.members if (agency := who.member(code)) is not None}
@@ -147,9 +147,9 @@ def _named(who: People, word: str) -> dict[str, list[Grantee]]:
 
 
 def _headquarters(who: People, unit: str) -> dict[str, list[Grantee]]:
-    """An agency's own unit for which nobody is certified: its people have none, and the agency as a whole reads there.
+    """Treat an agency's own unit for which nobody is certified as the whole agency.
 
-    Its node is one without a unit, which bears its name; or the agency has said what the unit is called.
+    The unit must exist: a node without a unit has its name, or the agency has given it a title.
     """
     owner = owner_of(unit, who.authority.agencies)
     agency = None if owner is None else who.member(owner)

@@ -149,7 +149,7 @@ class _Work:
         self._bar.clear()
         if self._is_ours():
             with suppress(OSError):
-                self._resume.unlink(missing_ok=True)  # what it said is in the report now
+                self._resume.unlink(missing_ok=True)  # the audit is complete
         found = _as_json(compared, together, self._resumed())
         reports = found["sources"] if len(compared) > 1 else [found]
         assert isinstance(reports, list)
@@ -159,7 +159,7 @@ class _Work:
         return found
 
     def interrupted(self) -> int:
-        """Keep what was checked, and say how to go on."""
+        """Save the progress, and say how to resume."""
         self._bar.clear()
         if self.save():
             told = _("interrupted; what was checked is kept: give --resume {file} to go on")
@@ -167,7 +167,7 @@ class _Work:
         return INTERRUPTED
 
     def save(self) -> bool:
-        """Write down what was checked. A disk that is full is no reason to stop."""
+        """Save the progress. A full disk does not stop the audit."""
         if not self._journal.met:
             return False
         if self._resume.exists() and not self._is_ours():
@@ -214,7 +214,7 @@ def _readers_key(session: Session, *, key: Path) -> SigningKey:
 
 
 def _mark(since: str | None) -> CheckpointName | None:
-    """What --since names: the beginning of an id, or a file with a signed note."""
+    """Parse --since: the beginning of an id, or a file with a signed note."""
     if since is None or (not Path(since).is_file() and set(since) <= set("0123456789abcdef")):
         return since
     return read_note(read_file(Path(since), NOTE_BYTES_MAX, "a signed note"))

@@ -8,7 +8,7 @@ from node.i18n import _, noted
 from node.render import span, when
 from protocol.codec import Value
 
-HELD_BACK_MS: Final = 60_000  # what is on its way is not held back
+HELD_BACK_MS: Final = 60_000  # entries still in transit do not count as held back
 BEHIND_MS: Final = 600_000  # two of the usual intervals: then a node is late
 _ALARMS_SHOWN: Final = 5
 _VERDICTS: Final = {
@@ -47,7 +47,7 @@ def status_rows(answer: Mapping[str, Value]) -> list[tuple[str, str]]:
 
 
 def _wrong(answer: Mapping[str, Value], row: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
-    """What is to be said of one node."""
+    """Yield the warnings about one node."""
     name, now_ms, last = row["name"], wall_ms(), row["checkpoint"]
     if row["differing"]:
         told = _("checkpoint {id} of {node} contradicts what {me} holds, since {time} (hamkor checkpoint show {id})")
@@ -78,13 +78,13 @@ _LOGS_SHOWN: Final = 3
 
 
 def own_name(answer: Mapping[str, Value]) -> str:
-    """What to call the node that answers."""
+    """The name of the node that answers."""
     me: Any = answer.get("node")
     return str(me["name"]) if isinstance(me, dict) and me.get("name") else _("this node")
 
 
 def disagreeing(answer: Mapping[str, Value]) -> Iterator[tuple[str, str]]:
-    """(label, text) for the nodes with which this one exchanges all, and never comes to hold the same."""
+    """(label, text) for each node that has exchanged everything with this one and still differs."""
     found: Any = answer.get("disagreements")
     for row in found or ():
         told = _("{me} and {node} give each other all they have, and do not hold the same, since {time}")
@@ -94,7 +94,7 @@ def disagreeing(answer: Mapping[str, Value]) -> Iterator[tuple[str, str]]:
 
 
 def otherwise(answer: Mapping[str, Value], row: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
-    """The same of a node whose last checkpoint goes by the acts that are here, and has what does not count here."""
+    """(label, text) for a node whose last checkpoint has the same acts as here, and counts other entries."""
     found = row.get("otherwise")  # a node that was not started again since the upgrade has none
     if found is not None:
         told = _("{me} and {node} know the same acts and count other entries, by checkpoint {id} of {time}")
@@ -109,7 +109,7 @@ def _name(row: Mapping[str, Any]) -> str:
 
 
 def _which(found: Mapping[str, Any]) -> str:
-    """In which logs, as far as that is known."""
+    """A clause naming the logs that differ, if they are known."""
     if not found["logs"]:
         return ""
     logs = ", ".join(map(_name, found["logs"][:_LOGS_SHOWN])) + (", …" if found["differing"] > _LOGS_SHOWN else "")

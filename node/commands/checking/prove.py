@@ -77,7 +77,7 @@ def prove(session: Session, *, id_: str, output: Path, partial: bool, force: boo
         note(_("nothing was written: wait until nodes of more agencies attest it, or write it so with --partial"))
         return 1
     if mark:
-        consult(session, [proof.record], mark)  # the file tells what it says to whoever has it
+        consult(session, [proof.record], mark)  # anybody with the file can read the record
     raw = write_proof(render_proof(view, output.name, _, language()), proof)
     _sound(verify_file(raw, charter))
     _write(output, raw)
@@ -105,7 +105,7 @@ def _build(session: Session, ledger: Ledger, shown: Shown, *, steps: str | None)
 
 
 def _named(ledger: Ledger, prefix: str) -> tuple[EntryId, bool]:
-    """The record whose id, or that of a step on it, begins so; of what is sealed that very entry, and True."""
+    """The record with this id prefix, or of the step that has it. For a sealed entry: that entry, and True."""
     found = ledger.ids_with(prefix)
     if not found:
         raise LocalError(_("no entry here has an id that begins with {prefix}").format(prefix=prefix))
@@ -119,7 +119,7 @@ def _named(ledger: Ledger, prefix: str) -> tuple[EntryId, bool]:
         try:
             return parse_step(entry.body).record, False
         except FormatError:
-            return entry.id, False  # of which it is then said that it is no record
+            return entry.id, False  # reported later as not being a record
     return found[0], entry is not None and entry.kind == "sealed"
 
 
@@ -154,7 +154,7 @@ def _asked_for(given: str | None, steps: Collection[EntryId]) -> Collection[Entr
 
 
 def _sound(verdict: Verdict) -> Verdict:
-    """The verdict on what was just made. Raises LocalError when even we refuse it: the store is damaged."""
+    """Check the verdict on a fresh proof. Raises LocalError if it is refused, which means a damaged store."""
     if verdict.verdict == REFUSED:
         raise LocalError("the proof does not hold ({detail}); run hamkor audit on this home", detail=verdict.detail)
     return verdict

@@ -1,4 +1,4 @@
-"""What a proof needs of a sealed record: the keys of its bodies, by whoever can read it (SPEC.md 8.6)."""
+"""Gets the keys of a sealed record's bodies for a proof, using a reader's key (SPEC.md 8.6)."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -22,7 +22,7 @@ class Shown:
 
 
 def shown_by_key(session: Session, known: EntryId) -> Shown:
-    """What the officer's key can show of the sealed record that has this id, or a step on it. Raises LocalError."""
+    """The seals of the record that has this id or step, opened with the officer's key. Raises LocalError."""
     with session.node() as node:
         sealed = fetch(session.home, node)
     mine = open_mine(session, sealed, known)

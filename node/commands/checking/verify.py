@@ -135,7 +135,7 @@ def _tell_record(view: Mapping[str, Any]) -> None:
 
 
 def _tell_erased(view: Mapping[str, Any]) -> None:
-    """What is left of an entry whose text was erased."""
+    """Print the author, time and erasures of an erased text."""
     created = view["created"]
     say(f"{_('erased text')} {view['record']}")
     told = _("signed by {who} on {time}, in the network {network}")

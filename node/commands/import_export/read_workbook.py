@@ -1,8 +1,7 @@
 """The rows of workbooks: xlsx, xls and ods, which calamine reads.
 
-It takes a sheet apart as a whole, and then holds up to 1 KB for each row. Of a large xlsx it is given a workbook for
-every few thousand rows, which has these and the texts that they name. One that is not written as spreadsheet programs
-do it is read as a whole.
+calamine loads a whole sheet, at up to 1 KB a row. So a large xlsx is split into workbooks of a few thousand rows, each
+with only the shared strings that it uses. A file with an unusual layout is read whole.
 """
 
 import re
@@ -228,7 +227,7 @@ class _Texts:
             self._at.append(max(0, self._all.rfind(b"</")))  # where the last one ends
 
     def named_in(self, part: bytes) -> tuple[bytes, bytes]:
-        """The part, in which its texts are numbered anew, and these."""
+        """The part with its shared strings renumbered, and those strings."""
         numbers: dict[int, int] = {}
 
         def anew(found: re.Match[bytes]) -> bytes:

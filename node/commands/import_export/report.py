@@ -77,7 +77,7 @@ def _report(
     words: str, status: Mapping[str, Value], hits: list[dict[str, Any]], counted: Mapping[str, Mapping[str, Value]],
     conflicts: list[dict[str, Any]], requests: list[dict[str, Any]],
 ) -> dict[str, Any]:  # fmt: skip
-    """What the page shows."""
+    """The content of the page."""
     by = {name: answer_rows(answer["rows"]) for name, answer in counted.items()}
     lang = language()
     regions = {row["key"]: row for row in by["region"]}
@@ -126,7 +126,7 @@ def _report(
 
 
 def _told(fields: Mapping[str, Value]) -> str:
-    """What a report says in its own words, as far as there is room on a page."""
+    """A report's own text, shortened to fit the page."""
     parts = [str(fields[name]) for name in ("report_no", "synopsis", "narrative") if fields.get(name)]
     return fit(", ".join(parts), _TOLD_CHARS_MAX)
 

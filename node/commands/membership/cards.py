@@ -44,7 +44,7 @@ def new_key(
 
 
 def add_card(named: Commands, example: str) -> None:
-    """The command `card` of those who have one."""
+    """Add the subcommand `card`."""
     summary = _("show what a card says; make it again where it is lost")
     parser = command(named, "card", show_card, summary, example)
     parser.add_argument("card", type=Path, metavar="FILE", help=_("a card, or the key file that it lies beside"))
@@ -52,7 +52,7 @@ def add_card(named: Commands, example: str) -> None:
 
 
 def show_card(session: Session, *, card: Path) -> int:
-    """`agency card`, `officer card`: takes a card, or the key file it lies beside; makes a lost card again."""
+    """`agency card`, `officer card`: show a card, given its file or the key file. Recreates a lost card."""
     path: Path = card
     if begins(path, MAGIC):
         if not card_path(path).exists():
@@ -72,7 +72,7 @@ def show_card(session: Session, *, card: Path) -> int:
 
 
 def _make_card_again(session: Session, path: Path) -> None:
-    """From the key file, which knows all but the roles that were asked for and a node's addresses."""
+    """Recreate a card from the key file, which lacks only the requested roles and a node's addresses."""
     owner = read_owner(path)
     signer, _ = load_key_file(
         path, session.passphrase(told("{name} ({path}), to make its card again", name=owner.name, path=path))

@@ -124,7 +124,7 @@ def verify(session: Session, *, charter: Path) -> int:
 
 
 def _show(session: Session, signed: SignedCharter, text: str = "") -> int:
-    """What a charter says. text: of the charter, to be sent."""
+    """Print a charter. text: its text form, for sending."""
     charter = signed.charter
     if session.json:
         print_json(

@@ -104,7 +104,7 @@ def declare(parser: Parser) -> None:
 
 
 class NoEffectError(LocalError):
-    """What is asked for would change nothing."""
+    """The requested act would change nothing."""
 
 
 # -- asking -------------------------------------------------------------------------------------------
@@ -225,7 +225,7 @@ def moved_view(ledger: Ledger, row: Moved) -> dict[str, Any]:
 
 
 def returning_view(ledger: Ledger, after: Authority) -> list[dict[str, Any]]:
-    """Those who were revoked, and would read again."""
+    """The revoked keys that could read again under authority `after`."""
     return [author_view(after, standing.key) for standing in returning(ledger, after)]
 
 
@@ -256,7 +256,7 @@ def say_moved(losses: Sequence[dict[str, Any]]) -> None:
 
 @dataclass
 class ChangeOptions:
-    """What `council propose` was told; each kind of change has some of these."""
+    """The options of `council propose`; each kind of change uses some of them."""
 
     what: str
     agency: str = ""
@@ -329,7 +329,7 @@ def _change(ledger: Ledger, *, options: ChangeOptions) -> Change:
 
 
 def _cutoffs(ledger: Ledger, *, options: ChangeOptions) -> tuple[Cutoff, ...]:
-    """For every key of the agency the end of its log as it is held here, or what --cutoff says."""
+    """A cutoff for every key of the agency: from --cutoff, or else the end of its log here."""
     said: dict[PublicKey, str] = {}
     for given in options.cutoff:
         name, _equals, entry = given.partition("=")

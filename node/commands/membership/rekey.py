@@ -47,7 +47,7 @@ def declare(parser: Parser) -> None:
 def rekey(
     session: Session, *, key: Path | None, output: Path | None, hand_to: Path | None, no_passphrase: bool, kdf: str
 ) -> int:
-    """`rekey`: for the node of this home, or with --key for whoever's key file that is."""
+    """`rekey`: replace this node's key, or the key given with --key."""
     if hand_to is not None:
         if key is None or output is not None:
             raise UsageError(_("give both key files: hamkor rekey --key OLD.key --hand-to NEW.key"))
@@ -141,7 +141,7 @@ def _of_file(session: Session, old_path: Path, path: Path, *, kdf: str) -> int:
 
 
 def _card_of(card: Path, key_path: Path) -> Card:
-    """Whose key it is: as its card says, else as its key file does."""
+    """A key's card, or one made from its key file if the card is missing."""
     if card.exists():
         return read_card(card)
     owner = read_owner(key_path)
@@ -213,7 +213,7 @@ def take_over(session: Session, old_path: Path, path: Path) -> int:
     """The new key, which is a reader as soon as it is certified, seals to itself what the old one opens."""
     old, (signer, owner) = session.signer(old_path)[0], session.signer(path)
     with session.node() as node:
-        node.ask("prepare", key=signer.public, kind="keys")  # who is not certified yet is told so
+        node.ask("prepare", key=signer.public, kind="keys")  # fails early if the key is not certified
         held, ring = fetch(session.home, node).held, Ring(signer)
         ring.take(held, Ring(old))
         drafts = help_out(held, ring, lacks_now(held, ring), system_entropy)

@@ -89,7 +89,7 @@ def stolen(session: Session, *, name: str, since: str | None, last: str | None) 
 
 
 def _hide(answer: dict[str, Any]) -> None:
-    """Take the content of marked records out of it: what changes is named, and not what it says."""
+    """Mask the marked records in the answer: the names of changed fields stay, their values go."""
     for row in answer["newest"]:
         if row["marked"]:
             hide(row)
@@ -120,7 +120,7 @@ def _proposed_end(
 
 
 def _log_of(ledger: Ledger, key: PublicKey) -> Iterable[Entry]:
-    """What counts of a log, in order."""
+    """Yield the entries of a log that count, in order."""
     size, seq = ledger.heads.get(key).size, 0
     while seq < size:
         page = ledger.log_entries(key, seq, min(1000, size - seq))
@@ -129,7 +129,7 @@ def _log_of(ledger: Ledger, key: PublicKey) -> Iterable[Entry]:
 
 
 def _signed(ledger: Ledger, subject: Standing, since_ms: int) -> dict[str, Any]:
-    """What was signed since then: by day and kind, and the newest entries."""
+    """The key's entries since then: counts by day and kind, and the newest ones."""
     days: Counter[tuple[str, str]] = Counter()
     newest: list[Entry] = []
     count = 0

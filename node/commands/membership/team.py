@@ -28,7 +28,7 @@ def declare(parser: Parser) -> None:
 
 
 def team(session: Session, *, unit: str, agency: list[str], key: Path) -> int:
-    """`team`: sign of which agencies a team is made; it replaces all that the agency has said of it so far."""
+    """`team`: sign the list of a team's agencies. It replaces this agency's earlier lists for that team."""
     home = session.home
     signer, owner = session.unlock(key, "agency", "admin")
     with open_node(home) as node:

@@ -19,7 +19,7 @@ _FAILED_MAX: Final = 5  # looks one after another
 
 
 class Visit:
-    """This machine as the guest of a host that said a code."""
+    """This machine as the guest of a host whose code it has."""
 
     def __init__(self, words: list[str]) -> None:
         address, *code = words
@@ -46,7 +46,7 @@ class Visit:
         return answer
 
     def again(self, file: bytes) -> Answer:
-        """As `ask`, of a host that answered before: a link that is lost for a moment is waited for."""
+        """Like `ask`, for a host that answered before: retries if the link is briefly lost."""
         for _try in range(_FAILED_MAX):
             try:
                 return self.ask(file)
@@ -68,5 +68,5 @@ class Visit:
         return answer
 
     def addresses(self) -> list[str]:
-        """Where the node that answered last is dialled: where this machine reached it."""
+        """The address at which this machine reached the node that answered last."""
         return [whole_address(address_of(self.host, self.port), self._node)] if self._node is not None else []

@@ -1,4 +1,4 @@
-"""Whether the units that something is for exist: one that does not would never hear of it."""
+"""Checks that the addressed units exist: a record for a mistyped unit would reach nobody."""
 
 from collections.abc import Mapping
 from difflib import get_close_matches
@@ -16,7 +16,7 @@ ADDRESSED: Final = frozenset({"alert", "rfi", "sop"})  # types that are for the 
 
 
 def check_units(node: Node, fields: Mapping[str, Value], *, refuse: bool = True) -> None:
-    """Raises UsageError with the nearest names where one of those in `to` is nowhere; refuse False: it is told."""
+    """Raise UsageError, with the nearest names, if a unit in `to` does not exist. refuse False: only warn."""
     known = [str(row["unit"]) for row in answer_rows(node.ask("units"))]
     for unit in names(fields.get("to")):
         if unit not in known:

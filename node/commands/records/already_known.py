@@ -1,4 +1,4 @@
-"""What is known already of the plates, phones and persons that a new record names; nothing of that is stored."""
+"""Looks up earlier records of the plates, phones and persons in a new record. The result is not stored."""
 
 from collections.abc import Iterable, Mapping
 from itertools import islice
@@ -16,7 +16,7 @@ from protocol.schema import happened
 _NAMED: Final = {
     "plate": "plate", "vehicles": "plate", "msisdn": "phone", "phones": "phone", "suspects": "name", "names": "name",
 }  # fmt: skip
-_TELLING: Final = ("alert", "seizure")  # of what is known of somebody, told first
+_TELLING: Final = ("alert", "seizure")  # the types that are listed first
 _UNITS_MAX: Final = 4  # that know of somebody, in a line
 LOOKED_UP_MAX: Final = 100  # for one command
 
@@ -30,7 +30,7 @@ def known(session: Session, about: str, value: str) -> str:
 
 
 def known_as(session: Session, about: str, value: str) -> str | None:
-    """What records there are of a plate, phone or person: how many of which type, when, and who wrote them.
+    """A summary of the records about a plate, phone or person: their types, dates and authors.
 
     None: nothing was asked.
     """
@@ -59,7 +59,7 @@ def known_as(session: Session, about: str, value: str) -> str | None:
 
 
 def named_in(fields: Mapping[str, Value]) -> list[tuple[str, str]]:
-    """(plate, phone or name, which) of each that stands in fields for them."""
+    """("plate", "phone" or "name", value) for each value in such a field."""
     found = []
     for name, about in _NAMED.items():
         value = fields.get(name)

@@ -28,7 +28,7 @@ def declare(parser: Parser) -> None:
 
 
 def amend(session: Session, *, id_: str, fields: list[str], unset: list[str] | None, edit: bool) -> int:
-    """`amend`: set fields anew; by an officer of another agency it is a proposal."""
+    """`amend`: change fields. By an officer of another agency it is a proposal."""
     target = shown_target(session, id_=id_) if edit else target_of(session, id_, content=True)
     if edit:
         refuse_editor(sealed=target.mine is not None)

@@ -33,7 +33,7 @@ class _AtNode(FileStore):
 
 @contextmanager
 def open_chunks(home: Home) -> Iterator[FileStore]:
-    """Those of a home."""
+    """A home's chunk store: direct, or through the node if this account cannot read the folder."""
     if not is_closed(home):
         yield FileStore(home.files_path)
         return

@@ -29,7 +29,7 @@ def _text(value: object) -> str:
 
 
 def conflicts(session: Session, *, id_: str | None, take: list[str] | None) -> int:
-    """`conflicts`: what is not settled; with --take, settle it. Exit 1 when there is none."""
+    """`conflicts`: list conflicts and proposals, or settle one with --take. Exit 1 if there are none."""
     if take:
         if id_ is None:
             raise UsageError(_("which record? give the first digits of its id"))
@@ -63,7 +63,7 @@ def conflicts(session: Session, *, id_: str | None, take: list[str] | None) -> i
 
 
 def settle(session: Session, *, id_: str, take: list[str]) -> int:
-    """`conflicts ID --take FIELD=N`: settle a conflict by one of the values that stand there."""
+    """`conflicts ID --take FIELD=N`: settle a conflict by choosing one of its values."""
     target = target_of(session, id_, content=True)
     changed: dict[str, Value] = {}
     for choice in take:

@@ -57,14 +57,14 @@ class _File:
 
     @property
     def status(self) -> int:
-        """What it adds to the command's exit status."""
+        """This file's exit status; the command returns the highest."""
         return self.problem.exit_code if self.problem is not None else int(self.missing > 0)
 
 
 def fetch(session: Session, *, id_: str, output: Path | None, name: str | None, wait: int) -> int:
     """`fetch`: exit 1 when some part could not be had in time; what came is kept, and the next fetch goes on.
 
-    What cannot be written does not end the rest; the exit status is then that of the error.
+    A file that cannot be written does not stop the others; the exit status is then that error's.
     """
     home = session.home
     if output is not None and not output.is_dir():
@@ -115,7 +115,7 @@ def _attached(record: Mapping[str, Value]) -> list[_File]:
 
 
 def _is_described(row: Mapping[str, Any]) -> bool:
-    """Whether an attachment says what is needed to have it: others write these steps, with any program."""
+    """Whether an attachment has the fields needed to fetch it. Any program may have written the step."""
     whole = row.get("sha256")
     known = all(isinstance(one, str) and _HASH.fullmatch(one) for one in (whole, row.get("key", whole)))
     return known and isinstance(row.get("name"), str) and isinstance(row.get("size"), int)
@@ -184,7 +184,7 @@ def _print_files(files: Sequence[_File], there: Sequence[_File]) -> None:
 
 
 def _tell_files(files: Sequence[_File], there: Sequence[_File], name: str | None) -> None:
-    """The names of the files that are here, one a line; beside them, what is not as one would think."""
+    """Print the names of the fetched files, one a line, with notes on renamed and failed ones."""
     if len(files) > 1 and name is not None:
         note(_("{count} files are called {name}").format(count=len(files), name=_line(name)))
     for file in files:

@@ -24,9 +24,9 @@ _ITEMS_MAX: Final = 1000  # in one array given on the command line
 
 
 def given_fields(*, empty: bool, fields: list[str], file: str | None) -> list[tuple[str, dict[str, Value]]]:
-    """(where it stands, fields) of each entry to write: from a file, standard input, or the words of the command.
+    """(position, fields) of each entry to write: from a file, standard input, or the command line.
 
-    empty: whether there may be none of these, for one entry without fields.
+    empty: allow no input, which gives one entry without fields.
     """
     words = fields
     source = file or ("-" if words == ["-"] else None)
@@ -45,9 +45,9 @@ def given_fields(*, empty: bool, fields: list[str], file: str | None) -> list[tu
 def edited_fields(fields: Mapping[str, Value], about: list[str], typed: Typed | None = None) -> dict[str, Value]:
     """The fields as a person leaves them in $VISUAL or $EDITOR, as JSON. Raises LocalError where they gave up.
 
-    about: lines of explanation; lines that begin with '#' are left out again. What is no JSON comes back, with the
-    mistake named above it, until it is or nothing is changed any more. typed: where the text is kept; what was typed
-    before and not sent is there again. None: nowhere.
+    about: lines of explanation; lines that begin with '#' are dropped.
+    typed: keeps the text, so that an unsent draft is offered again; None: keep nothing.
+    Invalid JSON reopens the editor with the mistake named, until it is valid or left unchanged.
     """
     if typed is None:
         with TemporaryDirectory(prefix="hamkor-") as folder:
@@ -104,7 +104,7 @@ def without_nothing(fields: Mapping[str, Value]) -> dict[str, Value]:
 
 
 def _text_in(source: str) -> str:
-    """What is in a file, or comes on standard input ("-"), however it was saved."""
+    """The text of a file or of standard input ("-"), in any known encoding."""
     try:
         with nullcontext(sys.stdin.buffer) if source == "-" else Path(source).open("rb") as file:
             raw = file.read(INPUT_BYTES_MAX + 1)
@@ -185,7 +185,7 @@ def amended_fields(words: list[str], now: Mapping[str, Value]) -> dict[str, Valu
 
 
 def _put(here: Value, parts: tuple[str | int, ...], value: Value, name: str) -> Value:
-    """`here` with `value` in the place that `parts` lead to, in place of what was there."""
+    """A copy of `here` with `value` at the path `parts`."""
     if not parts:
         return value
     part = parts[0]
@@ -256,7 +256,7 @@ def _set(fields: dict[str, Value], name: str, value: Value) -> None:
 
 @lru_cache(256)  # a table has the same for each row
 def _split(name: str) -> tuple[str | int, ...]:
-    """The steps of a dotted name; -1 stands for []: after the last item."""
+    """The steps of a dotted name; -1 means [], after the last item."""
     parts: list[str | int] = []
     at = 0
     while at < len(name):

@@ -57,7 +57,7 @@ def fix(session: Session, *, id_: str, fields: list[str], unset: list[str] | Non
 
 
 def changes(type_name: str, words: Sequence[str], now: Mapping[str, Value]) -> dict[str, Value]:
-    """The fields that the words change, each whole. Raises UsageError where what is to be taken out is not there."""
+    """The changed fields, each whole. Raises UsageError if an item to remove is not there."""
     changed: dict[str, Value] = {}
     for word in words:
         found = _LIST.fullmatch(word)
@@ -95,12 +95,12 @@ def _without(type_name: str, name: str, listed: Sequence[Value], text: str) -> l
 
 
 def _as_stored(type_name: str, name: str, text: str) -> Value:
-    """What `text` would be in the list: a plate without spaces, a phone with its country."""
+    """The stored form of a list item: a plate without spaces, a phone with its country."""
     if not _is_list(type_name, name):
         return text
     try:
         found = fit(type_schema(type_name), {name: [text]}, 0)[name]
-    except UsageError:  # a part of what stands there, such as the name of a drug
+    except UsageError:  # only part of an item, such as the name of a drug
         return text
     return found[0] if isinstance(found, list) else text
 
@@ -115,7 +115,7 @@ def _is_list(type_name: str, name: str) -> bool:
 
 
 def _at(fields: Mapping[str, Value], name: str) -> Value:
-    """What stands at a dotted name."""
+    """The value at a dotted name."""
     here: Value = dict(fields)
     for part in name.split("."):
         here = here.get(part) if isinstance(here, dict) else None
@@ -123,7 +123,7 @@ def _at(fields: Mapping[str, Value], name: str) -> Value:
 
 
 def _asked(session: Session, type_name: str, now: Mapping[str, Value]) -> dict[str, Value]:
-    """What the person changes in the answers that stand there."""
+    """Let the user edit the current answers, and return the changed fields."""
     questions = [question for question in questions_of(type_name, wall_ms()) if question.name != "photos"]
     asked = {question.name.partition(".")[0] for question in questions}
     asked |= {"region"} if type_name == "seizure" else set()

@@ -24,7 +24,7 @@ from node.render import (
 from node.values import GIST, gist, label, value_text
 from protocol.codec import Value
 
-_STEPS: Final = (  # whatever else a type has is told by its code
+_STEPS: Final = (  # any other step is shown by its code
     noted("comment"), noted("tag"), noted("link"), noted("attach"), noted("retract"), noted("accept"),
     noted("decline"), noted("ack"), noted("reply"), noted("refuse"), noted("delay"), noted("receipt"), noted("give"),
     noted("take"), noted("move"), noted("service"), noted("grade"),
@@ -35,7 +35,7 @@ _ID_DIGITS: Final = 7  # of another record's id
 
 
 def record_page(record: Mapping[str, Any], now_ms: int) -> None:
-    """A record as it stands, and a line for each thing that happened to it."""
+    """Print a record's current state, and a line for each step."""
     entry_head(record)
     fields = record["fields"]
     width = max((len(name) for name in fields), default=0) + 2
@@ -68,7 +68,7 @@ def _step_line(step: Mapping[str, Any], start: str) -> str:
 
 
 def _said(step: str, fields: Mapping[str, Value]) -> str:
-    """What a step says, after its name."""
+    """A step's name and content, in a line."""
     changed = fields.get("set")
     if isinstance(changed, dict):
         return _("corrected: {fields}").format(fields=", ".join(map(label, changed)))
@@ -90,7 +90,7 @@ def _tie(kind: str, name: str, *, gone: bool) -> str:
 
 
 def history_lines(row: Mapping[str, Any], start: str) -> Iterator[str]:
-    """One operation on a record: when and by whom (`starts`), and what it made of what."""
+    """The lines for one operation: its time and author (`starts`), and its changes."""
     used = len(row["short"]) + len(start) + 2
     told = [_first(row)] if row["step"] == "created" else _changed(row)
     if row["state"]:
@@ -102,7 +102,7 @@ def history_lines(row: Mapping[str, Any], start: str) -> Iterator[str]:
 
 
 def _first(row: Mapping[str, Any]) -> str:
-    """What was written at first: what it is about, and then the rest by name, but for codes that only lists need."""
+    """The line for a record's creation: its summary, then the other fields except codes that only lists need."""
     fields: dict[str, Value] = {}
     rest = []
     for change in row["changes"]:

@@ -57,6 +57,6 @@ def show(session: Session, *, id_: str) -> int:
 
 
 def _gone_since(past: Past, known: str) -> Value:
-    """Who let a text go that was there at a moment of the past: they said so later."""
+    """The erasure of a text that still existed in a view of the past, from today's ledger."""
     with open_node(open_home(past.of)) as node:
         return answer_map(node.ask("show", prefix=known))["gone"]

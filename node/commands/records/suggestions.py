@@ -1,4 +1,4 @@
-"""What somebody may have meant who typed a selector, a code or an id that is nowhere: the nearest there is."""
+"""Suggests the nearest match for a mistyped selector, code or id."""
 
 import re
 from collections.abc import Mapping
@@ -24,7 +24,7 @@ _IDS_MAX: Final = 1000  # of the newest records
 
 
 def refuse_unknown(node: Node, words: str) -> None:
-    """Of a search that found nothing: raise UsageError where a selector or its value is none, with the nearest."""
+    """After an empty search, raise UsageError with suggestions if a selector or its value is unknown."""
     for typed, given in _SELECTOR.findall(words):
         name = typed.casefold()
         if name not in NAMES and name not in _WORDS:
@@ -53,7 +53,7 @@ def nearest_ids(node: Node, digits: str) -> str:
 
 
 def no_such(node: Node, digits: str) -> LocalError:
-    """What to raise where no entry begins with these digits."""
+    """The error for an id prefix that matches no entry."""
     near = nearest_ids(node, digits)
     if near:
         return LocalError(_("no entry here begins with {id}; the nearest is {near}").format(id=digits, near=near))

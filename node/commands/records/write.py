@@ -1,4 +1,4 @@
-"""Writing: records, and what happens to them. Whatever is written is held to its type's schema before it is signed."""
+"""Writes records and steps. Each is checked against its type's schema before it is signed."""
 
 import re
 from collections.abc import Mapping, Sequence
@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class Target:
-    """A record that something is written on, as the node told it (`Desk.record`)."""
+    """The record that a step is written on, as the request "record" describes it."""
 
     record: EntryId
     type: str
@@ -45,17 +45,17 @@ class Target:
     conflicting: Mapping[str, Sequence[Sequence[Value]]]
     proposals: Mapping[str, Mapping[str, Value]]
     mine: "Mine | None" = None  # of a sealed record: what the officer's key opens
-    readers: Definition | None = None  # and who reads it: what is written on it is for them, too
+    readers: Definition | None = None  # its readers, for whom steps on it are sealed too
 
     def refs(self, slots: Sequence[str], *more: str) -> tuple[EntryId, ...]:
-        """What an operation names: the record, and what stands in the slots that it changes."""
+        """An operation's refs: the record, and the operations whose values it replaces."""
         ids = [bytes.fromhex(op) for slot in slots for op in self.live.get(slot, ())]
         ids = [*(bytes.fromhex(op) for op in more), *ids]
         return tuple(EntryId(ref) for ref in [self.record, *dict.fromkeys(ids)][:REFS_MAX])
 
 
 def tell_ids(session: Session, ids: Sequence[EntryId]) -> int:
-    """Print what was written."""
+    """Print the ids of the entries written."""
     if session.json:
         print_json({"ids": list(ids)})
     else:
@@ -136,10 +136,10 @@ def step_draft(target: Target, step: str, fields: Mapping[str, Value], refs: tup
 
 
 def target_of(session: Session, prefix: str, *types: str, sealed: str = "", content: bool = False) -> Target:
-    """The record that is meant by the first digits of its id, or of a step's on it. types: of which it must be one.
+    """The record that has this id prefix, or whose step has it. types: the record types allowed.
 
-    sealed: why a sealed one will not do; empty: it does, and what is written on it is sealed for the same readers.
-    content: whether it matters what the record says: of a marked one it is written down that this was asked.
+    sealed: the reason to refuse a sealed record; if empty, steps on one are sealed for the same readers.
+    content: the record's content is needed. For a marked record, that is logged as a reading.
     """
     with session.node() as node:
         asks = partial(ask_to_write, session, node) if content else node.ask
@@ -207,7 +207,7 @@ def editor_hints(type_name: str) -> list[str]:
 def write_changes(
     session: Session, target: Target, step_name: str, changed: Mapping[str, Value], proposal: str = ""
 ) -> int:
-    """Write an operation that sets these fields (None removes one) and names every value that stands there."""
+    """Write an operation that sets these fields (None removes one), replacing all their current values."""
     if target.mine is None:
         refuse_mark(target.values, changed)
     if target.type in type_names():

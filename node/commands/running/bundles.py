@@ -19,9 +19,9 @@ from protocol.limits import CONSULTED_MAX
 
 
 def write_down(session: Session, logs: Mapping[PublicKey, int]) -> None:
-    """Have it written down that marked records leave in a bundle: how many, and by name the latest of them.
+    """Log that marked records leave in a bundle: their number, and the ids of the latest.
 
-    Whoever has the file can read them. To name all would add a tenth to a ledger that is often carried by hand.
+    Anybody with the file can read them. Naming all would add a tenth to a ledger that is often carried by hand.
     """
     home = session.home
     try:

@@ -1,6 +1,6 @@
 """`hamkor completion`: what lets your shell complete commands, units and ids.
 
-The shell's script asks `hamkor completion words -- WORD...` with what stands on the line; the last word is unfinished.
+The shell's script asks `hamkor completion words -- WORD...` with the words typed so far; the last word is unfinished.
 """
 
 import argparse
@@ -54,7 +54,7 @@ def declare(parser: Parser) -> None:
 
 
 def completion(session: Session, *, shell: str, words: list[str]) -> int:
-    """`completion`: the script for a shell, or for that script the words that may stand next."""
+    """`completion`: print a shell's script, or the candidates that the script asks for."""
     if shell != "words":
         sys.stdout.write(SCRIPTS[shell])
         return 0
@@ -73,7 +73,7 @@ def _candidates(session: Session, before: Sequence[str], unfinished: str) -> Ite
         if word in commands:
             command: Any = commands[word]
             if not isinstance(command, argparse.ArgumentParser):
-                return  # another word stands where the command does, so this one was not made
+                return  # only the chosen command's parser is built
             parser, given = command, 0
         elif word and not word.startswith("-"):
             given += 1
@@ -101,7 +101,7 @@ def _candidates(session: Session, before: Sequence[str], unfinished: str) -> Ite
             with session.node() as node:
                 yield from _ids(node) if place.dest in ("id", "other") else _units(node)
         except HamkorError:
-            return  # no node, nothing to offer: whoever runs the command is told why
+            return  # no node, so no candidates; the command itself reports why
 
 
 def _ids(node: Node) -> Iterator[str]:

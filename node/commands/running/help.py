@@ -84,5 +84,5 @@ def group_page(name: str, summaries: Mapping[str, str]) -> str:
 
 
 def group_names() -> tuple[str, ...]:
-    """What may follow `hamkor help`, beside a command."""
+    """The words that may follow `hamkor help`, besides commands."""
     return (*GROUPS, "all")

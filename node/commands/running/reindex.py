@@ -22,7 +22,7 @@ def declare(parser: Parser) -> None:
 
 
 def reindex(session: Session) -> int:
-    """`reindex`: build the search index anew. Interrupted, it goes on where it was."""
+    """`reindex`: rebuild the search index. After an interruption it resumes."""
     home = session.home
     if why := why_closed(home.path):  # before the index that is there is gone
         raise LocalError(why)
@@ -55,7 +55,7 @@ def _reindex_running(home: Home) -> tuple[int, dict[str, int]]:
 
 
 def _reindex_stopped(home: Home) -> tuple[int, dict[str, int]]:
-    started = home.path / "reindexing"  # there while an index is being built anew
+    started = home.path / "reindexing"  # exists while the index is being rebuilt
     projection = Projection(home.search_path)
     if not started.exists():
         owned_file(started)

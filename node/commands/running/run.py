@@ -33,7 +33,7 @@ def run(session: Session) -> int:
     from node.restart import begin_again_where_unreadable
 
     if secret:
-        close_to_others()  # this process has the key, and answers about what is sealed for it
+        close_to_others()  # this process holds the key and sealed texts
     begin_again_where_unreadable(home, secret, ("--clock-is-right",) if session.clock_is_right else ())
     try:
         trio.run(partial(run_daemon, home, signer, clock_is_right=session.clock_is_right))
@@ -62,7 +62,7 @@ def _unlock_node(session: Session, home: Home) -> tuple[SigningKey, bytes]:
 
 
 def _only_error(group: BaseExceptionGroup[BaseException]) -> BaseException:
-    """What to tell of a group of tasks that ended together: our own error, if there is one, else the only one."""
+    """The error to report from a group of failed tasks: our own if there is one, else the only one."""
     ours, _ = group.split(HamkorError)
     found: BaseException = ours or group
     while isinstance(found, BaseExceptionGroup) and (ours is not None or len(found.exceptions) == 1):

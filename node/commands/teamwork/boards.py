@@ -34,7 +34,7 @@ def given_values(words: list[str], **named: Value) -> dict[str, Value]:
 
 
 def tell_others(row: dict[str, Any]) -> None:
-    """What was said in a unit's name by somebody who does not speak for it."""
+    """Print the steps written in a unit's name by people who may not speak for it."""
     for unit in row["units"]:
         for said in unit["others"]:
             told = _("{id}  {step} on {record} is no word of {unit}: it is by {who}")

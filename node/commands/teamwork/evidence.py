@@ -52,7 +52,7 @@ def evidence_give(
 
 
 def evidence_take(session: Session, *, id_: str, remark: str | None, seal: str, mass: str, fields: list[str]) -> int:
-    """`evidence take`: the other side's word on what it was given."""
+    """`evidence take`: the receiver confirms a handover."""
     target = target_of(session, id_, "evidence")
     if target.mine is not None:
         moves = answer_rows(target.mine.desk.look_up({"op": "moves", "record": target.record}))

@@ -28,7 +28,7 @@ def declare(parser: Parser) -> None:
 
 
 def handover(session: Session, *, since: str) -> int:
-    """`handover`: one page for those who come next."""
+    """`handover`: one page for the next shift."""
     with session.node() as node:
         status = answer_map(node.ask("status"))
         said = session.purpose()

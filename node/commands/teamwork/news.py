@@ -35,7 +35,7 @@ def declare(parser: Parser) -> None:
 
 @dataclass(slots=True)
 class Gathered:
-    """What came, in the groups in which it is shown; each row once, in the first that it belongs to."""
+    """The news in its display groups. Each row is only in the first group that fits."""
 
     since_ms: int | None
     now_ms: int
@@ -72,7 +72,7 @@ def gathered(session: Session, node: Node, status: Mapping[str, Value], *, since
 
 
 def _told(node: Node, after: int, since: str | None) -> list[NewsRow]:
-    """What has happened in an exercise, in order; it is sealed for each team."""
+    """An exercise's new injects, in order. They are sealed for each team."""
     words = f"type:inject since:{since}" if since else "type:inject"
     after = -1 if since else after
     hits = answer_rows(answer_map(node.ask("find", words=words, limit=100, after=after))["hits"])
@@ -132,7 +132,7 @@ def _of(row: NewsRow) -> str:
 
 
 def _text(row: NewsRow) -> str:
-    """What to say of a row: the last thing that was added to it, else what it is about."""
+    """A row's text: its latest step, or else its summary."""
     if row.get("masked"):
         return masked_text(row)
     if row.get("ended_ms"):
@@ -143,7 +143,7 @@ def _text(row: NewsRow) -> str:
 
 
 def step_text(step: NewsRow) -> str:
-    """What a step says, in a few words."""
+    """A step's content in a few words."""
     fields = step["fields"]
     for name in ("answer", "text", "reason", "remark", "name"):
         if isinstance(fields.get(name), str):
@@ -155,7 +155,7 @@ def step_text(step: NewsRow) -> str:
 
 
 def _latest(row: NewsRow) -> NewsRow:
-    """Who was heard last on a row, and when."""
+    """A row's latest step, or the row itself if it has none."""
     return cast("NewsRow", row["steps"][-1]) if row.get("steps") else row
 
 
@@ -243,7 +243,7 @@ def news(session: Session, *, since: str | None, limit: int) -> int:
 
 
 def news_line(row: NewsRow, now_ms: int, *, clock: bool = False, named: bool = True) -> str:
-    """What came, in a line: when, from whom, of which type, what. clock: with the time left to answer."""
+    """One line of news: time, sender, type, content. clock: show the time left to answer."""
     last = _latest(row)
     start = f"  {moment(last['time_ms'], now_ms):<5}  {fit(_of(last), 8):<8}  "
     said = f"[{clock_of(row, now_ms)}] " if clock else f"{type_label(row['type'])}: " if named else ""
