@@ -10,10 +10,11 @@ from ledger.entries.ledger import create
 from node import bundle_import
 from node.bundle_import import Import, MadeWayError, open_file
 from node.engine.events import Now
+from node.submit import import_answer
 from protocol.body import encode_record
 from protocol.bundle import BundleWriter
 from protocol.codec import pack
-from protocol.frame import encode_frame
+from protocol.frame import Run, encode_frame
 from protocol.message import Frame
 from sim.disk import MemoryStorage
 from tests.ledgers import World
@@ -101,3 +102,40 @@ def test_what_is_no_file_is_refused_at_once(tmp_path: Path, name: str) -> None:
     os.mkfifo(tmp_path / "pipe")
     with pytest.raises(LocalError), open_file(str(tmp_path) + "/" + name if name[0] != "/" else name):
         pytest.fail("it was opened")
+
+
+def write_bundle(path: Path, world: World, runs: list[Run]) -> str:
+    with path.open("wb") as file:
+        writer = BundleWriter(file.write, world.ledger.network_id)
+        for run in runs:
+            writer.add(Frame(0, encode_frame([run])))
+        writer.close()
+    return str(path)
+
+
+def test_one_import_is_enough_in_any_order_and_counts_each_entry_once(world: World, tmp_path: Path) -> None:
+    runs = [world.ledger.run(one.entry.key, one.entry.seq, one.entry.seq + 1) for one in world.ledger.arrived(0)[0]]
+    fresh = create(MemoryStorage(), world.ledger.charter_file)
+    result = Import(write_bundle(tmp_path / "bundle", world, runs[::-1])).commit(fresh)
+    fresh.apply(result)
+    assert fresh.root() == world.ledger.root()
+    answer = import_answer(result.outcomes[0])
+    assert (answer["admitted"], answer["duplicates"], answer["set_aside"]) == (16, 0, {})
+
+
+def test_rounds_are_bounded_and_what_is_left_is_reported(world: World, tmp_path: Path) -> None:
+    root = world.key("scc")
+    world.write(root, [("note", b"\x80", ())] * 70)
+    runs = [world.ledger.run(root.public, seq, seq + 1) for seq in reversed(range(70))]
+    fresh = create(MemoryStorage(), world.ledger.charter_file)
+    answer = import_answer(Import(write_bundle(tmp_path / "bundle", world, runs)).commit(fresh).outcomes[0])
+    assert (answer["admitted"], answer["set_aside"]) == (64, {"gap": 6})
+
+
+def test_frame_that_stands_twice_is_not_lost_when_the_import_begins_anew(world: World, tmp_path: Path) -> None:
+    run, stops = world.ledger.run(world.key("mia").public, 0, 8), [False, False, True, False]
+    fresh = create(MemoryStorage(), world.ledger.charter_file)
+    taken = Import(write_bundle(tmp_path / "bundle", world, [run, run]), stops=stops.pop)
+    with pytest.raises(BusyError):
+        taken.commit(fresh)
+    assert import_answer(taken.commit(fresh).outcomes[0])["admitted"] == 8
