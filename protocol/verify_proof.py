@@ -610,6 +610,8 @@ class Authority:
         self.cutoffs: dict[bytes, Cutoff] = {}  # of keys that have ended
         self.proposals: dict[bytes, Proposal] = {}
         self.read: set[bytes] = set()
+        self.first = {key: key for key in self.roots}  # each key -> the first root key of its agency
+        self.removed: dict[tuple[bytes, str | None], bytes] = {}  # the same of keys that removals name, by code
 
     def take(self, item: Item) -> None:
         """Check 6: read the next act, and give it its effect. Raises Refused."""
@@ -622,7 +624,7 @@ class Authority:
             case "certify":
                 need(self._speaks(key, act["agency"], act["rank"]), "act")
                 need(subject not in self.certified and subject not in self.roots, "act")
-                self.certified[subject] = act
+                self.certified[subject], self.first[subject] = act, self.first[key]
             case "unit":
                 need(any(self._speaks(key, agency, "officer") for agency in self.members), "act")
             case "revoke":
@@ -670,10 +672,13 @@ class Authority:
             self._cut(self.members[terms["name"]], (terms["seq"], terms["id"]))
         if what == "remove":
             kept = {key: (seq, entry_id) for key, seq, entry_id in terms["cutoffs"]}
+            gone = self.first[self.members[terms["name"]]]
+            self.removed = {(key, terms["name"]): gone for key in kept} | self.removed
             of_it = [key for key, act in self.certified.items() if act["agency"] == terms["name"]]
             for key in (self.members.pop(terms["name"]), *of_it):
                 self._cut(key, kept.get(key, (0, None)))
         if what in ("admit", "rekey"):
+            self.first[terms["key"]] = self.first[self.members[terms["name"]]] if what == "rekey" else terms["key"]
             self.members[terms["name"]] = terms["key"]
             self.roots[terms["key"]] = terms["name"]
 
@@ -759,7 +764,7 @@ def check_erased(proof: Proof, authority: Authority) -> None:
     """Check 9 of version 3: a text that was erased, the words of two keys that let it go, and steps on it."""
     first, *others = proof.entries
     said = [entry for entry in others if is_erasure(entry)]
-    need(first.id == proof.record and first.header.kind in ("keys", "record", "sealed", "step"), "record")
+    need(first.id == proof.record and first.header.kind in ("record", "sealed", "step"), "record")
     need(all(erases(entry, first, authority) for entry in said), "record")
     need(len({entry.header.key for entry in said}) > 1, "record")
     check_steps(proof.record, [entry for entry in others if not is_erasure(entry)])
@@ -771,7 +776,9 @@ def erases(item: Item, first: Item, authority: Authority) -> bool:
     own = authority.certified.get(key, {})
     answers = key in authority.roots or own.get("rank") == "admin"
     answers = answers or (own.get("rank") == "officer" and "coordinator" in own["roles"])
-    mine = answers and authority.agency(key) == authority.agency(first.header.key)
+    author = first.header.key
+    owner = authority.removed.get((author, authority.agency(author)), authority.first[author])
+    mine = answers and authority.first[key] == owner
     return bool(mine and item.header.space is None and fits(body, ERASURE) and first.id in body["entries"])
 
 

@@ -3,7 +3,8 @@
 It is looked for only where such a body is missing: then all entries are read once more, for the erasures among them.
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
+from functools import cache
 from typing import NamedTuple, TypeAlias
 
 from keys.errors import FormatError
@@ -37,10 +38,12 @@ def without(fact: Facts) -> Told:
 
 
 def judge_holes(
-    holes: list[Hole], rows: Iterable[_Row], standing: Mapping[PublicKey, AuditedStanding], findings: Findings
+    holes: list[Hole], rows: Iterable[_Row], standing: Mapping[PublicKey, AuditedStanding], findings: Findings,
+    is_owner: Callable[[PublicKey, PublicKey], bool] | None = None,
 ) -> None:  # fmt: skip
     """Note those that were erased; the others are faults. An erasure that is void by now explains a hole all the same.
 
+    is_owner: whether a key is of an agency that owns an author's texts; by default their codes are compared.
     Memory: 200 bytes for each entry that an erasure names.
     """
     if not holes:
@@ -50,11 +53,12 @@ def judge_holes(
         if row[1:9] == b"\xa7erasure" and (erasure := _read(row)) is not None and erasure.ground is not None:
             for known in erasure.entries:
                 said.setdefault(known, {})[key] = erasure
-    erased = {hole.id: found for hole in holes if (found := _agreed(hole, said.get(hole.id, {}), standing))}
+    owns = cache(is_owner or (lambda key, author: standing[key].agency == standing[author].agency))
+    erased = {hole.id: found for hole in holes if (found := _agreed(hole, said.get(hole.id, {}), standing, owns))}
     records = {hole.id for hole in holes if hole.kind == "record" and hole.id in erased}
     for hole in holes:
         why = erased.get(hole.id)
-        if why is None and hole.kind == "step":
+        if why is None and hole.kind == "step" and not (hole.key in standing and standing[hole.key].rank == "node"):
             why = next((erased[ref] for ref in hole.refs if ref in records), None)
         if why is None and hole.sealed:
             why = told("it was erased or is withheld")
@@ -67,27 +71,26 @@ def judge_holes(
 
 
 def _agreed(
-    hole: Hole, said: Mapping[PublicKey, Erasure], standing: Mapping[PublicKey, AuditedStanding]
-) -> Told | None:
+    hole: Hole, said: Mapping[PublicKey, Erasure], standing: Mapping[PublicKey, AuditedStanding],
+    is_owner: Callable[[PublicKey, PublicKey], bool],
+) -> Told | None:  # fmt: skip
     """By whom and why a text was erased; None: it was not."""
-    author = standing.get(hole.key)
-    if author is None or hole.kind not in ERASABLE:
+    if hole.key not in standing or hole.kind not in ERASABLE:
         return None
-    able = [key for key in sorted(said) if key in standing and _may(standing[key], author.agency)]
+    able = [key for key in sorted(said) if key in standing and _may_order(standing[key]) and is_owner(key, hole.key)]
     if len(able) < 2:
         return None
     names = ", ".join(standing[key].name for key in able)
     return told("erased by {names}: {why}", names=names, why=said[able[0]].reason)
 
 
-def _may(one: AuditedStanding, agency: str) -> bool:
-    answers = one.rank in ("agency", "admin") or (one.rank == "officer" and "coordinator" in one.roles)
-    return one.agency == agency and answers
+def _may_order(one: AuditedStanding) -> bool:
+    return one.rank in ("agency", "admin") or (one.rank == "officer" and "coordinator" in one.roles)
 
 
 def _read(row: bytes) -> Erasure | None:
-    body = unpack_row(row)[4]
+    space, body = unpack_row(row)[3:5]
     try:
-        return parse_erasure(body) if isinstance(body, bytes) else None
+        return parse_erasure(body) if space is None and isinstance(body, bytes) else None
     except FormatError:
         return None  # it says nothing

@@ -7,6 +7,7 @@ Table `meta` has, under `gone` 00 id: one byte (NAMED; CLOSED by one key; ERASED
 places of the erasures that name the entry, 12 bytes each. What is closed is kept and sent, and read by nobody here.
 """
 
+from bisect import bisect_left
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cache
 from hashlib import sha256
@@ -105,7 +106,11 @@ class Closed:
 
     def hides(self, known: bytes, kind: str, refs: Iterable[bytes]) -> bool:
         """Cost: nothing before the first erasure, then 2 us."""
-        return self._any and (self._is(known) or (kind == "step" and any(map(self._is, refs))))
+        return self._any and (self._is(known) or (kind == "step" and any(map(self.is_record, refs))))
+
+    def is_record(self, known: bytes) -> bool:
+        """Whether it is a closed record. A closed step hides no step that names it: that may be another agency's."""
+        return self._is(known) and (_row(self._reader, known) or b"")[1:8] == b"\xa6record"
 
     def _is(self, known: bytes) -> bool:
         return (self._reader.get("meta", GONE + known) or NAMED)[:1] == CLOSED
@@ -149,7 +154,7 @@ class Eraser:
 
     def heard(self, place: bytes, body: bytes | None) -> None:
         """An erasure came, and stands there."""
-        self._said[place] = said = _read(body)
+        said = _read(body)
         for known in said.entries if said is not None else ():
             found = self._txn.get("meta", GONE + known) or NAMED
             self._txn.put("meta", GONE + known, found + place)
@@ -182,7 +187,7 @@ class Eraser:
             if state == value[:1]:
                 continue
             self._txn.put("meta", GONE + known, state + value[1:])
-            row = self._row(known)
+            row = _row(self._txn, known)
             self.changed = self.changed or (row is not None and not is_bare(row))
             found += [] if state in _OPEN else [known]
             records.update([known] if state == RECORD else [])
@@ -193,27 +198,19 @@ class Eraser:
                 found.append(step)
         return found
 
-    def _row(self, known: EntryId) -> bytes | None:
-        """An entry's row, in its log or on a branch beside it."""
-        aside = self._txn.get("branches", known)
-        if aside is not None:
-            return cast("bytes", unpack_row(aside)[2])
-        row = self._txn.get("rows", self._txn.get("ids", known) or b"")
-        return None if row is None or row[:32] != known else row[32:]
-
     def _judge(self, known: EntryId, value: bytes, authority: Authority, whose: _Whose) -> bytes:
         """What is to become of a text by the words on it that count now; NAMED: nothing, or it is not here."""
-        place, row = self._txn.get("ids", known), self._row(known)
+        place, row = self._txn.get("ids", known), _row(self._txn, known)
         log = None if place is None else log_numbered(self._txn, PLACE.unpack(place)[0])
         kind = None if row is None else unpack_row(row)[0]
         if log is None or kind not in ERASABLE:
             return NAMED
-        words = agreed(authority, whose(log.key), self._words(value[1:]))
+        words = agreed(authority, whose(log.key), self._words(known, value[1:]))
         if len(words) < KEYS_MIN:
             return CLOSED if words else NAMED
         return RECORD if kind == "record" else ERASED
 
-    def _words(self, places: bytes) -> Iterator[ErasureOrder]:
+    def _words(self, known: EntryId, places: bytes) -> Iterator[ErasureOrder]:
         for start in range(0, len(places), PLACE.size):
             place = places[start : start + PLACE.size]
             number, seq = PLACE.unpack(place)
@@ -221,9 +218,10 @@ class Eraser:
             if log is None or seq >= self._log(log.key).size:
                 continue  # it does not count
             if place not in self._said:
-                self._said[place] = _read(cast("bytes", unpack_row((self._txn.get("rows", place) or b"")[32:])[4]))
-            said = self._said[place]
-            if said is not None:
+                kind, _, _, space, body, _ = unpack_row((self._txn.get("rows", place) or b"")[32:])
+                self._said[place] = _read(cast("bytes", body)) if kind == "erasure" and space is None else None
+            said = self._said[place]  # an endorsed branch may have put another entry in this place
+            if said is not None and said.entries[bisect_left(said.entries, known) % len(said.entries)] == known:
                 yield ErasureOrder(log.key, seq, said)
 
     def _steps_on(self, records: set[bytes], authority: Authority) -> Iterator[EntryId]:
@@ -268,6 +266,15 @@ class Eraser:
         _, _, _, space, body, _ = unpack_row(row)
         key = PublicKey(self._txn.get("numbers", place[: U32.size]) or b"")
         return ErasedText(key, cast("bytes | None", space), body) if isinstance(body, bytes) else None
+
+
+def _row(reader: Reader, known: bytes) -> bytes | None:
+    """An entry's row, in its log or on a branch beside it."""
+    aside = reader.get("branches", known)
+    if aside is not None:
+        return cast("bytes", unpack_row(aside)[2])
+    row = reader.get("rows", reader.get("ids", known) or b"")
+    return None if row is None or row[:32] != known else row[32:]
 
 
 def _is_step_on(records: set[bytes], row: bytes) -> bool:
@@ -323,7 +330,7 @@ def goes_with(reader: Reader, entry_id: EntryId, refs: Iterable[EntryId]) -> Ent
     """The text by whose erasures an entry's goes, too: its own, or that of the record on which it is a step."""
     for known in (entry_id, *refs):
         value = reader.get("meta", GONE + known) or NAMED
-        if len(value) > 1 and (known == entry_id or value[:1] in (RECORD, CLOSED)):
+        if len(value) > 1 and (known == entry_id or value[:1] == RECORD or Closed(reader).is_record(known)):
             return known
     return entry_id
 

@@ -68,6 +68,8 @@ class ProofActs:
         self.units: dict[str, Unit] = {}
         self._proposals: dict[EntryId, _Open] = {}
         self._read: set[EntryId] = set()
+        self._first_roots = {key: key for key in self.roots}  # each key -> the first root key of its agency
+        self._removed: dict[tuple[PublicKey, str | None], PublicKey] = {}  # the same of keys that removals name
 
     def take(self, entry: Entry) -> str:
         """Read the next act: "" when it has an effect, else why it has none, and nothing has changed."""
@@ -104,7 +106,8 @@ class ProofActs:
         answers = key in self.roots or (one is not None and (
             one.rank == "admin" or (one.rank == "officer" and "coordinator" in one.roles)
         ))  # fmt: skip
-        return answers and self.agency_of(key) == self.agency_of(author)
+        owner = self._removed.get((author, self.agency_of(author)), self._first_roots.get(author))
+        return answers and self._first_roots[key] == owner
 
     def counts(self, entry: Entry) -> bool:
         """Whether an entry does not lie after a cutoff."""
@@ -146,6 +149,7 @@ class ProofActs:
     def _apply(self, entry: Entry, act: Act) -> None:
         match act:
             case Certify():
+                self._first_roots[act.subject] = self._first_roots[entry.key]
                 self.certified[act.subject] = Certified(
                     act.subject, act.rank, act.name, act.agency, act.unit, act.roles, entry.key, entry
                 )
@@ -195,16 +199,19 @@ class ProofActs:
         match change:
             case Admit(agency):
                 self.members[agency.name] = self.roots[agency.key] = agency
+                self._first_roots[agency.key] = agency.key
             case Threshold():
                 self.threshold = change.threshold
             case Rekey():
                 old = self.members[change.name]
                 new = Agency(change.name, old.title, change.key)
                 self.members[change.name] = self.roots[change.key] = new
+                self._first_roots[change.key] = self._first_roots[old.key]
                 self._cut(Cutoff(old.key, change.seq, change.id))
             case Remove():
                 gone = self.members.pop(change.name)
                 cutoffs = {cutoff.key: cutoff for cutoff in change.cutoffs}
+                self._removed = {(key, gone.name): self._first_roots[gone.key] for key in cutoffs} | self._removed
                 own = [key for key, known in self.certified.items() if known.agency == change.name]
                 for key in (gone.key, *own):
                     self._cut(cutoffs.get(key, Cutoff(key, 0, None)))

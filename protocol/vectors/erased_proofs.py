@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
-from protocol.acts import Certify
+from protocol.acts import Certify, Rekey, Remove
 from protocol.body import encode_step
 from protocol.codec import encode
 from protocol.entry import Entry, EntryId
@@ -11,6 +11,7 @@ from protocol.erasure import Erasure, encode_erasure
 from protocol.proof import Proof
 from protocol.vectors.ledger_vectors import signer
 from protocol.vectors.proof_cast import RECORD, Town
+from protocol.vectors.story import admission
 from protocol.vectors.vector_cast import filler
 
 
@@ -51,7 +52,33 @@ def sound_erased() -> dict[str, Proof]:
     sealed = town.write("scc officer", "sealed", b"\x01", space=filler("space"))
     words = [town.erase(who, sealed.id) for who in ("scc", "scc chief")]
     found["an erased text that was sealed"] = town.gone(sealed, *words)
+    town = ErasedTown()
+    cut = town.cutoff("scc", len(town.entries["scc"]))
+    town.acts += town.decide(Rekey("scc", signer("scc anew").public, cut.seq, cut.id), "mia", "ncdc")
+    words = [town.erase(who, town.record.id) for who in ("scc anew", "scc chief")]
+    found["a record that a later root key erased"] = town.gone(town.record, *words)
     return found
+
+
+def _by_namesake(*, certified_again: bool) -> Proof:
+    """An agency under a removed one's code erases a record of that one."""
+    town = ErasedTown()
+    town.acts += town.decide(admission("sss"), "mia", "scc")
+    first = town.certify("sss", "former", "officer", "sss")
+    record = town.write("former", "record", RECORD)
+    cutoffs = sorted((town.cutoff("sss", 1), town.cutoff("former", 1)), key=lambda cut: cut.key)
+    town.acts += [] if certified_again else [first]
+    town.acts += town.decide(Remove("sss", tuple(cutoffs)), "mia", "scc")
+    town.acts += town.decide(admission("sss", "namesake"), "mia", "scc")
+    town.acts += [town.certify("namesake", "former", "officer", "sss")] if certified_again else []
+    town.acts.append(town.certify("namesake", "heir", "admin", "sss"))
+    return town.gone(record, town.erase("namesake", record.id), town.erase("heir", record.id))
+
+
+def _erased_keys() -> Proof:
+    town = ErasedTown()
+    keys = town.write("scc officer", "keys", b"\x80", space=filler("space"))
+    return town.gone(keys, town.erase("scc", keys.id), town.erase("scc admin", keys.id))
 
 
 def refused_erased() -> dict[str, Proof]:
@@ -81,6 +108,9 @@ def refused_erased() -> dict[str, Proof]:
         "an erased act": town.gone(town.named(town.acts)[-1], *(
             town.erase(who, town.acts[-1]) for who in ("scc", "scc admin")
         )),
+        "an erased keys entry": _erased_keys(),
+        "an erasure by an agency under a removed one's code": _by_namesake(certified_again=False),
+        "an erasure by such an agency, which certified the author again": _by_namesake(certified_again=True),
         "an erasure in a proof of version 1": replace(
             with_(first, second), erased=False, entries=town.proof(town.acts, [town.record, first]).entries,
             attestations=(),

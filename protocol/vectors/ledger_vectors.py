@@ -27,6 +27,7 @@ from protocol.body import encode_record
 from protocol.bundle import BundleWriter
 from protocol.card import consent_bytes
 from protocol.charter import Agency
+from protocol.codec import pack, unpack_row
 from protocol.entry import Entry, EntryId, Place, open_row, sign_row
 from protocol.frame import Run, encode_frame
 from protocol.merkle import tree_root
@@ -57,6 +58,16 @@ class Script:
         if at is None:
             log.append((entry, row))
         return entry
+
+    def spoilt(self, who: str, kind: str, body: bytes, refs: Sequence[EntryId] = ()) -> Entry:
+        """An entry whose own signature does not hold."""
+        log = self.entries.setdefault(who, [])
+        place = log[-1][0].after if log else Place(signer(who).public, 0, None)
+        time_ms = T0 + 1000 * len(log)
+        row = sign_row(signer(who), NETWORK, place, kind=kind, body=body, time_ms=time_ms, refs=sorted(refs))
+        row = bytes(pack([*unpack_row(row)[:5], bytes(64)]))
+        log.append((open_row(row, place), row))
+        return log[-1][0]
 
     def act(self, who: str, act: Act, refs: Sequence[EntryId] = ()) -> EntryId:
         """Sign an act."""

@@ -80,12 +80,14 @@ from protocol.message import (
     encode_message,
 )
 from protocol.reconcile import ANSWER, FINGERPRINT, LIST, SKIP, Head, HeadIndex, HeadPrint, Range, cut
+from protocol.vectors.authority_vectors import all_ledgers
 from protocol.vectors.checkpoint_vectors import attesting_bodies, checkpoints, tree_proofs
 from protocol.vectors.compartment_vectors import compartments
-from protocol.vectors.council_vectors import ledgers_and_councils
 from protocol.vectors.document_vectors import documents
+from protocol.vectors.erasure_vectors import erasures
 from protocol.vectors.file_vectors import heads, key_files, marks, sealed_files
 from protocol.vectors.proof_vectors import proofs
+from protocol.vectors.readers_vectors import readerships
 from protocol.vectors.reading_vectors import readings
 from protocol.vectors.text_vectors import texts, visits
 from protocol.vectors.vector_cast import (
@@ -842,8 +844,8 @@ def bundles() -> tuple[str, list[Case], list[Case]]:
 FILES: Final[dict[str, Callable[[], tuple[str, list[Case], list[Case]]]]] = {
     "act": acts, "body": bodies, "bundle": bundles, "card": cards, "chain": chains, "charter": charters,
     "checkpoint": checkpoints, "codec": codec, "compartment": compartments, "document": documents,
-    "entry": entries, "frame": frames, "heads": heads, "keyfile": key_files, "ledger": ledgers_and_councils,
-    "mark": marks, "merkle": merkle, "message": messages, "proof": proofs, "reading": readings,
+    "entry": entries, "erasure": erasures, "frame": frames, "heads": heads, "keyfile": key_files, "ledger": all_ledgers,
+    "mark": marks, "merkle": merkle, "message": messages, "proof": proofs, "readers": readerships, "reading": readings,
     "reconcile": reconcile, "sealed_file": sealed_files, "text": texts, "visit": visits,
 }  # fmt: skip
 

@@ -9,12 +9,11 @@ from keys.moved import keep_moved_names
 from keys.signing import Signature
 from protocol.body import encode_record
 from protocol.checkpoint import Attested, draft
-from protocol.codec import pack, unpack_row
-from protocol.entry import Entry, EntryId, Place, open_row, sign_row
+from protocol.entry import Entry, EntryId
 from protocol.merkle import inclusion_proof, tree_root
 from protocol.proof import BEGIN, END, Attestation, Item, Path, Proof
 from protocol.vectors.ledger_vectors import Script, signer
-from protocol.vectors.vector_cast import NETWORK, T0
+from protocol.vectors.vector_cast import NETWORK
 
 PAGE: Final = f"<!DOCTYPE html>\n<title>Исбот</title>\n{BEGIN.decode()}{END.decode()}\n"
 RECORD: Final = encode_record("seizure", {"amount": "1.250", "place": "Sariosiyo"})
@@ -26,16 +25,6 @@ class ProofScript(Script):
     """A script whose nodes attest, and of whose records proofs are made."""
 
     states: dict[EntryId, dict[str, int]] = field(default_factory=dict)  # checkpoint -> sizes, by whose log
-
-    def spoilt(self, who: str, kind: str, body: bytes, refs: Sequence[EntryId] = ()) -> Entry:
-        """An entry whose own signature does not hold."""
-        log = self.entries.setdefault(who, [])
-        place = log[-1][0].after if log else Place(signer(who).public, 0, None)
-        time_ms = T0 + 1000 * len(log)
-        row = sign_row(signer(who), NETWORK, place, kind=kind, body=body, time_ms=time_ms, refs=sorted(refs))
-        row = bytes(pack([*unpack_row(row)[:5], NO_SIGNATURE]))
-        log.append((open_row(row, place), row))
-        return log[-1][0]
 
     def heads(self) -> list[Attested]:
         """The heads that a checkpoint written now attests."""

@@ -1,26 +1,17 @@
 """The records among the vectors say what the hand-written cases expect, in whatever order the steps come."""
 
 import json
-from io import BytesIO
-from pathlib import Path
 from random import Random
 from typing import Any
 
 import pytest
 
-from ledger.entries.ledger import Ledger, create
+from ledger.entries.ledger import Ledger
 from ledger.records.document import FIELD, FILE, LINK, RETRACTED, REVIEWED, TAG, Operation, fold
 from ledger.search.reviews import stated_ms
 from protocol.body import parse_record, parse_step
-from protocol.bundle import read_bundle
-from protocol.charter import encode_charter_file
 from protocol.entry import Entry
-from protocol.message import Frame
-from protocol.vectors import make_vectors
-from protocol.vectors.vector_cast import NETWORK, founded
-from sim.disk import MemoryStorage
-
-CASES = json.loads((Path(make_vectors.__file__).parent / "document.json").read_text())["valid"]
+from tests.conformance.bundles import imported, name_of, valid
 
 
 def operation(ledger: Ledger, entry: Entry) -> Operation:
@@ -33,12 +24,9 @@ def operation(ledger: Ledger, entry: Entry) -> Operation:
     return Operation(entry.id, entry.key, standing.agency, entry.time_ms, step, fields, entry.refs)
 
 
-@pytest.mark.parametrize("case", [pytest.param(case, id=case["name"]) for case in CASES])
+@pytest.mark.parametrize("case", valid("document"), ids=name_of)
 def test_what_a_record_says(case: dict[str, Any]) -> None:
-    ledger = create(MemoryStorage(), encode_charter_file(founded()))
-    for _ in range(2):
-        for message in read_bundle(BytesIO(bytes.fromhex(case["hex"])), NETWORK):
-            ledger.apply(ledger.commit([message.frame if isinstance(message, Frame) else message]))
+    ledger = imported(bytes.fromhex(case["hex"]))
     entries = [arrived.entry for arrived in ledger.arrived(0)[0]]
     counting = [operation(ledger, entry) for entry in entries if entry.kind != "act" and ledger.status(entry) == "ok"]
     created = next(one for one in counting if one.id.hex() == case["record"])

@@ -8,7 +8,7 @@ import { consentHolds } from "./bodies.mjs";
 
 export const COUNCIL_ENTRIES_MAX = 65_536;
 
-const isAfter = (seq, cutoff) => cutoff !== undefined && (cutoff.id === null || seq > cutoff.seq);
+export const isAfter = (seq, cutoff) => cutoff !== undefined && (cutoff.id === null || seq > cutoff.seq);
 
 /** Of two cutoffs, the lower: none before any, then the smaller seq, then the smaller id. */
 function lower(a, b) {
@@ -81,12 +81,12 @@ class Reading {
   constructor(charter, votes, inForce) {
     this.threshold = charter.threshold;
     this.members = new Map(charter.agencies.map((agency) => [agency.name, hex(agency.key)]));
-    this.roots = new Map(charter.agencies.map(({ key, name, title }) => [hex(key), { agency: name, title }]));
+    this.roots = new Map(charter.agencies.map(({ key, name, title }) => [hex(key), { agency: name, title, first: hex(key) }]));
     this.inForce = inForce;
     this.cutoffs = new Map(); // by what has passed
     this.cutBy = new Map(); // proposal that passed -> the root key that it cut
-    this.removals = []; // {name, change, roots: the agency's root keys until then}
-    this.proposals = new Map(); // those that count: id -> {change, yes: Map agency -> key, passed}
+    this.removals = []; // {change, roots: all root keys of that code until then, first: the agency's first root key}
+    this.proposals = new Map(); // those that count: id -> {change, yes: Map key -> seq of its first yes, passed}
     this.said = saidYes(votes, inForce);
     this.changes = new Map(votes.filter(({ act }) => act.act === "propose").map(({ id, act }) => [id, act.change]));
     for (const vote of votes) this.read(vote);
@@ -97,6 +97,10 @@ class Reading {
     return this.members.get(agency) === key ? agency : undefined;
   }
 
+  agenciesOf(yeses) {
+    return [...new Set([...yeses].map(([key]) => this.roots.get(key).agency))];
+  }
+
   read({ key, seq, id, act }) {
     const agency = this.agencyOf(key);
     if (agency === undefined || isAfter(seq, this.inForce.get(key)) || isAfter(seq, this.cutoffs.get(key))) return;
@@ -104,16 +108,15 @@ class Reading {
     const known = act.act === "propose" ? id : hex(act.proposal);
     const proposal = this.proposals.get(known);
     if (proposal === undefined || proposal.passed) return;
-    if (!proposal.yes.has(agency)) proposal.yes.set(agency, key);
+    if (!proposal.yes.has(key)) proposal.yes.set(key, seq);
     this.decide(known, proposal);
   }
 
   decide(id, proposal) {
     const { change } = proposal;
     const concerned = concernedBy(change);
-    const yes = [...proposal.yes].filter(
-      ([agency, key]) => agency !== concerned && this.members.has(agency) && !this.isDisowned(key, id),
-    );
+    const owned = [...proposal.yes].filter(([key, seq]) => !this.isDisowned(key, seq, id));
+    const yes = this.agenciesOf(owned).filter((agency) => agency !== concerned && this.members.has(agency));
     if (yes.length < this.threshold || !this.canBeDone(change)) return;
     proposal.passed = true;
     this.carryOut(change, id);
@@ -122,36 +125,35 @@ class Reading {
   canBeDone({ admit, rekey, remove, threshold }) {
     if (admit) return !this.members.has(admit.name) && !this.roots.has(hex(admit.key)) && this.members.size < 64;
     if (rekey) return this.members.has(rekey.name) && !this.roots.has(hex(rekey.key));
-    if (remove) return this.members.has(remove.name) && this.members.size > this.threshold;
+    if (remove) return this.members.has(remove.name);
     return threshold <= this.members.size;
   }
 
   carryOut({ admit, rekey, remove, threshold }, id) {
     if (admit) {
       this.members.set(admit.name, hex(admit.key));
-      this.roots.set(hex(admit.key), { agency: admit.name, title: admit.title });
+      this.roots.set(hex(admit.key), { agency: admit.name, title: admit.title, first: hex(admit.key) });
     } else if (rekey) {
       const old = this.members.get(rekey.name);
       cut(this.cutoffs, old, cutoffOf(rekey));
       this.cutBy.set(id, old);
       this.members.set(rekey.name, hex(rekey.key));
-      this.roots.set(hex(rekey.key), { agency: rekey.name, title: this.roots.get(old).title });
+      this.roots.set(hex(rekey.key), this.roots.get(old));
     } else if (remove) {
       const key = this.members.get(remove.name);
       cut(this.cutoffs, key, removedAt(remove, key));
       this.cutBy.set(id, key);
       this.members.delete(remove.name);
       const roots = [...this.roots].filter(([, root]) => root.agency === remove.name).map(([root]) => root);
-      this.removals.push({ change: remove, roots: new Set(roots) });
+      this.removals.push({ change: remove, roots: new Set(roots), first: this.roots.get(key).first });
     } else {
       this.threshold = threshold;
     }
   }
 
   /** Whether the yes of key Y to proposal P is disowned by another who said yes to P, and later to Y's cutting. */
-  isDisowned(y, p) {
+  isDisowned(y, first, p) {
     const said = this.said.get(p) ?? new Map();
-    const first = said.get(y);
     for (const [x, seqOfP] of said) {
       if (x === y) continue;
       for (const [r, voters] of this.said) {
@@ -270,28 +272,29 @@ export function judge(charter, all) {
     standing.set(key, { rank: "agency", agency, name: title, unit: "", roles: [], certifier: null, seq: null });
   }
   const chief = new Map([...standing.keys()].map((key) => [key, key])); // key -> the root key its chain leads to
-  const revocations = []; // {by: rank, agency, subject, cutoff}
+  const revocations = []; // {by: rank, key, seq, agency, subject, cutoff}
 
   const counting = (rank) =>
     acts.filter(({ key, seq }) => standing.get(key)?.rank === rank && !isAfter(seq, cutoffs.get(key)));
 
+  const revocationsOf = (key) => {
+    const { rank, agency } = standing.get(key);
+    return revocations.filter((one) => one.subject === key && one.agency === agency && GIVES[one.by].includes(rank));
+  };
+
   /** Apply what is known by now of a key that was certified. */
   const cutCertified = (key) => {
-    const { rank, agency } = standing.get(key);
-    for (const one of revocations) {
-      const may = one.agency === agency && GIVES[one.by].includes(rank);
-      if (may && one.subject === key) cut(cutoffs, key, one.cutoff);
-    }
+    for (const { cutoff } of revocationsOf(key)) cut(cutoffs, key, cutoff);
     for (const { change, roots } of reading.removals) {
       if (roots.has(chief.get(key))) cut(cutoffs, key, removedAt(change, key));
     }
   };
 
   const revoke = (rank) => {
-    for (const { key, act } of counting(rank)) {
+    for (const { key, seq, act } of counting(rank)) {
       if (act.act !== "revoke") continue;
       const { agency } = standing.get(key);
-      revocations.push({ by: rank, agency, subject: hex(act.subject), cutoff: cutoffOf(act) });
+      revocations.push({ by: rank, key, seq, agency, subject: hex(act.subject), cutoff: cutoffOf(act) });
     }
   };
 
@@ -328,7 +331,9 @@ export function judge(charter, all) {
   return {
     agencies, units: namedUnits(naming.map(({ key, act }) => ({ agency: standing.get(key).agency, act })), agencies),
     standing, cutoffs, members: reading.members, threshold: reading.threshold,
+    roots: reading.roots, removals: reading.removals, revocationsOf,
+    firstRoot: (key) => reading.roots.get(chief.get(key))?.first,
     passed: proposals.filter(([, { passed }]) => passed).map(([id]) => id),
-    open: proposals.filter(([, { passed }]) => !passed).map(([id, { yes }]) => [id, [...yes.keys()]]),
+    open: proposals.filter(([, { passed }]) => !passed).map(([id, { yes }]) => [id, reading.agenciesOf(yes)]),
   };
 }

@@ -1,34 +1,76 @@
-// Texts that are missing: erased by two keys of their agency, or lost (SPEC.md 14).
+// Erasure (SPEC.md 14): who owns a text, what is closed and erased, and which missing texts are faults.
 
-import { readBody } from "./bodies.mjs";
+import { consentHolds, readBody } from "./bodies.mjs";
 import { attempt, hex } from "./codec.mjs";
 
 export const ERASABLE = ["record", "sealed", "step"];
 
-/** Name the entries that count, whose texts everybody could read, and that are missing for no reason. */
-export function auditMissing(audit, standing, counting) {
-  const logs = [...audit.logs.values()];
-  const holes = [...counting.values()].flat().filter(({ body, space }) => body === null && space === null);
-  if (holes.length === 0) return;
-  const said = new Map(); // id -> the keys that ever said that it is to go
-  for (const { key, kind, body, space } of logs.flatMap(({ held }) => held.filter((entry) => entry !== undefined))) {
+/** Whether a key with that certificate may order its agency's texts erased. */
+export const mayOrder = ({ rank, roles }) =>
+  ["agency", "admin"].includes(rank) || (rank === "officer" && roles.includes("coordinator"));
+
+/** The agencies that own what a key wrote, as first root keys. */
+function ownersOf({ judgement: { roots, firstRoot, removals }, everyAct }, author) {
+  const naming = (subject) => everyAct.filter(({ act }) => act.act === "certify" && hex(act.subject) === subject);
+  const given = (roots.has(author) ? [] : naming(author)).flatMap(({ key, act }) => {
+    const asAdmin = naming(key).filter((one) => one.act.rank === "admin" && one.act.agency === act.agency);
+    const signers = roots.has(key) || act.rank === "admin" ? [key] : asAdmin.map((one) => one.key);
+    return signers.filter((root) => roots.get(root)?.agency === act.agency).map((root) => ({ root, ...act }));
+  });
+  const agencies = (certificates) => certificates.map(({ root }) => firstRoot(root));
+  const consented = agencies(given.filter(({ subject, agency, consent }) => consentHolds(subject, agency, consent)));
+  const own = firstRoot(author);
+  let owners = own === undefined ? agencies(given) : [own];
+  if (consented.length > 0 && !consented.includes(own)) owners = consented;
+  return owners.map((owner) => removals.find(({ change, first }) => change.name === roots.get(owner).agency &&
+    (first === owner || change.cutoffs.some(([key]) => hex(key) === author)))?.first ?? owner);
+}
+
+/** Id of a text -> key -> the grounds that it gave, in the order of its log. */
+function ordersIn(entries) {
+  const orders = new Map();
+  for (const { key, kind, body, space } of entries) {
     if (kind !== "erasure" || body === null || space !== null) continue;
-    const { ground, entries } = attempt(() => readBody(kind, body), () => ({ ground: null }));
-    for (const id of ground === null ? [] : entries) said.set(hex(id), (said.get(hex(id)) ?? new Set()).add(hex(key)));
+    const { ground, entries: named } = attempt(() => readBody(kind, body), () => ({ entries: [] }));
+    for (const id of named.map(hex)) {
+      if (!orders.has(id)) orders.set(id, new Map());
+      orders.get(id).set(hex(key), [...(orders.get(id).get(hex(key)) ?? []), ground]);
+    }
   }
-  const agreed = ({ id, key, kind }) => {
-    const { agency } = standing.get(hex(key));
-    const able = [...(said.get(hex(id)) ?? [])].filter((one) => answers(standing.get(one), agency));
-    return ERASABLE.includes(kind) && able.length >= 2;
+  return orders;
+}
+
+/** The ids of the entries that are closed, and erased. holds: whether a key's grounds come to an order. */
+function statesOf(ledger, entries, orders, holds) {
+  const { standing, firstRoot } = ledger.judgement;
+  const count = ({ id, key, kind }) => {
+    if (!ERASABLE.includes(kind) || !orders.has(hex(id))) return 0;
+    const owners = ownersOf(ledger, hex(key));
+    return [...orders.get(hex(id))].filter(([by, grounds]) =>
+      holds(grounds) && owners.includes(firstRoot(by)) && mayOrder(standing.get(by))).length;
   };
-  const erased = new Set(holes.filter(agreed).map(({ id }) => hex(id)));
-  const records = new Set(holes.filter(({ id, kind }) => kind === "record" && erased.has(hex(id))).map(({ id }) => hex(id)));
-  for (const { id, key, seq, kind, refs } of holes) {
-    if (erased.has(hex(id)) || (kind === "step" && refs.some((ref) => records.has(hex(ref))))) continue;
+  const records = new Map(entries.filter(({ kind }) => kind === "record").map((one) => [hex(one.id), count(one)]));
+  const states = { closed: [], erased: [] };
+  for (const entry of entries) {
+    const along = entry.kind === "step" ? entry.refs.map((ref) => records.get(hex(ref))) : [];
+    const byNode = standing.get(hex(entry.key))?.rank === "node";
+    if (count(entry) >= 2 || (!byNode && along.some((keys) => keys >= 2))) states.erased.push(hex(entry.id));
+    else if (count(entry) === 1 || along.includes(1)) states.closed.push(hex(entry.id));
+  }
+  return states;
+}
+
+/** What is closed and erased on a node that takes in the whole ledger at once. */
+export const textStates = (ledger) =>
+  statesOf(ledger, ledger.everyEntry, ordersIn([...ledger.counting.values()].flat()), (grounds) => grounds.at(-1) !== null);
+
+/** Name the entries that count, whose texts everybody could read, and that are missing for no reason. */
+export function auditMissing(audit, ledger) {
+  const holes = [...ledger.counting.values()].flat().filter(({ body, space }) => body === null && space === null);
+  if (holes.length === 0) return;
+  const ever = (grounds) => grounds.some((ground) => ground !== null);
+  const erased = new Set(statesOf(ledger, holes, ordersIn(ledger.everyEntry), ever).erased);
+  for (const { id, key, seq } of holes.filter((hole) => !erased.has(hex(hole.id)))) {
     audit.fault("missing", key, seq, id, "its text is not here, and was not erased by two keys of its agency");
   }
 }
-
-/** Whether a key with that certificate has a say over what an agency's people wrote. */
-export const answers = (one, agency) => one?.agency === agency &&
-  (["agency", "admin"].includes(one.rank) || (one.rank === "officer" && one.roles.includes("coordinator")));

@@ -317,9 +317,22 @@ class Audit {
       leaves.push(logLeaf(log.key, chain.length, tree.root()));
     }
     auditCheckpoints(this, found, counting);
-    auditMissing(this, found.judgement.standing, counting);
-    const { standing, units, agencies } = found.judgement;
-    return { root: treeRoot(leaves), counting, standing, units, agencies };
+    const ledger = {
+      judgement: found.judgement, counting, held: this.logs, acts: this.acts(found.endorsed), everyAct: everything,
+      everyEntry: [...this.logs.values()].flatMap(everyVersion).filter((entry) => entry !== undefined),
+    };
+    auditMissing(this, ledger);
+    this.unknownActs(ledger);
+    return { root: treeRoot(leaves), ledger };
+  }
+
+  /** Acts of newer programs, by keys that may write acts (SPEC.md 4.3). */
+  unknownActs({ judgement, counting }) {
+    for (const { key, seq, id, body } of [...counting.values()].flat().filter(({ act }) => act === "none")) {
+      const isNamed = typeof attempt(() => decode(body), () => null)?.act === "string";
+      const mayAct = ["agency", "admin"].includes(judgement.standing.get(hex(key)).rank);
+      if (isNamed && mayAct) this.fault("unknown-act", key, seq, id, "a newer program wrote it: upgrade this one");
+    }
   }
 }
 
@@ -379,13 +392,13 @@ export function auditBundle(bytes, charter, details = false) {
       }
     }, (reason) => audit.fault("container", null, null, null, reason));
   }
-  const { root, counting, standing, ...units } = audit.conclude();
+  const { root, ledger } = audit.conclude();
   const logs = [...audit.logs.values()].filter((log) => log.end > 0);
   const report = {
     verdict: audit.faults.length ? "faulty" : "sound", network: hex(charter.network), root: hex(root),
     logs: logs.length, entries: audit.entries, signatures: audit.signatures, faults: audit.faults,
   };
-  return details ? { report, counting, standing, held: audit.logs, ...units } : report;
+  return details ? { report, ...ledger } : report;
 }
 
 function frame(audit, bytes) {

@@ -5,7 +5,7 @@ import { noteHolds, readAct, readBody, readCharter } from "./bodies.mjs";
 import { ascends, check, decode, hasFields, hex, isBytes, isInt, Refused, same } from "./codec.mjs";
 import { logLeaf, rootFromPath, sha256 } from "./crypto.mjs";
 import { isSigned, readChain, readHeader } from "./entries.mjs";
-import { answers, ERASABLE } from "./erased.mjs";
+import { ERASABLE, mayOrder } from "./erased.mjs";
 import { inPlain } from "./sealed.mjs";
 
 const FILE_MAX = 16 << 20;
@@ -125,6 +125,8 @@ class Authority {
     this.cutoffs = new Map(); // key -> {seq, id}
     this.proposals = new Map();
     this.ids = new Set();
+    this.first = new Map([...this.roots.keys()].map((key) => [key, key])); // key -> the first root key of its agency
+    this.removed = new Map(); // the same of keys that removals name, by "key code"
   }
 
   /** The agency whose root key this is now. */
@@ -159,6 +161,7 @@ class Authority {
     check(this.rootOf(by) === agency || (rank !== "admin" && this.adminOf(by) === agency), "who may certify");
     check(!this.certified.has(key) && !this.roots.has(key), "a key that has no rank");
     this.certified.set(key, { rank, agency, roles });
+    this.first.set(key, this.first.get(by));
   }
 
   unit(_, by) {
@@ -204,6 +207,7 @@ class Authority {
     if (rekey) this.cut(this.members.get(rekey.name), rekey.seq, rekey.id);
     if (admit ?? rekey) {
       const { name, key } = admit ?? rekey;
+      this.first.set(hex(key), rekey ? this.first.get(this.members.get(name)) : hex(key));
       this.members.set(name, hex(key));
       this.roots.set(hex(key), name);
     }
@@ -213,6 +217,9 @@ class Authority {
     for (const key of [this.members.get(remove.name), ...keys]) {
       const [, seq, id] = remove.cutoffs.find(([named]) => hex(named) === key) ?? [null, 0, null];
       this.cut(key, seq, id);
+    }
+    for (const named of remove.cutoffs.map(([key]) => `${hex(key)} ${remove.name}`)) {
+      if (!this.removed.has(named)) this.removed.set(named, this.first.get(this.members.get(remove.name)));
     }
     this.members.delete(remove.name);
   }
@@ -253,15 +260,16 @@ function checkRecord({ record, version }, [creation, ...others], authority) {
 }
 
 /** Two keys with a say over the author of a text have said that it is to go (14). */
-function checkErased({ id, key, kind }, erasures, { roots, certified }) {
+function checkErased({ id, key, kind }, erasures, { roots, certified, first, removed }) {
   check(ERASABLE.includes(kind), "a text that can be erased");
-  const agency = (one) => roots.get(hex(one)) ?? certified.get(hex(one)).agency;
+  const code = roots.get(hex(key)) ?? certified.get(hex(key)).agency;
+  const owner = removed.get(`${hex(key)} ${code}`) ?? first.get(hex(key));
   for (const said of erasures) {
     check(said.space === null && said.body !== null, "an erasure that says something");
     const { entries, ground } = readBody("erasure", said.body);
     check(ground !== null && entries.some((one) => same(one, id)), "it names that text");
     const rank = roots.has(hex(said.key)) ? { rank: "agency" } : certified.get(hex(said.key));
-    check(answers({ ...rank, agency: agency(said.key) }, agency(key)), "by a key with a say over it");
+    check(mayOrder(rank) && first.get(hex(said.key)) === owner, "by a key with a say over it");
   }
   check(new Set(erasures.map((said) => hex(said.key))).size > 1, "by two keys");
 }

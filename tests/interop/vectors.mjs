@@ -9,8 +9,10 @@ import { readChain } from "./checkpoints.mjs";
 import { attempt, check, decode, hasFields, hex, isMap, same } from "./codec.mjs";
 import { isConsistent, logLeaf, node, rootFromPath, sha256, Tree, treeRoot } from "./crypto.mjs";
 import { isSigned, readFrame, readRow } from "./entries.mjs";
+import { textStates } from "./erased.mjs";
 import { auditBundle, readMessage, readMessages, unpack } from "./ledger.mjs";
 import { checkProof } from "./proof.mjs";
+import { Compartments } from "./readers.mjs";
 import * as sealed from "./sealed.mjs";
 
 const unhex = (digits) => (digits === null ? null : Buffer.from(digits, "hex"));
@@ -81,8 +83,11 @@ function readBundle(raw, { network, messages }) {
 }
 
 /** A ledger and what counts in it: root, sizes, ranks. */
-function readLedger(raw, { root, logs, standing, units, speaks = [], charter }) {
-  const found = auditBundle(raw, charter, true);
+function readLedger(raw, { root, logs, standing, units, speaks = [], faults = [], charter }) {
+  const ledger = auditBundle(raw, charter, true);
+  const found = { ...ledger, ...ledger.judgement };
+  const kinds = found.report.faults.map(({ kind }) => kind).filter((kind) => kind !== "fork" && kind !== "uncertified");
+  check(kinds.join() === faults.join(), `other faults: ${kinds}`);
   check(found.report.root === root, `another root: ${found.report.root}`);
   for (const [key, counts, held] of logs) {
     check(found.counting.get(key)?.length === counts, `${key} counts otherwise`);
@@ -190,6 +195,14 @@ function readers(charterFile) {
     compartment: readCompartment,
     codec: (raw, one) => ("value" in one ? says(raw, one) : decode(raw)),
     entry: readEntry,
+    erasure: (raw, one) => {
+      const { closed, erased } = textStates(auditBundle(raw, charter, true));
+      check(sorted([closed.sort(), erased.sort()]) === sorted([one.closed, one.erased]), "other texts go");
+    },
+    readers: (raw, { space, people, good }) => {
+      const found = new Compartments(charter.network, auditBundle(raw, charter, true)).compartment(space);
+      check(sorted(found) === sorted({ people, good }), `other readers or keys: ${sorted(found)}`);
+    },
     frame: (raw, one) => {
       if (isZstd(one) && !zlib.zstdDecompressSync) return null;
       const runs = readFrame(raw, unpack);

@@ -206,3 +206,10 @@ def test_acts_without_effect_are_told_with_the_reason(ledger: Ledger) -> None:
         ["no say over", "this is about scc", "only an agency's root key", "only an agency's root key",
          "cannot be read", "is not here"]
     )  # fmt: skip
+
+
+def test_code_of_a_removed_agency_is_refused_for_a_new_one(ledger: Ledger) -> None:
+    after = would_pass(ledger, MIA.public, Propose(Remove("scc", ())), Remove("scc", ()), ())
+    key = key_of(NAME, "new").public
+    assert "removed agency" in (why_not_change(after, Admit(Agency("scc", "x", key))) or "")
+    assert why_not_change(after, Admit(Agency("scc2", "x", key))) is None
