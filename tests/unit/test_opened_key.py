@@ -2,6 +2,8 @@
 
 import os
 import socket
+import subprocess
+import sys
 import time
 from collections.abc import Callable, Iterator
 from contextlib import suppress
@@ -11,6 +13,7 @@ from types import SimpleNamespace
 import pytest
 
 from keys.errors import KeyFileError
+from keys.keeper import KeptKey
 from keys.keyfile import KeyOwner, create_key_file
 from keys.locked_memory import Guarded
 from keys.sealing import SealingPair, Secret, seal_secret, sealing_public
@@ -188,3 +191,28 @@ def test_system_that_swaps_is_told(monkeypatch: pytest.MonkeyPatch) -> None:
     held = SimpleNamespace(owner=KeyOwner(PublicKey(b"a" * 32), "officer", "t", "mia", ""), path=Path(), left_s=1)
     held.why = (why,)
     assert [text for _label, text in opened_rows(opened_view(held))][1:] == [why]  # type: ignore[arg-type]
+
+
+def test_key_closes_with_the_terminal_at_which_it_was_opened(account: Path) -> None:
+    path, _key = key_file(account, "tosheva")
+    (account / "words").write_bytes(WORDS)
+    ours, theirs = os.openpty()
+    script = f'"$0" -m node.cli unlock --key {path} --passphrase-fd 9 9<{account}/words && read line'
+    with subprocess.Popen(["setsid", "--ctty", "--wait", "sh", "-c", script, sys.executable], stdin=theirs) as shell:
+        until(lambda: opened() is not None or shell.poll() is not None)
+        held = opened()
+        signed = held is not None and held.sign(b"a")
+        os.write(ours, b"\n")
+    os.close(ours)
+    os.close(theirs)
+    assert signed
+    assert opened() is None
+
+
+def test_an_opened_secret_is_wiped_once_it_is_sent() -> None:
+    key = KeptKey(lambda place: place.__setitem__(slice(None), bytes(32)))
+    secret, sent = Secret(b"\x09" * 32), []
+    key.send_unsealed(
+        seal_secret(secret, key.public, sealing_public(key.public)), lambda view: sent.extend([bytes(view), view])
+    )
+    assert (sent[0], bytes(sent[1])) == (b"=" + secret, bytes(33))
