@@ -13,6 +13,7 @@ from protocol.body import parse_address, parse_alarm, parse_consultation, parse_
 from protocol.checkpoint import parse_checkpoint
 from protocol.compartment import parse_readers
 from protocol.erasure import parse_erasure
+from protocol.grant import parse_grant
 from protocol.reading_signature import parse_reading
 from protocol.sealed_keys import parse_keys
 from protocol.team import parse_team
@@ -54,6 +55,7 @@ KINDS: Final = {
         Kind("readers", ("officer", "admin"), parse_readers, sentences.of_readers),
         Kind("keys", ("officer", "node", "admin"), parse_keys, sentences.of_keys),
         Kind("sealed", ("officer", "node"), None),
+        Kind("grant", ("officer", "node"), parse_grant, sentences.of_grant),
         Kind("team", ("agency", "admin"), parse_team, sentences.of_team),
     )
 }

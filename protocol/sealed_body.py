@@ -89,10 +89,15 @@ def body_key(body: bytes, secret: Secret, context: bytes) -> bytes:
     return derived(secret, context + body[_NONCE_AT:_COMMITMENT_AT])
 
 
+def is_key_of(body: bytes, key: bytes) -> bool:
+    """Whether a body commits to this key."""
+    return derived(key, COMMITMENT) == body[_COMMITMENT_AT:_TEXT_AT]
+
+
 def open_content(body: bytes, key: bytes, context: bytes) -> Content:
     """What is sealed in `body`, which `key` must be the one key of. Raises FormatError."""
     epoch_of(body)
-    if derived(key, COMMITMENT) != body[_COMMITMENT_AT:_TEXT_AT]:
+    if not is_key_of(body, key):
         raise FormatError("the body was sealed with another key, in another log, compartment or network")
     text = decrypt(key, body[_NONCE_AT:_COMMITMENT_AT], context, body[_TEXT_AT:])
     if text is None:

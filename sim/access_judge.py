@@ -13,6 +13,7 @@ from ledger.authority import Standing
 from ledger.compartments.catalogue import Catalogue
 from ledger.compartments.encryption import prepare, read_sealed
 from ledger.compartments.key_repair import Draft, help_out, lacks, lacks_now
+from ledger.compartments.lists import crossings
 from ledger.compartments.ring import Ring
 from ledger.compartments.scope import compartment
 from ledger.compartments.usable_keys import good
@@ -81,6 +82,11 @@ class Judge:
     # -- who reads --------------------------------------------------------------------------------
 
     def _readers(self, machine: Machine, held: Catalogue, first: Catalogue) -> Iterable[str]:
+        crossed = [{one.addition.id for one in crossings(view, self._sealing.list)} for view in (held, first)]
+        if crossed[0] != crossed[1]:
+            yield f"invariant 9: machine {machine.number} finds other changes of the list crossed"
+        if held is first and crossed[0]:
+            self._stage.faults["crossed changes"] = len(crossed[0])
         for number, where in enumerate(self._sealing.definitions):
             scope = compartment(held, where)
             told = f"invariant 9: machine {machine.number} finds other"

@@ -18,13 +18,23 @@ from ledger.authority import Authority
 from ledger.compartments.catalogue import Catalogue, hold
 from ledger.compartments.encryption import prepare
 from ledger.compartments.key_repair import Draft as Sealed
-from ledger.compartments.key_repair import help_out, lacks, lacks_now
+from ledger.compartments.key_repair import help_out, lacks, lacks_now, state
+from ledger.compartments.lists import change_list
 from ledger.compartments.people import People, people
 from ledger.compartments.ring import Ring, seal_to
 from ledger.compartments.scope import compartment, readers_of
 from ledger.compartments.usable_keys import recipients
 from ledger.search.index_rows import SEALING
-from protocol.compartment import Addition, Definition, Grantee, Removal, Space, definition, encode_readers
+from protocol.compartment import (
+    Addition,
+    Definition,
+    Grantee,
+    Removal,
+    Space,
+    definition,
+    encode_readers,
+    list_definition,
+)
 from protocol.sealed_body import Content, contents
 from protocol.sealed_keys import Keys, Known, encode_keys, epoch_name, proof_of
 from sim.agencies import Agencies
@@ -103,6 +113,10 @@ class SealedWriters:
             for which in range(len(AGENCIES)) for n in range(2)
         ]  # fmt: skip
         self.definitions = _definitions(roots)
+        self.list = list_definition(roots[OWNER], "shamol")
+        if stage.weather.lists_every_s:
+            self.definitions.insert(0, self.list)
+            stage.every(stage.weather.lists_every_s, self._race)
         every_s = stage.weather.sealed_every_s
         stage.every(min(CARE_S, every_s), self._care)
         stage.every(every_s, self._write)
@@ -216,6 +230,24 @@ class SealedWriters:
             saw = sorted(one.id for one in changes if isinstance(one.change, Removal))
             said = encode_readers(Addition(space, readers, tuple(saw)))
         return [("readers", said, (), None)]
+
+    def _race(self) -> None:
+        """The owner's officers add or remove one reader of the named list at once, and that person may leave."""
+        subject = self._rng.choice(self.people)
+        agency = subject.home.ledger.charter.agency(AGENCIES[subject.which]) if subject.home.alive else None
+        if agency is None:
+            return
+        reader = self._rng.choice((Grantee(agency.key, name=subject.name), Grantee(agency.key, TEAM)))
+        for person in self.people:
+            if person.which == OWNER or (person is subject and self._rng.randrange(4) == 0):
+                self._ask(person, partial(self._change_list, person, reader))
+
+    def _change_list(self, person: Person, reader: Grantee) -> Sequence[Spaced]:
+        """As `hamkor readers` does it."""
+        held = self.view(person.home)
+        add, remove = ([reader], []) if person.which == OWNER and self._rng.randrange(4) else ([], [reader])
+        self._stage.faults["changed list"] += 1
+        return [*_spaced(state(held, self.list)), *((*one, None) for one in change_list(held, self.list, add, remove))]
 
     def _help(self, machine: Machine) -> None:
         """A node seals keys for those who lack them, when its turn has come."""

@@ -75,6 +75,7 @@ class Weather:
     sealed_every_s: int = 0  # somebody writes for some and not for others; see `sealed_writers.py`
     erase_every_s: int = 0  # an agency lets a text go; see `erasures.py`. Released nodes stop before the hole
     replace_every_s: int = 0  # a machine gets a new disk, on which nothing is but the founding
+    lists_every_s: int = 0  # with `sealed_every_s`: two officers change a named list at the same moment
 
 
 @dataclass(frozen=True, slots=True)

@@ -16,7 +16,9 @@ from ledger.audit.facts import Hidden
 from ledger.audit.finding import Findings
 from ledger.audit.sealed_inventory import Given, SealedInventory
 from protocol.compartment import Space
-from protocol.sealed_body import body_key, context_of, epoch_of, open_content
+from protocol.entry import EntryId
+from protocol.grant import handed_keys
+from protocol.sealed_body import body_key, context_of, epoch_of, is_key_of, open_content
 from protocol.sealed_keys import EPOCH_BYTES, Keys, circle_pair, epoch_name, proof_of
 
 
@@ -114,7 +116,7 @@ class Opener:
 
     def check_bodies(self, rows: Iterable[Hidden], findings: Findings) -> Counter[Space]:
         """Open every sealed entry that counts; how many open in each compartment."""
-        opened = Counter[Space]()
+        opened, handed = Counter[Space](), self._handed(findings)
         for row in rows:
             fact, space = row.fact, Space(row.fact.space or b"")
             if fact.kind != "sealed" or fact.body is None or not row.counts:
@@ -123,11 +125,17 @@ class Opener:
                 secret = self._secrets.get((space, epoch_of(fact.body)))
             except FormatError:
                 continue  # noted as malformed
-            if secret is None:
-                continue
             context = context_of(self._sealing.network_id, row.author, space)
+            keys = [] if secret is None else [body_key(fact.body, secret, context)]
+            for giver, key in handed.get(fact.id, ()):
+                if is_key_of(fact.body, key):
+                    keys.append(key)
+                else:
+                    _wrong_grant(findings, giver)
+            if not keys:
+                continue
             try:
-                open_content(fact.body, body_key(fact.body, secret, context), context)
+                open_content(fact.body, keys[0], context)
             except FormatError as error:
                 found = told("it names a key that opens here, and does not open ({error})", error=error)
                 means = told("no reader can read it, or not all would read the same")
@@ -135,6 +143,28 @@ class Opener:
             else:
                 opened[space] += 1
         return opened
+
+    def _handed(self, findings: Findings) -> dict[EntryId, list[tuple[Hidden, bytes]]]:
+        """For each entry the grants that open here, and the key that each gives for it."""
+        handed: dict[EntryId, list[tuple[Hidden, bytes]]] = {}
+        for row, grant in self._sealing.grants:
+            space = Space(row.fact.space or b"")
+            secret = self._secrets.get((space, epoch_of(grant.keys)))
+            if secret is None:
+                continue
+            context = context_of(self._sealing.network_id, row.author, space)
+            try:
+                content = open_content(grant.keys, body_key(grant.keys, secret, context), context)
+                for entry, key in handed_keys(grant, content).items():
+                    handed.setdefault(entry, []).append((row, key))
+            except FormatError:
+                _wrong_grant(findings, row)
+        return handed
+
+
+def _wrong_grant(findings: Findings, row: Hidden) -> None:
+    found, means = told("a key that it hands on does not open its entry"), told("who wrote it sealed wrongly")
+    _fault(findings, "boxes", row, found, told("keys that all open"), means)
 
 
 def _wrong(secret: Secret, giver: PublicKey, keys: Keys) -> Iterator[bytes]:

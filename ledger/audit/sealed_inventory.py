@@ -24,6 +24,7 @@ from ledger.audit.source_contract import Source
 from protocol.body import parse_step
 from protocol.compartment import Change, Definition, Grantee, Space, circle_space, parse_readers
 from protocol.entry import EntryId, NetworkId, read_row
+from protocol.grant import GRANT, Grant, parse_grant
 from protocol.sealed_body import epoch_of
 from protocol.sealed_keys import Keys, parse_keys
 
@@ -56,6 +57,7 @@ class SealedInventory:
     given: Mapping[Space, Sequence[Given]]  # keys of circles and compartments, also by entries that do not count
     used: Mapping[Space, Used]
     ahead: frozenset[PublicKey]  # authors who knew acts that are not here: of whom they gave keys we may not know
+    grants: Sequence[tuple[Hidden, Grant]] = ()  # those that count
 
     @cached_property
     def circles(self) -> dict[Space, Grantee]:
@@ -139,7 +141,7 @@ def read_sealing(
     named: dict[PublicKey, set[EntryId]] = {}
     definitions, stated = dict[Space, Definition](), dict[Space, Hidden]()
     changes, given = defaultdict[Space, list[Changed]](list), defaultdict[Space, list[Given]](list)
-    used = defaultdict[Space, Used](Used)
+    used, grants = defaultdict[Space, Used](Used), list[tuple[Hidden, Grant]]()
     for row in hidden_rows(logs, source, named):
         fact, space = row.fact, Space(row.fact.space or b"")
         if fact.body is None:
@@ -158,6 +160,8 @@ def read_sealing(
             given[space].append(Given(row, said))
         elif not row.counts:
             continue
+        elif isinstance(said, Grant):
+            grants.append((row, said))
         elif isinstance(said, bytes):
             one = used[space]
             one.first_ms = min(one.first_ms, fact.time_ms) if one.entries else fact.time_ms
@@ -165,17 +169,19 @@ def read_sealing(
             one.epochs.add(said)
         else:
             changes[said.space].append(Changed(fact.id, row.author, said))
-    here = {act.id for act in people.acts}
+    here = {act.id for act in people.acts} | {one.id for listed in changes.values() for one in listed}
     ahead = frozenset(key for key, acts in named.items() if not acts <= here)
-    return SealedInventory(network_id, people, definitions, stated, changes, given, used, ahead)
+    return SealedInventory(network_id, people, definitions, stated, changes, given, used, ahead, grants)
 
 
-def _said(row: Hidden) -> Definition | Change | Keys | bytes:
-    """Parse a `readers` or `keys` body, or the key name of a sealed one. Raises FormatError if it is malformed."""
+def _said(row: Hidden) -> Definition | Change | Keys | Grant | bytes:
+    """Parse the body, or the key name of a sealed one. Raises FormatError if it is malformed."""
     fact = row.fact
     if (fact.space is None) != (fact.kind == "readers"):
         raise FormatError("an entry of kind {kind} has a space, or lacks one", kind=fact.kind)
     body = fact.body or b""
+    if fact.kind == GRANT:
+        return parse_grant(body)
     return (
         parse_readers(body) if fact.kind == "readers" else parse_keys(body) if fact.kind == "keys" else epoch_of(body)
     )
@@ -215,7 +221,13 @@ def sealing_view(sealing: SealedInventory, owners: Owners, opened: Mapping[Space
                 "without_key": _names(owners, now - holders),
             }  # fmt: skip
         rows.append(row if opened is None else row | {"opened": opened.get(space, 0)})
-    return {"entries": sum(used.entries for used in sealing.used.values()), "compartments": rows}
+    tells = [
+        {"record": grant.record.hex(), "by": _name(owners, entry.author), "time_ms": entry.fact.time_ms,
+         "readers": [sealing.people.text(one) for one in sealing.now(Space(entry.fact.space or b""))]}
+        for entry, grant in sealing.grants if grant.tell is None and entry.fact.space in sealing.definitions
+    ]  # fmt: skip
+    view: dict[str, object] = {"entries": sum(used.entries for used in sealing.used.values()), "compartments": rows}
+    return view | ({"tells": tells} if tells else {})
 
 
 def _names(owners: Owners, keys: Iterable[PublicKey]) -> list[str]:

@@ -11,7 +11,7 @@ under a key must stay readable after its maker's entry becomes void.
 
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import NamedTuple, TypeVar
 
 from keys.errors import FormatError
@@ -21,10 +21,12 @@ from ledger.compartments.people import People
 from ledger.entries.rows import Kept
 from protocol.compartment import Change, Definition, Space, parse_readers
 from protocol.entry import EntryId, NetworkId
+from protocol.grant import GRANT, Grant, parse_grant
 from protocol.limits import SEQ_MAX
 from protocol.sealed_body import epoch_of
 from protocol.sealed_keys import EPOCH_BYTES, FORKED, Keys, Known, parse_keys
 
+_K = TypeVar("_K")
 _T = TypeVar("_T")
 
 
@@ -35,6 +37,25 @@ class ReadersChange(NamedTuple):
     author: PublicKey
     seq: int
     change: Change
+    refs: Sequence[EntryId] = ()
+    arrival: int = 0
+
+
+class GrantEntry(NamedTuple):
+    """Keys of a record's bodies for the readers of `space`, and who gave them."""
+
+    id: EntryId
+    author: PublicKey
+    counts: bool
+    space: Space
+    grant: Grant
+    time_ms: int
+    arrival: int
+
+    @property
+    def key(self) -> tuple[Space, bytes]:
+        """The compartment and the epoch under which they are sealed."""
+        return self.space, epoch_of(self.grant.keys)
 
 
 class KeyOffer(NamedTuple):
@@ -61,6 +82,8 @@ class Catalogue:
     epochs: Mapping[Space, Sequence[KeyOffer]]  # compartments' keys
     used: Mapping[Space, frozenset[bytes]]  # the epochs under which something that counts is sealed
     places: frozenset[Known] = frozenset()  # held places after `last` that the maker of a key names: see `with_places`
+    grants: Mapping[EntryId, Sequence[GrantEntry]] = field(default_factory=dict)  # by record
+    handed: Mapping[EntryId, Sequence[GrantEntry]] = field(default_factory=dict)  # the same by each entry in them
 
     @property
     def sealed_to(self) -> frozenset[SealingPublic]:
@@ -105,6 +128,7 @@ class Catalogue:
         circles: dict[Space, list[KeyOffer]] = defaultdict(list)
         epochs: dict[Space, list[KeyOffer]] = defaultdict(list)
         used: dict[Space, set[bytes]] = defaultdict(set)
+        grants: list[GrantEntry] = []
         for row in rows:
             if row.body is None or (row.space is None) != (row.kind == "readers"):
                 continue
@@ -116,6 +140,10 @@ class Catalogue:
                     keys = parse_keys(row.body)
                     kept = epochs if len(keys.key) == EPOCH_BYTES else circles
                     kept[space].append(KeyOffer(row.id, row.key, row.seq, counts, keys))
+                elif row.kind == GRANT:
+                    grant = parse_grant(row.body)
+                    grants.append(GrantEntry(row.id, row.key, counts, space, grant, row.time_ms, row.arrival))
+                    used[space].update([epoch_of(grant.keys)] if counts else [])
                 elif row.kind == "readers":
                     said = parse_readers(row.body)
                     if isinstance(said, Definition):
@@ -123,16 +151,27 @@ class Catalogue:
                         stated.update([said.space(self.network_id)] if counts else [])
                     elif counts:
                         last[row.key] = max(row.seq, last.get(row.key, 0))
-                        changes[said.space].append(ReadersChange(row.id, row.key, row.seq, said))
+                        changes[said.space].append(ReadersChange(row.id, row.key, row.seq, said, row.refs, row.arrival))
             except FormatError:
                 continue  # it stays in its log, and is shown there as malformed
         more_used = {space: self.used.get(space, frozenset()) | names for space, names in used.items()}
         return replace(
-            self, last=last, definitions={**self.definitions, **definitions},
+            self._with_grants(grants), last=last, definitions={**self.definitions, **definitions},
             stated=self.stated | stated,
             changes=_joined(self.changes, changes), circles=_joined(self.circles, circles),
             epochs=_joined(self.epochs, epochs), used={**self.used, **more_used},
         )  # fmt: skip
+
+    def _with_grants(self, entries: Sequence[GrantEntry]) -> "Catalogue":
+        if not entries:
+            return self
+        by_record: dict[EntryId, list[GrantEntry]] = defaultdict(list)
+        by_entry: dict[EntryId, list[GrantEntry]] = defaultdict(list)
+        for one in entries:
+            by_record[one.grant.record].append(one)
+            for entry in one.grant.entries:
+                by_entry[entry].append(one)
+        return replace(self, grants=_joined(self.grants, by_record), handed=_joined(self.handed, by_entry))
 
     def with_keys(self, author: PublicKey, space: Space, said: Iterable[Keys]) -> "Catalogue":
         """The same with keys that `author` is about to sign."""
@@ -147,5 +186,5 @@ def hold(network_id: NetworkId, people: People) -> Catalogue:
     return Catalogue(network_id, people, people.last, {}, frozenset(), {}, {}, {}, {})
 
 
-def _joined(known: Mapping[Space, Sequence[_T]], more: Mapping[Space, Sequence[_T]]) -> dict[Space, Sequence[_T]]:
+def _joined(known: Mapping[_K, Sequence[_T]], more: Mapping[_K, Sequence[_T]]) -> dict[_K, Sequence[_T]]:
     return {**known, **{space: (*known.get(space, ()), *found) for space, found in more.items() if found}}

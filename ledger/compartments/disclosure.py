@@ -2,11 +2,11 @@
 
 from keys.errors import LocalError
 from ledger.compartments.catalogue import Catalogue
+from ledger.compartments.encryption import key_of_body
 from ledger.compartments.ring import Ring
 from protocol.compartment import Space
 from protocol.entry import Entry
 from protocol.proof import Seal
-from protocol.sealed_body import body_key, context_of, epoch_of
 
 
 def seal_of(held: Catalogue, ring: Ring, entry: Entry) -> Seal:
@@ -14,9 +14,9 @@ def seal_of(held: Catalogue, ring: Ring, entry: Entry) -> Seal:
 
     Raises LocalError where it is not known here for whom it was sealed.
     """
-    space, body = Space(entry.space or b""), entry.body or b""
-    found = held.definitions.get(space)
+    found = held.definitions.get(Space(entry.space or b""))
     if found is None:
         raise LocalError("it is not known here yet for whom entry {id} was sealed", id=entry.id.hex()[:12])
-    secret = ring.secrets(held, space)[epoch_of(body)]
-    return Seal(body_key(body, secret, context_of(held.network_id, entry.key, space)), found.raw)
+    key = key_of_body(held, ring, entry)
+    assert key is not None, "the ring opens it"
+    return Seal(key.key, found.raw)

@@ -14,20 +14,22 @@ left, boxes for newcomers. Mostly that is nothing. Many entries can be sealed wi
 asks for a new one, since readers may have left meanwhile.
 """
 
+from collections.abc import Container
 from dataclasses import dataclass, field
 from enum import Enum
+from typing import NamedTuple
 
 from keys.entropy import Entropy
 from keys.errors import FormatError, LocalError
 from keys.sealing import Secret
-from ledger.compartments.catalogue import Catalogue
-from ledger.compartments.key_repair import Draft, awaits, mend, state, to_sign
+from ledger.compartments.catalogue import Catalogue, GrantEntry
+from ledger.compartments.key_repair import Draft, awaits, mend, offer_key, state, to_sign
 from ledger.compartments.ring import Ring
 from ledger.compartments.scope import circle, compartment, readers_of, why_not_write
 from ledger.entries.rows import Kept
 from protocol.compartment import Definition, Space
 from protocol.entry import Entry
-from protocol.sealed_body import Content, body_key, context_of, epoch_of, open_content, seal_content
+from protocol.sealed_body import Content, body_key, context_of, epoch_of, is_key_of, open_content, seal_content
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,21 +94,49 @@ def prepare(held: Catalogue, ring: Ring, definition: Definition, entropy: Entrop
     return Pen(tuple(drafts), scope.space, mended.secret, context, entropy)
 
 
-def read_sealed(held: Catalogue, ring: Ring, row: Kept | Entry) -> Content | Unread:
+def prepare_any(held: Catalogue, ring: Ring, definition: Definition, entropy: Entropy) -> Pen:
+    """As `prepare`, also for a writer who does not read there (SPEC.md 13.8). Raises NoWriterError."""
+    scope = compartment(held, definition)
+    if why_not_write(held, definition, scope, ring.public) != "no-reader":
+        return prepare(held, ring, definition, entropy)
+    offered = offer_key(held, ring, scope, entropy)
+    drafts = (*state(held, definition), *to_sign(scope.space, offered.entries))
+    return Pen(drafts, scope.space, offered.secret, context_of(held.network_id, ring.public, scope.space), entropy)
+
+
+def read_sealed(held: Catalogue, ring: Ring, row: Kept | Entry, unshown: Container[Space] = ()) -> Content | Unread:
     """What is sealed in an entry of kind `sealed`, or why that cannot be read.
 
-    Whether the entry counts is another question. Cost: about 15 us.
+    unshown: compartments whose keys are not used. Whether the entry counts is another question. Cost: about 15 us.
     """
     if row.body is None:
         return Unread.WITHHELD
     if row.kind != "sealed" or row.space is None:
         return Unread.BROKEN
-    space = Space(row.space)
     try:
-        secret = ring.secrets(held, space).get(epoch_of(row.body))
-        if secret is None:
+        key = key_of_body(held, ring, row, unshown)
+        if key is None:
             return Unread.NO_KEY
-        context = context_of(held.network_id, row.key, space)
-        return open_content(row.body, body_key(row.body, secret, context), context)
+        return open_content(row.body, key.key, context_of(held.network_id, row.key, Space(row.space)))
     except FormatError:
         return Unread.BROKEN
+
+
+class BodyKey(NamedTuple):
+    """The key of one sealed body, and the grant in which it came, if it came in one."""
+
+    key: bytes
+    grant: GrantEntry | None = None
+
+
+def key_of_body(held: Catalogue, ring: Ring, row: Kept | Entry, unshown: Container[Space] = ()) -> BodyKey | None:
+    """What opens a sealed entry and no other; None: the ring has nothing that does. Raises FormatError."""
+    space, body = Space(row.space or b""), row.body or b""
+    secret = ring.secrets(held, space).get(epoch_of(body))
+    if secret is not None and space not in unshown:
+        return BodyKey(body_key(body, secret, context_of(held.network_id, row.key, space)))
+    for one in held.handed.get(row.id, ()):
+        key = ring.handed(held, one).get(row.id) if one.space not in unshown else None
+        if key is not None and is_key_of(body, key):
+            return BodyKey(key, one)
+    return None

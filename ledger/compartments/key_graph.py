@@ -4,7 +4,11 @@ Two writers who did not hear of each other may make keys that carry one another,
 here costs O(keys + what they carry).
 """
 
-from collections.abc import Collection, Iterable, Mapping
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Mapping, Sequence, Set
+
+from keys.signing import PublicKey
+from protocol.sealed_keys import Keys
 
 
 def reach(starts: Iterable[bytes], carried: Mapping[bytes, Collection[bytes]]) -> set[bytes]:
@@ -52,3 +56,17 @@ def layers(carried: Mapping[bytes, Collection[bytes]]) -> list[list[bytes]]:
             else:
                 walk.append((new, iter(carried.get(new, ()))))
     return groups[::-1]
+
+
+def openers(said: Sequence[Keys], members: Mapping[bytes, Set[PublicKey]]) -> dict[bytes, set[PublicKey]]:
+    """Who can open each key: by a box, through a circle's key, or through a key that carries it."""
+    found: dict[bytes, set[PublicKey]] = defaultdict(set)
+    carried: dict[bytes, set[bytes]] = defaultdict(set)
+    for keys in said:
+        found[keys.key].update(keys.people, *(members.get(one, ()) for one in keys.circles))
+        carried[keys.key].update(keys.carries)
+    for group in layers(carried):
+        able = set[PublicKey]().union(*(found[one] for one in group))
+        for older in {*group, *(below for one in group for below in carried.get(one, ()))}:
+            found[older] |= able
+    return found

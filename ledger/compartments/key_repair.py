@@ -5,7 +5,6 @@ it carries whatever else something was sealed under. A writer does so before sea
 read do it unasked, one after another: see `lacks`.
 """
 
-from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
 from hashlib import sha256
@@ -16,7 +15,7 @@ from keys.entropy import Entropy
 from keys.sealing import SECRET_BYTES, SealingPublic, Secret, carry, seal_secret, sealing_public
 from keys.signing import PublicKey
 from ledger.compartments.catalogue import Catalogue
-from ledger.compartments.key_graph import layers, reach
+from ledger.compartments.key_graph import layers, openers, reach
 from ledger.compartments.ring import Ring, seal_to
 from ledger.compartments.scope import Scope, circle, compartment, readers_of
 from ledger.compartments.usable_keys import good, is_known, known_by, recipients, sealings
@@ -57,7 +56,17 @@ def mend(held: Catalogue, ring: Ring, scope: Scope, entropy: Entropy, only: Set[
 
     only: where there is a good key, give boxes to these alone. Cost: 100 us for each reader at first.
     """
-    plan = _plan(held, ring, scope)
+    return _carry_out(held, ring, scope, _plan(held, ring, scope), entropy, only)
+
+
+def offer_key(held: Catalogue, ring: Ring, scope: Scope, entropy: Entropy) -> Mended:
+    """A new key for a compartment's readers, from somebody who is none. It is never good: no reader writes under it."""
+    return _carry_out(held, ring, scope, _Plan(None, *recipients(held, scope), ()), entropy, None)
+
+
+def _carry_out(
+    held: Catalogue, ring: Ring, scope: Scope, plan: "_Plan", entropy: Entropy, only: Set[bytes] | None
+) -> Mended:
     secrets = ring.secrets(held, scope.space)
     name, made = plan.name, None
     if name is None:
@@ -229,24 +238,10 @@ def _is_left_out(held: Catalogue, ring: Ring, scope: Scope) -> bool:
         return False
     members: dict[bytes, set[PublicKey]] = {}
     for one in scope.circles or ():
-        members |= _openers([said.keys for said in sealings(held, one) if said.counts], {})
-    openers = _openers([one.keys for one in ring.true(scope.space, sealings(held, scope)) if one.counts], members)
+        members |= openers([said.keys for said in sealings(held, one) if said.counts], {})
+    holders = openers([one.keys for one in ring.true(scope.space, sealings(held, scope)) if one.counts], members)
     can = {one for one in scope.people if sealing_public(one) is not None}
-    return any(not can <= openers.get(name, set()) for name in used)
-
-
-def _openers(said: Sequence[Keys], members: Mapping[bytes, Set[PublicKey]]) -> dict[bytes, set[PublicKey]]:
-    """Who can open each key: by a box, through a circle's key, or through a key that carries it."""
-    found: dict[bytes, set[PublicKey]] = defaultdict(set)
-    carried: dict[bytes, set[bytes]] = defaultdict(set)
-    for keys in said:
-        found[keys.key].update(keys.people, *(members.get(one, ()) for one in keys.circles))
-        carried[keys.key].update(keys.carries)
-    for group in layers(carried):
-        able = set[PublicKey]().union(*(found[one] for one in group))
-        for older in {*group, *(below for one in group for below in carried.get(one, ()))}:
-            found[older] |= able
-    return found
+    return any(not can <= holders.get(name, set()) for name in used)
 
 
 def _helpers(held: Catalogue, scope: Scope, asked: bytes) -> list[PublicKey]:

@@ -31,6 +31,7 @@ class People:
     last: Mapping[PublicKey, int]  # the seq of the last act that is held of each log
     forks: Mapping[PublicKey, int]  # the logs that are forked, and at which seq
     teams: Mapping[str, frozenset[PublicKey]] = field(default_factory=dict)  # as the caller's agency defines them
+    ever: Mapping[Grantee, frozenset[PublicKey]] = field(default_factory=dict)  # all keys that were certified for it
 
     def of(self, reader: Grantee) -> frozenset[PublicKey]:
         """The keys by which a circle or a person reads now."""
@@ -54,10 +55,17 @@ class People:
 
     def circles(self, key: PublicKey) -> list[Grantee]:
         """The circles that a key is in: its unit's, where it has one, and then its agency's."""
+        return [one for one in self.grantees(key) if not one.name and key in self.of(one)]
+
+    def grantees(self, key: PublicKey) -> list[Grantee]:
+        """The circles and the person that a key's certificate fits, even if the key has ended."""
         standing, agency = self.authority.of(key), self.agency(key)
-        if standing is None or agency is None:
-            return []
-        return [one for one in _readers(agency, standing) if not one.name and key in self.of(one)]
+        return [] if standing is None or agency is None else _readers(agency, standing)
+
+    def is_officer(self, key: PublicKey) -> bool:
+        """Whether a key is or was an officer's."""
+        standing = self.authority.of(key)
+        return standing is not None and standing.rank == "officer"
 
 
 def members(authority: Authority) -> People:
@@ -86,6 +94,7 @@ def people(authority: Authority, acts: Iterable[ActEntry], forks: Mapping[Public
         last[entry.key] = max(entry.seq, last.get(entry.key, 0))
     left: dict[Grantee, set[Known]] = defaultdict(set)
     stopped: dict[PublicKey, set[Known]] = defaultdict(set)
+    ever = defaultdict(set, {reader: set(keys) for reader, keys in readers.items()})
     for key in authority.council.roots:
         stopped[roots[key]].update(leaving.why(key))
     for signer, act in leaving.certified():
@@ -94,6 +103,7 @@ def people(authority: Authority, acts: Iterable[ActEntry], forks: Mapping[Public
             continue
         said = Standing(act.subject, act.rank, act.name, act.agency, act.unit, act.roles)
         for reader in _readers(agency, said):
+            ever[reader].add(act.subject)
             if act.subject not in readers.get(reader, ()):
                 left[reader].update(leaving.why(act.subject))
         now = authority.of(act.subject)
@@ -105,6 +115,7 @@ def people(authority: Authority, acts: Iterable[ActEntry], forks: Mapping[Public
         found, readers={reader: frozenset(keys) for reader, keys in readers.items()},
         left={reader: frozenset(places) for reader, places in left.items()},
         stopped={agency: frozenset(places) for agency, places in stopped.items()}, last=last,
+        ever={reader: frozenset(keys) for reader, keys in ever.items()},
     )  # fmt: skip
 
 

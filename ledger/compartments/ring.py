@@ -3,11 +3,14 @@
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 
+from keys.errors import FormatError
 from keys.sealing import SealingPair, SealingPublic, Secret, carry, seal_secret, sealing_public
 from keys.signing import PublicKey, SigningKey
-from ledger.compartments.catalogue import Catalogue, KeyOffer
+from ledger.compartments.catalogue import Catalogue, GrantEntry, KeyOffer
 from protocol.compartment import Space
 from protocol.entry import EntryId
+from protocol.grant import handed_keys
+from protocol.sealed_body import body_key, context_of, open_content
 from protocol.sealed_keys import EPOCH_BYTES, Keys, circle_pair, epoch_name, proof_of
 
 
@@ -21,6 +24,7 @@ class Ring:
         self._pairs: dict[SealingPublic, SealingPair] = {}  # of circles
         self._right: dict[EntryId, set[bytes]] = {}  # for whom an entry has right boxes
         self._tried: set[tuple[EntryId, bytes]] = set()  # boxes and carried keys: each costs its try once
+        self._handed: dict[EntryId, Mapping[EntryId, bytes]] = {}  # by grant
         self._held: Catalogue | None = None
         self._looked: set[Space] = set()
 
@@ -37,6 +41,18 @@ class Ring:
             self._looked.add(space)
             self._open(space, held.epochs.get(space, ()))
         return self._secrets[space]
+
+    def handed(self, held: Catalogue, entry: GrantEntry) -> Mapping[EntryId, bytes]:
+        """The keys of bodies in a grant; none where it is for others, or was sealed wrongly."""
+        space, epoch = entry.key
+        if entry.id not in self._handed and (secret := self.secrets(held, space).get(epoch)) is not None:
+            context, sealed = context_of(held.network_id, entry.author, space), entry.grant.keys
+            try:
+                keys = handed_keys(entry.grant, open_content(sealed, body_key(sealed, secret, context), context))
+            except FormatError:
+                keys = {}  # an audit with this key names it
+            self._handed[entry.id] = keys
+        return self._handed.get(entry.id, {})
 
     def add(self, space: Space, name: bytes, secret: Secret | None) -> None:
         """Keep a secret, if it is that of the name."""

@@ -6,11 +6,11 @@ see wins, until somebody adds again.
 """
 
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from keys.signing import PublicKey
-from ledger.compartments.catalogue import Catalogue
+from ledger.compartments.catalogue import Catalogue, ReadersChange
 from protocol.compartment import Addition, Definition, Grantee, Removal, Space, circle_space
 from protocol.entry import EntryId
 from protocol.sealed_keys import Known
@@ -55,16 +55,11 @@ def readers_of(held: Catalogue, definition: Definition) -> tuple[Sequence[Grante
         return definition.readers, frozenset()
     granted: dict[Grantee, list[frozenset[EntryId]]] = {reader: [frozenset()] for reader in definition.readers}
     removals: dict[Grantee, dict[EntryId, Known]] = defaultdict(dict)
-    for one in held.changes.get(definition.space(held.network_id), ()):
-        owners = _is_owners(held, definition, one.author)
-        if isinstance(one.change, Addition) and owners:
-            saw = frozenset(one.change.saw)
-            for reader in one.change.readers:
-                granted.setdefault(reader, []).append(saw)
-        elif isinstance(one.change, Removal):
-            for reader in one.change.readers:
-                if owners or _leaves(held, one.author, reader):
-                    removals[reader][one.id] = Known(one.author, one.seq)
+    for reader, one in effective_changes(held, definition):
+        if isinstance(one.change, Addition):
+            granted.setdefault(reader, []).append(frozenset(one.change.saw))
+        else:
+            removals[reader][one.id] = Known(one.author, one.seq)
     found = [
         reader for reader, additions in granted.items()
         if any(removals.get(reader, {}).keys() <= saw for saw in additions)
@@ -72,15 +67,35 @@ def readers_of(held: Catalogue, definition: Definition) -> tuple[Sequence[Grante
     return sorted(found), frozenset(place for reader in granted for place in removals.get(reader, {}).values())
 
 
+def effective_changes(held: Catalogue, definition: Definition) -> Iterator[tuple[Grantee, ReadersChange]]:
+    """Each reader that an entry adds or removes whose author may do so, with that entry."""
+    for one in held.changes.get(definition.space(held.network_id), ()) if definition.owner is not None else ():
+        owners = is_of_owner(held, definition, one.author)
+        for reader in one.change.readers:
+            if owners or (isinstance(one.change, Removal) and may_leave(held, one.author, reader)):
+                yield reader, one
+
+
+def grantees_ever(held: Catalogue, definition: Definition) -> set[Grantee]:
+    """Who reads a compartment, or once did."""
+    added = [reader for reader, one in effective_changes(held, definition) if isinstance(one.change, Addition)]
+    return {*definition.readers, *added}
+
+
+def has_lost_owner(held: Catalogue, definition: Definition) -> bool:
+    """Whether the council has removed the agency that owns a compartment."""
+    members = held.people.authority.council.members.values()
+    return definition.owner is not None and definition.owner not in {held.people.roots[one.key] for one in members}
+
+
 def why_not_write(held: Catalogue, definition: Definition, scope: Scope, key: PublicKey) -> str | None:
     """Why `key` cannot write in a compartment, in one word, or None: `removed-owner`, `no-reader`."""
-    members = held.people.authority.council.members.values()
-    if definition.owner is not None and definition.owner not in {held.people.roots[one.key] for one in members}:
+    if has_lost_owner(held, definition):
         return "removed-owner"
     return None if key in scope.people else "no-reader"
 
 
-def _is_owners(held: Catalogue, definition: Definition, author: PublicKey) -> bool:
+def is_of_owner(held: Catalogue, definition: Definition, author: PublicKey) -> bool:
     """Whether an entry's author is or was an officer, an admin or a root key of the owner.
 
     What somebody said whose key has ended since, and which counts, still holds.
@@ -89,7 +104,7 @@ def _is_owners(held: Catalogue, definition: Definition, author: PublicKey) -> bo
     return standing is not None and standing.rank != "node" and held.people.agency(author) == definition.owner
 
 
-def _leaves(held: Catalogue, author: PublicKey, reader: Grantee) -> bool:
+def may_leave(held: Catalogue, author: PublicKey, reader: Grantee) -> bool:
     """Whether somebody who is not of the owner may take a reader out: the person, or an admin of that agency."""
     standing = held.people.authority.of(author)
     if standing is None or held.people.agency(author) != reader.agency:

@@ -32,7 +32,8 @@ from node.client import Node
 from node.errors import not_understood
 from node.home import Home
 from node.requests.desk import Desk
-from node.requests.reader_names import spaces_for
+from node.requests.handing_on import Courier
+from node.requests.reader_names import handed_to, spaces_for
 from node.requests.sealed_index import Opened
 from protocol.acts import Cutoff
 from protocol.charter import Charter
@@ -60,7 +61,8 @@ class Sealed:
     def for_key(self, key: PublicKey) -> list[Arrived]:
         """The entries that a key may be able to open: it reads there now, or a box is for it or its circle."""
         mine = spaces_for(self.held, key, {item.entry.space for item in self.entries})
-        return [item for item in self.entries if item.entry.space in mine]
+        handed = handed_to(self.held, key)
+        return [item for item in self.entries if item.entry.space in mine or item.entry.id in handed]
 
     def stated(self, definition: Definition) -> Entry | None:
         """The first entry that counts and says what a compartment is."""
@@ -86,8 +88,15 @@ class Mine:
         """The opened entries. Nobody else is told who reads them."""
         authority = self.sealed.held.people.authority
         found = Opened(InMemory(self.sealed.charter_file, self.sealed.charter, authority))
+        found.viewers = frozenset([self.ring.public])
         found.take(open_all(self.sealed.held, self.ring, self.sealed.entries))
         return found
+
+    @cached_property
+    def courier(self) -> Courier:
+        """Hands them on."""
+        entries = {item.entry.id: item.entry for item in self.sealed.entries}
+        return Courier(self.sealed.held, self.ring, self.opened, entries.get)
 
     def reads(self, known: EntryId) -> bool:
         """Whether the key's owner is among those who read an entry's compartment now, whatever they can open."""

@@ -78,8 +78,7 @@ class Answering:
             continue
         match question:
             case {"op": "unread_for", "key": bytes() as key}:
-                arrivals: list[Value] = list(self._reader.unread_for(PublicKey(key)))
-                return {"arrivals": arrivals}
+                return self._reader.for_officer(PublicKey(key))
             case {"op": "files_gone", "texts": list() as texts}:
                 gone = self._reader.files_gone(ErasedText(*text) for text in texts if isinstance(text, list))
                 return {"files": None if gone is None else [*gone]}

@@ -213,7 +213,13 @@ def _sealed(report: Mapping[str, Any]) -> list[str]:
             if item[name]:
                 told += "; " + text.format(names=", ".join(item[name]))
         lines.append(told)
-    return lines
+    handed = _("{who} handed {id} on to {readers}, {date}")
+    return lines + [
+        handed.format(
+            who=one["by"], id=one["record"][:10], readers=", ".join(one["readers"]), date=when(one["time_ms"])
+        )
+        for one in report.get("sealed", {}).get("tells", ())
+    ]
 
 
 _CHECKED: Final = ("signatures", "entries", "logs", "checkpoints")

@@ -17,7 +17,7 @@ from protocol.body import parse_consultation
 from protocol.codec import Value
 from protocol.entry import Entry, EntryId
 from protocol.erasure import TEXTS, Erasure, parse_erasure
-from protocol.limits import SEQ_MAX
+from protocol.limits import CLOCK_QUIET_MS, SEQ_MAX
 from protocol.version import RELEASED
 
 _SHOWN: Final = 100
@@ -41,6 +41,7 @@ def erasure_view(ledger: Ledger, search: Index, entry: Entry, me: PublicKey | No
         "state": state, "words": [_word(ledger, theirs, *word) for word in words],
         "steps": len(search.steps_of(entry.id, 10_000)), "links": links,
         "read_by": list(_readers(ledger, search, entry)), "nodes": nodes,
+        "lost_nodes": [*_lost_nodes(ledger, search, _Said(theirs, _said(ledger, words)), entry)],
         "may": isinstance(key, bytes) and may_erase(ledger.authority, PublicKey(key), agencies),
         "sealed_steps": list(_named_with(ledger, entry, [known for _, _, known in words])),
     }  # fmt: skip
@@ -192,6 +193,15 @@ def _nodes(ledger: Ledger, search: Index, said: _Said, me: PublicKey | None, *, 
             told = "gone" if erased and (key == me or _has_attested(ledger, search, key, said)) else "unheard"
         wrote = log.time_ms if log is not None and log.size else None
         yield {"node": author_view(ledger.authority, key), "program": version.program, "state": told, "last_ms": wrote}
+
+
+def _lost_nodes(ledger: Ledger, search: Index, said: _Said, entry: Entry) -> Iterator[Value]:
+    """The revoked and removed nodes that may have the text. Nobody links to them, so no erasure reaches them."""
+    for key, standing in sorted(ledger.authority.standings.items()):
+        if standing.rank == "node" and standing.ended is not None and not _has_attested(ledger, search, key, said):
+            act = ledger.entry(standing.ended.act)
+            if act is None or act.time_ms + CLOCK_QUIET_MS > entry.time_ms:  # else all had shut it out by then
+                yield {"node": author_view(ledger.authority, key), "ended_ms": None if act is None else act.time_ms}
 
 
 def _has_attested(ledger: Ledger, search: Index, node: PublicKey, said: _Said) -> bool:

@@ -81,7 +81,7 @@ def joined_status(status: Mapping[str, Value], read: Mapping[str, Value]) -> dic
     types |= {name: types.get(name, 0) + count for name, count in more.items()}
     return {
         **status, "types": types, "records": sum(types.values()), "sealed_unread": read["unread"],
-        "lacking_keys": read["lacking"],
+        "lacking_keys": read["lacking"], **{name: read.get(name, []) for name in ("sole_readers", "crossed_lists")},
     }  # fmt: skip
 
 
@@ -143,6 +143,8 @@ def _both(plain: Value, read: _Map) -> tuple[_Row, _Row]:
     """The plain answer with the counts of sealed entries, and the answer about opened ones."""
     answer, opened = _map(plain), _map(read.get("answer"))
     answer["sealed_unread"] = read.get("unread", 0)
+    if read.get("awaited"):
+        answer["keys_awaited"] = read["awaited"]
     if "searched" in answer:
         answer["searched_sealed"] = opened.get("searched", 0)
     return answer | _added(answer, opened, "total"), opened

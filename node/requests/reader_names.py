@@ -1,15 +1,20 @@
 """Who can read what is sealed, in words for people; and what may be for one key."""
 
+from collections import Counter
 from collections.abc import Iterable
 from typing import NamedTuple
 
 from keys.signing import PublicKey
+from ledger.compartments.audiences import Audiences
 from ledger.compartments.catalogue import Catalogue
+from ledger.compartments.holders import Envelope, Holders
+from ledger.compartments.lists import members_of
 from ledger.compartments.people import People
-from ledger.compartments.scope import circle, compartment, readers_of
+from ledger.compartments.scope import compartment
 from ledger.records.view import author_view
 from protocol.codec import Value
-from protocol.compartment import Grantee, Space
+from protocol.compartment import Definition, Grantee, Space, list_name
+from protocol.entry import EntryId
 
 
 class DefiningEntry(NamedTuple):
@@ -24,26 +29,58 @@ def readers_view(held: Catalogue, space: bytes | None, stated: DefiningEntry | N
     definition = held.definitions.get(Space(space or b""))
     if definition is None:
         return None
-    readers: list[Value] = []
-    for reader in readers_of(held, definition)[0]:
-        names: list[Value] = list(names_of(held, reader))
-        readers.append({"reader": reader_text(held.people, reader), "people": names})
     return {
-        "readers": readers, "since_ms": None if stated is None else stated.time_ms,
+        "readers": [*grantee_rows(held, definition)], "since_ms": None if stated is None else stated.time_ms,
         "author": None if stated is None else author_view(held.people.authority, stated.author),
     }  # fmt: skip
 
 
+def grantee_rows(held: Catalogue, definition: Definition) -> list[dict[str, Value]]:
+    """The readers of a compartment now, with the people behind each."""
+    on_list: dict[str, Value] = {"list": list_text(held.people, definition)} if list_name(definition) else {}
+    return [
+        {"reader": reader_text(held.people, reader), "people": [*names_of(held, reader)], **on_list}
+        for reader in members_of(held, definition)
+    ]
+
+
+def access_view(holders: Holders, entry: Envelope, audiences: Audiences, stated: DefiningEntry | None) -> Value:
+    """`readers_view` of one entry, with those who were told its record; "former": who reads no more and keeps it."""
+    held, authority = holders.held, holders.held.people.authority
+    view = readers_view(held, entry.space, stated)
+    if not isinstance(view, dict):
+        return view
+    rows: list[Value] = [*grantee_rows(held, held.definitions[entry.space])]
+    for tell in sorted(audiences.tells.values(), key=lambda one: one.time_ms):
+        by: dict[str, Value] = {"told_by": author_view(authority, tell.author), "told_ms": tell.time_ms}
+        rows += [row | by for row in grantee_rows(held, held.definitions[tell.space])]
+    former: list[Value] = [
+        author_view(authority, key) | {"ended": not authority.may_write(key) or key in held.people.forks}
+        for key in sorted(holders.of_entry(entry) - audiences.people)
+    ]
+    return view | {"readers": rows, "former": former}
+
+
 def names_of(held: Catalogue, reader: Grantee) -> list[str]:
-    """The names of the officers, admins and nodes that read as a circle or a person now."""
-    keys = held.people.of(reader) if reader.name else circle(held, reader).people
-    return sorted({standing.name for key in keys if (standing := held.people.authority.of(key)) is not None})
+    """The officers, admins and nodes that read as a circle or a person now; keys of one name with unit and digits."""
+    standings = [held.people.authority.standings[key] for key in held.people.of(reader)]
+    counts = Counter(one.name for one in standings)
+    return sorted(
+        one.name if counts[one.name] == 1 else f"{one.name} [{one.unit or one.agency} {one.key.hex()[:6]}]"
+        for one in standings
+    )
+
+
+def list_text(who: People, definition: Definition) -> str:
+    """A list as people write it so that it can mean nothing else: mia:shamol."""
+    return f"{reader_text(who, Grantee(definition.readers[0].agency))}:{list_name(definition)}"
 
 
 def reader_text(who: People, reader: Grantee) -> str:
     """A reader as people write them: scc, mia/imt-4, mia Karimov."""
-    codes = {who.member(code): code for code in who.authority.council.members}
-    agency = codes.get(reader.agency, reader.agency.hex()[:12])
+    root = who.authority.council.roots.get(reader.agency)
+    is_clear = root is not None and who.member(root.name) in (None, reader.agency)  # no later agency has its code
+    agency = root.name if root is not None and is_clear else reader.agency.hex()[:12]
     return f"{agency} {reader.name}" if reader.name else f"{agency}/{reader.unit}" if reader.unit else agency
 
 
@@ -61,3 +98,10 @@ def spaces_for(held: Catalogue, key: PublicKey, spaces: Iterable[bytes | None]) 
         ):
             found.add(space)
     return found
+
+
+def handed_to(held: Catalogue, key: PublicKey) -> set[EntryId]:
+    """The entries that a key may be able to open by a grant."""
+    grants = [one for entries in held.grants.values() for one in entries]
+    spaces = spaces_for(held, key, {one.space for one in grants}) if grants else ()
+    return {entry for one in grants if one.space in spaces for entry in one.grant.entries}

@@ -27,6 +27,7 @@ from node.requests.desk import Desk
 from node.requests.news import News
 from node.requests.one_event import Events, indexed
 from node.requests.one_record import marked_views
+from node.requests.open_records import OpenRecords
 from node.requests.workflows import receipts_due
 from protocol.codec import Value
 from protocol.entry import EntryId
@@ -87,22 +88,42 @@ class Opened:
     """Answers about opened entries. me: the key whose unit's rows are marked; plain: see `_Index`.
 
     in_plain: what is known of the same events in plain, where somebody can say it.
+    viewers: the keys of those who are answered. A withdrawn record is shown only if all are of its agency.
     """
 
     def __init__(self, ledger: InMemory, me: PublicKey | None = None, plain: Index | None = None) -> None:
-        self.ledger = ledger
-        self._index = _Index(ledger, plain)
-        self.desk = Desk(ledger, self._index, me)
-        self.desk.searched.elsewhere = self._counted_in_plain
+        self.records = OpenRecords()
+        self.viewers = frozenset([] if me is None else [me])
+        self.hidden = frozenset[EntryId]()
         self.in_plain: Events | None = indexed(plain) if plain is not None else None
         self._me = me
+        self._plain = plain
+        self.records.add(ledger.found())
+        self._begin(ledger)
+
+    def _begin(self, ledger: InMemory) -> None:
+        self.ledger = ledger
+        self._index = _Index(ledger, self._plain)
+        self.desk = Desk(ledger, self._index, self._me)
+        self.desk.searched.elsewhere = self._counted_in_plain
         self._receipted = -1  # up to where records were looked at that may need a receipt
 
     def take(self, found: Iterable[Arrived]) -> None:
         """Take in opened entries, and make them searchable. Cost: as much as in the index of a node."""
-        self.ledger.add(found)
+        items, before = list(found), self.ledger
+        self.records.add(items)
+        hidden = self.records.hidden_from(before.authority, self.viewers)
+        if any(map(before.opened, hidden ^ self.hidden)):  # no word of a withdrawn text may stay in the index
+            self._begin(InMemory(before.charter_file, before.charter, before.authority, beside=before.beside))
+            items = list(self.records.items.values())
+        self.hidden = hidden
+        self.ledger.add(self.records.shown(items, hidden))
         while self._index.catch_up(self.ledger):
             continue
+
+    def mark(self, record: EntryId) -> str:
+        """What an open record's handling names now."""
+        return record_marks(self.ledger, self._index, [record])[record]
 
     def files(self) -> set[bytes]:
         """The lists of all files that opened steps attach."""
@@ -171,8 +192,13 @@ class Opened:
                 return self._about(EntryId(bytes.fromhex(record)))
             case {"op": "show" | "history", "prefix": str() as known} if not self.ledger.opened(bytes.fromhex(known)):
                 return None
+            case {"op": "show", "prefix": str() as known} if self._is_withdrawn(EntryId(bytes.fromhex(known))):
+                return cast("dict[str, Value]", self.desk.look_up(question)) | {"withdrawn": True}
             case _:
                 return self.desk.look_up(question)
+
+    def _is_withdrawn(self, record: EntryId) -> bool:
+        return self.records.is_withdrawn(self.ledger.authority, record)
 
     def _about(self, record: EntryId) -> Value:
         """Steps, and the tags, links and files that they leave standing; and sealed records that link to it."""

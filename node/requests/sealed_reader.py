@@ -19,11 +19,13 @@ from keys.entropy import Entropy
 from keys.errors import DamagedError, FormatError, LocalError
 from keys.signing import PublicKey, SigningKey
 from ledger.compartments.catalogue import Catalogue, hold
-from ledger.compartments.encryption import NoWriterError, Unread, prepare, read_sealed
-from ledger.compartments.key_repair import Draft, Lack, help_out, lacks, wanting
+from ledger.compartments.encryption import NoWriterError, Unread, prepare, prepare_any, read_sealed
+from ledger.compartments.holders import Envelope, Holders
+from ledger.compartments.key_repair import WAIT_MS, Draft, Lack, help_out, lacks, wanting
 from ledger.compartments.people import People, people
 from ledger.compartments.plain_entries import open_all
 from ledger.compartments.ring import Ring
+from ledger.compartments.shared_node import other_users, unshown_spaces
 from ledger.entries.eraser import ErasedText, file_of
 from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Arrived, Ledger
@@ -31,7 +33,9 @@ from ledger.entries.rows import Kept
 from ledger.records.view import author_view
 from ledger.search import Index
 from ledger.search.index_rows import SEALING
-from node.requests.reader_names import DefiningEntry, readers_view, spaces_for
+from node.requests.handing_on import Courier, Debt
+from node.requests.key_reports import awaited_view, crossings_view, lacking_view, list_news_view, sole_readers_view
+from node.requests.reader_names import DefiningEntry, access_view, handed_to, spaces_for
 from node.requests.sealed_index import Opened
 from node.requests.sealed_rows import first_forks, stretches
 from protocol.codec import Value
@@ -43,6 +47,7 @@ from protocol.sealed_keys import Known
 
 _PAGE: Final = 1000  # entries looked at in one go
 _OPENED_AT_ONCE: Final = 500  # 50 ms
+_WRITER_MS: Final = 10_000  # for the writer of a step to hand it on, before the first node does
 _EPOCH: Final = slice(1, 17)  # of a sealed body: the name of its key
 
 
@@ -62,13 +67,17 @@ class SealedReader:
         self._lacks: Sequence[Lack] = ()
         self._asked: dict[tuple[Space, bytes], int] = {}  # since when somebody lacks a key, ms
         self._unknown: set[Known] = set()  # places that makers of keys name and that are not held yet
+        self._debts: Sequence[Debt] = ()
+        self._unshown = frozenset[Space]()  # at a joint team's node: the compartments that are not for the whole team
+        self._shown = frozenset[Space]()
+        self._known_holders: Holders | None = None
         self._begin()
 
     def _begin(self) -> None:
         self._cursor = 0  # the arrival up to which entries were looked at
         self._sealed = 0  # entries
         self._stated: dict[Space, DefiningEntry] = {}
-        self._closed: dict[tuple[Space, bytes], list[int]] = defaultdict(list)  # arrivals, by compartment and key
+        self._closed: dict[tuple[Space, bytes], dict[EntryId, int]] = defaultdict(dict)  # arrivals, by key
         self._withheld: list[int] = []  # arrivals of those whose bodies are not here
         self._due: list[int] = []  # arrivals of those that can be opened and are not yet
 
@@ -83,20 +92,35 @@ class SealedReader:
             self._held = self._take(held, rows)
             return True
         if self._tried is not held:
+            self._unshown = unshown_spaces(held, self._me)
+            shown, self._shown = self._shown, frozenset(held.epochs.keys() - self._unshown)
+            if not shown.isdisjoint(self._unshown):  # somebody has joined the team who may not see what is open
+                self._held = self._opened = None
+                self._who_reads(ledger)
+                return True
             self._tried, self._unknown = held, held.unknown_places()
-            for (space, epoch), arrivals in list(self._closed.items()):
-                if epoch in self._ring.secrets(held, space):
-                    self._due += arrivals
-                    del self._closed[space, epoch]
-            self._due.sort()
+            self._find_due(ledger, held)
         arrived = [place for place in self._unknown if place.seq < ledger.heads.get(place.log).size]
         if arrived and self._search.cursor() >= ledger.arrival() and not self._search.sealed(self._cursor, 1):
             self._held = held.with_places(arrived)  # only now: a removal before such a place may not have been indexed
             return True
         if batch := self._due[:_OPENED_AT_ONCE]:
-            opened.take(open_all(held, self._ring, _entries(ledger, batch)))
+            opened.take(open_all(held, self._ring, _entries(ledger, batch), self._unshown))
+            self._looked = None
             del self._due[: len(batch)]  # only now: what fails is tried again
         return bool(self._due)
+
+    def _find_due(self, ledger: Ledger, held: Catalogue) -> None:
+        """Move on the closed entries whose keys are here by now."""
+        for (space, epoch), arrivals in list(self._closed.items()):
+            if space not in self._unshown and epoch in self._ring.secrets(held, space):
+                self._due += self._closed.pop((space, epoch)).values()
+                continue
+            for known in arrivals.keys() & held.handed.keys():
+                if any(one.space not in self._unshown and self._ring.handed(held, one) for one in held.handed[known]):
+                    opens = open_all(held, self._ring, _entries(ledger, [arrivals[known]]), self._unshown)
+                    self._due += [arrivals.pop(known)] if opens else []
+        self._due.sort()
 
     def _next(self, ledger: Ledger) -> list[Kept]:
         """The next rows that were not looked at, and then those whose bodies have come since."""
@@ -117,8 +141,8 @@ class SealedReader:
             self._sealed += row.kind == "sealed"
             if row.body is None:
                 self._withheld.append(row.arrival)
-            elif row.kind == "sealed" and (self._opened is None or self._opened.ledger.opened(row.id) is None):
-                self._closed[Space(row.space or b""), row.body[_EPOCH]].append(row.arrival)
+            elif row.kind == "sealed" and (self._opened is None or row.id not in self._opened.records.items):
+                self._closed[Space(row.space or b""), row.body[_EPOCH]][row.id] = row.arrival
             elif row.kind == "readers" and row.space is None and not row.disputed:
                 with suppress(FormatError):  # shown as malformed in its log
                     said = parse_readers(row.body)
@@ -146,19 +170,20 @@ class SealedReader:
         while rows := self._next(ledger):
             held = self._take(held, rows)
             disputed |= {row.id: row.disputed for row in rows if row.kind == "sealed"}
-        self._held, self._opened = held, self._counted_anew(ledger, disputed)
+        self._held, self._opened = held, self._counted_anew(ledger, disputed, other_users(who, self._me) | {self._me})
         self._basis = ledger.authority, ledger.cuts
         return held, self._opened
 
-    def _counted_anew(self, ledger: Ledger, disputed: Mapping[EntryId, bool]) -> Opened:
+    def _counted_anew(self, ledger: Ledger, disputed: Mapping[EntryId, bool], viewers: frozenset[PublicKey]) -> Opened:
         """What was opened before, as it counts now."""
-        found = self._opened.ledger.found() if self._opened is not None else ()
+        found = self._opened.records.items.values() if self._opened is not None else ()
         if self._opened is not None and all(disputed.get(item.entry.id) == item.disputed for item in found):
-            self._opened.ledger.authority = ledger.authority
+            self._opened.ledger.authority, self._opened.viewers = ledger.authority, viewers
             self._opened.take(())  # where somebody serves elsewhere now
             return self._opened
         memory = InMemory(ledger.charter_file, ledger.charter, ledger.authority, beside=ledger)
         opened = Opened(memory, self._me, self._search)
+        opened.viewers = viewers
         still = [replace(one, disputed=disputed[one.entry.id]) for one in found if one.entry.id in disputed]
         opened.take(sorted(still, key=lambda item: item.arrival))
         return opened
@@ -168,7 +193,7 @@ class SealedReader:
     @property
     def unread(self) -> int:
         """How many sealed entries are here that this key does not open."""
-        return self._sealed - (len(self._opened.ledger.found()) if self._opened is not None else 0)
+        return self._sealed - (len(self._opened.records.items) if self._opened is not None else 0)
 
     def answer(self, question: Mapping[str, Value] | None) -> dict[str, Value]:
         """What `joined` takes: the answer to a question, None where there is none, and how many are not read here.
@@ -181,17 +206,59 @@ class SealedReader:
         if question is None:
             return found
         if question.get("op") == "show" and self._held is not None:
-            entry = self._opened.ledger.sealed(bytes.fromhex(str(question["prefix"])))
-            space = Space(entry.space or b"") if entry is not None else Space(b"")
-            found["readers"] = readers_view(self._held, space, self._stated.get(space))
+            found["readers"] = self._access(EntryId(bytes.fromhex(str(question["prefix"]))))
+        if question.get("op") == "find" and self._held is not None:
+            found["awaited"] = awaited_view(self._holders, self._closed_for(self._me), self._me)
         return found | {"answer": self._opened.answer(question)}
+
+    def _access(self, known: EntryId) -> Value:
+        """Who reads a sealed entry, and who keeps it."""
+        courier = self._courier
+        entry = courier.sealed(known)
+        if entry is None:
+            return None
+        space = Space(entry.space or b"")
+        named = [one.grant.record for one in courier.held.handed.get(known, ())]  # where a step is not open here
+        options = [one for one in map(courier.audiences, {courier.opened.records.record_of(known), *named}) if one]
+        audiences = max(options, key=lambda one: (len(one.tells), one.record), default=None)
+        if audiences is None or audiences.home.space(courier.held.network_id) != space:
+            audiences = courier.audiences(known)
+        envelope = Envelope(known, space, (entry.body or b"")[_EPOCH])
+        return access_view(self._holders, envelope, audiences, self._stated.get(space)) if audiences else None
+
+    @property
+    def _courier(self) -> Courier:
+        assert self._held is not None, "it follows before it answers"
+        assert self._opened is not None
+        return Courier(self._held, self._ring, self._opened, self._opened.ledger.sealed)
+
+    @property
+    def _holders(self) -> Holders:
+        if self._known_holders is None or self._known_holders.held is not self._held:
+            self._known_holders = Holders(self._courier.held)
+        return self._known_holders
+
+    def _closed_for(self, key: PublicKey) -> dict[Envelope, int]:
+        """The entries that are not open here and that a key may open, with their arrivals."""
+        if self._held is None or not self._closed:
+            return {}
+        mine, handed = spaces_for(self._held, key, {space for space, _ in self._closed}), handed_to(self._held, key)
+        return {
+            Envelope(known, space, epoch): arrivals[known] for (space, epoch), arrivals in self._closed.items()
+            for known in (arrivals if space in mine else arrivals.keys() & handed)
+        }  # fmt: skip
 
     def unread_for(self, key: PublicKey) -> list[int]:
         """The arrivals of entries that are not open here, and that another key may open."""
-        if self._held is None:
-            return []
-        mine = spaces_for(self._held, key, {space for space, _ in self._closed})
-        return sorted(arrival for (space, _), found in self._closed.items() if space in mine for arrival in found)
+        return sorted(self._closed_for(key).values())
+
+    def for_officer(self, key: PublicKey) -> dict[str, Value]:
+        """The answer to the request `unread_for`: those arrivals, whose keys have not come, and how lists changed."""
+        closed, held = self._closed_for(key), self._courier.held
+        return {
+            "arrivals": [*sorted(closed.values())], "awaited": awaited_view(self._holders, closed, key),
+            "lists": list_news_view(held, key), "crossed_lists": crossings_view(held, held.people.agency(key)),
+        }  # fmt: skip
 
     def receipts_due(self) -> list[EntryId]:
         """The records for this node's unit that were opened since this was asked last, and have no receipt by it."""
@@ -222,10 +289,13 @@ class SealedReader:
         held = self._held
         if held is None:
             raise LocalError("nobody has said here who reads compartment {space}", space=space.hex()[:12])
+        told = (self._courier.audiences(record) for record in held.grants)
+        home = held.definitions.get(space)
+        write = prepare_any if any(one and one.home == home and self._me in one.people for one in told) else prepare
         own = [definition_of([one]) for one in held.people.circles(self._me)[:1]]
-        for definition in (*filter(None, [held.definitions.get(space)]), *own):
+        for definition in (*filter(None, [home]), *own):
             with suppress(NoWriterError):
-                pen = prepare(held, self._ring, definition, entropy)
+                pen = write(held, self._ring, definition, entropy)
                 return [*pen.drafts, pen.seal(contents(kind, refs, body))]
         raise LocalError("nobody has said here who reads compartment {space}", space=space.hex()[:12])
 
@@ -240,28 +310,38 @@ class SealedReader:
             return [], None
         if self._looked is not self._held:
             self._looked, self._lacks = self._held, lacks(self._held, self._ring)
-        found = {(lack.scope.space, lack.asked): lack for lack in self._lacks}
-        self._asked = {what: self._asked.get(what, now_ms) for what in found}
-        left = {what: self._asked[what] + lack.wait_ms - now_ms for what, lack in found.items()}
-        due = [lack for what, lack in found.items() if left[what] <= 0]
-        later = [wait_ms for wait_ms in left.values() if wait_ms > 0]
-        return help_out(self._held, self._ring, due, entropy), min(later, default=None)
+            self._debts = [] if self._due else list(self._courier.debts())
+        lacking = {(lack.scope.space, lack.asked): lack for lack in self._lacks}
+        debts = {(debt.tell.space, bytes(debt.tell.id)): debt for debt in self._debts}
+        waits = {what: lack.wait_ms for what, lack in lacking.items()}
+        waits |= {what: _WRITER_MS + WAIT_MS * debt.turn(self._me) for what, debt in debts.items()}
+        self._asked = {what: self._asked.get(what, now_ms) for what in waits}
+        left = {what: self._asked[what] + wait_ms - now_ms for what, wait_ms in waits.items()}
+        drafts = help_out(self._held, self._ring, [lacking[what] for what in lacking if left[what] <= 0], entropy)
+        drafts = drafts or self._courier.pay([debts[what] for what in debts if left[what] <= 0], entropy)
+        return drafts, min((wait_ms for wait_ms in left.values() if wait_ms > 0), default=None)
 
     def status(self) -> dict[str, Value]:
         """What a node's status says of it: "types": how many records of each are read; and who lacks keys."""
         counts: dict[str, Value] = dict(self._opened.counts()) if self._opened is not None else {}
-        return self.answer(None) | {"types": counts, "lacking": self.lacking()}
+        holders = self._holders
+        agency = holders.held.people.agency(self._me)
+        closed = (Envelope(known, *key) for key, arrivals in self._closed.items() for known in arrivals)
+        return self.answer(None) | {
+            "types": counts, "lacking": self.lacking(), "sole_readers": sole_readers_view(holders, closed, agency),
+            "crossed_lists": crossings_view(holders.held, agency),
+        }  # fmt: skip
 
     def lacking(self) -> list[Value]:
         """Who cannot read yet what is for them, and which nodes could give them the keys."""
         if self._held is None:
             return []
         authority = self._held.people.authority
-        rows: list[Value] = []
+        rows = {row["key"]: row for row in lacking_view(self._holders, self._held.people.agency(self._me))}
         for key, helpers in wanting(self._held, self._ring):
             nodes: list[Value] = [author_view(authority, node)["name"] for node in helpers]
-            rows.append(author_view(authority, key) | {"helpers": nodes})
-        return rows
+            rows[key.hex()] = rows.get(key.hex(), author_view(authority, key)) | {"helpers": nodes}
+        return [*rows.values()]
 
 
 def _are_same(who: People, before: People) -> bool:

@@ -13,12 +13,23 @@ from keys.sealing import (
 )
 from protocol.body import encode_record
 from protocol.codec import decode, encode
-from protocol.compartment import Addition, Definition, Grantee, Removal, circle_space, definition, encode_readers
+from protocol.compartment import (
+    Addition,
+    Definition,
+    Grantee,
+    Removal,
+    circle_space,
+    definition,
+    encode_readers,
+    list_definition,
+)
 from protocol.entry import EntryId
+from protocol.grant import GRANT, Grant, encode_grant
 from protocol.sealed_body import COMMITMENT, Content, body_key, contents, context_of, padded_size, seal_content
 from protocol.sealed_keys import FORKED, Keys, Known, circle_pair, encode_keys, epoch_name, proof_of
 from protocol.team import encode_team, team
 from protocol.vectors.ledger_vectors import signer
+from protocol.vectors.tell_vectors import ABOUT, tells, withdrawals
 from protocol.vectors.vector_cast import FIELDS, NETWORK, ROOTS, Case, bad, filler, plain
 
 MIA, SCC = ROOTS["mia"].public, ROOTS["scc"].public
@@ -39,11 +50,13 @@ def compartments() -> tuple[str, list[Case], list[Case]]:
         " `carried` hide it; `proof` shows that an author has it. `readers`, `keys`, `sealed` and `team` are bodies of"
         " entries of these kinds. A sealed one is in the log `author`, and `key` opens it alone. Refused: no body of"
         " that kind, or a sealed one that does not open with that secret, in that log, compartment and network."
+        " `list` is the compartment of the list `title` of `agency`. A `grant` opens with `secret` and gives the"
+        " keys in `body`."
     )
     return (
-        about,
-        [*_names(), *_bodies(), *_sealed()],
-        [*_wrong_readers(), *_wrong_keys(), *_wrong_sealed(), *_wrong_teams()],
+        about + ABOUT,
+        [*_names(), *_bodies(), *_sealed(), *_lists(), *_grants(), *tells(), *withdrawals()],
+        [*_wrong_readers(), *_wrong_keys(), *_wrong_sealed(), *_wrong_teams(), *_wrong_grants()],
     )
 
 
@@ -153,6 +166,29 @@ def _sealed_case(name: str, body: bytes, content: Content) -> Case:
     }  # fmt: skip
 
 
+def _lists() -> list[Case]:
+    return [
+        {"name": f"the list {title}", "is": "list", "agency": MIA.hex(), "title": title, "network_id": NETWORK.hex(),
+         "space": list_definition(MIA, title).space(NETWORK).hex()}
+        for title in ("shamol", "шамол")
+    ]  # fmt: skip
+
+
+_HANDED = filler("key of a record") + filler("key of a step")
+_HANDED_IN: Case = {
+    "is": "grant", "author": GIVER.hex(), "space": SPACE.hex(), "network_id": NETWORK.hex(), "secret": EPOCH.hex(),
+}  # fmt: skip
+
+
+def _grants() -> list[Case]:
+    keys = _seal(contents(GRANT, (), _HANDED), 7)
+    return [
+        {"name": name, "hex": encode_grant(Grant(IDS[0], IDS[:2], keys, tell)).hex(), "body": _HANDED.hex()}
+        | _HANDED_IN
+        for name, tell in (("a tell", None), ("a grant that continues a tell", IDS[2]))
+    ]
+
+
 # -- refused --------------------------------------------------------------------------------------
 
 
@@ -194,6 +230,25 @@ def _wrong_teams() -> list[Case]:
         "a team with a title": (said | {"title": "Mobile Team 4"}, "exactly these fields"),
     }
     return [bad(name, encode(value), why) | {"is": "team"} for name, (value, why) in values.items()]
+
+
+def _wrong_grants() -> list[Case]:
+    def keys(kind: str, refs: tuple[EntryId, ...], body: bytes) -> dict[str, object]:
+        return {"keys": _seal(contents(kind, refs, body), 7)}
+
+    right = {"entries": IDS[:2], "record": IDS[0], "tell": None, **keys(GRANT, (), _HANDED)}
+    changes: dict[str, tuple[dict[str, object], str]] = {
+        "a grant of nothing": ({"entries": [], **keys(GRANT, (), b"")}, "1 to 1,024"),
+        "handed entries out of order": ({"entries": [IDS[1], IDS[0]]}, "ascending"),
+        "a handed record of 31 bytes": ({"record": IDS[0][:31]}, "32 bytes"),
+        "tell: true": ({"tell": True}, "nil or an id"),
+        "a grant with a reason": ({"reason": "x"}, "exactly these fields"),
+        "handed keys in plain": ({"keys": _HANDED}, "a sealed body"),
+        "one handed key too few": (keys(GRANT, (), _HANDED[:32]), "one for each entry"),
+        "handed keys as a step": (keys("step", (), _HANDED), "kind grant"),
+        "handed keys with refs": (keys(GRANT, IDS, _HANDED), "no refs"),
+    }
+    return [bad(name, encode(right | change), why) | _HANDED_IN for name, (change, why) in changes.items()]
 
 
 def _wrong_keys() -> list[Case]:

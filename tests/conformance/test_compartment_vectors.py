@@ -9,8 +9,17 @@ import pytest
 from keys.errors import FormatError
 from keys.sealing import SealingPair, SealingPublic, Secret, carry, seal_secret, sealing_public
 from keys.signing import PublicKey, SigningKey
-from protocol.compartment import Definition, Space, circle_space, encode_readers, parse_readers
+from protocol.compartment import (
+    Definition,
+    Space,
+    circle_space,
+    encode_readers,
+    list_definition,
+    list_name,
+    parse_readers,
+)
 from protocol.entry import NetworkId
+from protocol.grant import encode_grant, handed_keys, parse_grant
 from protocol.sealed_body import Content, body_key, context_of, epoch_of, open_content
 from protocol.sealed_keys import circle_pair, encode_keys, epoch_name, parse_keys, proof_of
 from protocol.team import encode_team, parse_team
@@ -131,3 +140,31 @@ def test_sealed_body_says_what_it_says_and_no_bit_can_be_changed(case: Case) -> 
     for place in range(len(body)):
         with pytest.raises(FormatError):
             read(case, body[:place] + bytes([body[place] ^ 1 << place % 8]) + body[place + 1 :])
+
+
+@pytest.mark.parametrize("case", cases("valid", "list"))
+def test_a_list_follows_from_its_agency_and_name(case: Case) -> None:
+    named = list_definition(PublicKey(raw(case, "agency")), case["title"])
+    assert (named.space(NetworkId(raw(case, "network_id"))).hex(), list_name(named)) == (case["space"], case["title"])
+
+
+def handed(case: Case, body: bytes) -> bytes:
+    grant = parse_grant(body)
+    assert encode_grant(grant) == body
+    content = read(case, grant.keys)
+    assert isinstance(content, Content)
+    return b"".join(handed_keys(grant, content).values())
+
+
+@pytest.mark.parametrize("case", cases("valid", "grant"))
+def test_a_grant_gives_its_keys_and_a_cut_one_none(case: Case) -> None:
+    assert handed(case, raw(case)) == raw(case, "body")
+    for size in range(len(raw(case))):
+        with pytest.raises(FormatError):
+            handed(case, raw(case)[:size])
+
+
+@pytest.mark.parametrize("case", cases("refused", "grant"))
+def test_a_wrong_grant_is_refused(case: Case) -> None:
+    with pytest.raises(FormatError):
+        handed(case, raw(case))

@@ -40,7 +40,7 @@ def seeds() -> dict[str, list[bytes]]:
     found: dict[str, list[bytes]] = {name: _hexes(name) for name in _SAME_NAME}
     for case in _cases("bundle"):
         found.setdefault(case.get("kind", "bundle"), []).append(bytes.fromhex(case["hex"]))
-    shown = [case for case in _cases("compartment") if case["is"] in ("readers", "keys")]
+    shown = [case for case in _cases("compartment") if case["is"] in ("readers", "keys", "grant")]
     found["compartment"] = [bytes.fromhex(case["hex"]) for case in shown]
     for text in (encode(["record", [], b"\x80"]), encode(["step", [ID], bytes(300)]), encode(["act", [], b""])):
         found["compartment"] += [(text + b"\x80").ljust(size, b"\x00") for size in (256, 352, 368)]

@@ -45,6 +45,7 @@ from protocol.compartment import encode_readers, parse_readers
 from protocol.container import unpack_file
 from protocol.entry import EntryId, NetworkId, Place, entry_id, open_row, read_row, verify_entry
 from protocol.frame import decode_frame, encode_frame
+from protocol.grant import encode_grant, parse_grant
 from protocol.invitation import decode_invitation, encode_invitation
 from protocol.limits import (
     BODY_BYTES_MAX,
@@ -183,6 +184,8 @@ def check_compartment(raw: bytes) -> None:
         content = open_content(_sealed(raw), KEY, ID)
         text = encode([content.kind, content.refs, content.body]) + b"\x80"
         assert text.ljust(padded_size(len(text)), b"\x00") == raw
+    elif b"entries" in raw:
+        assert encode_grant(parse_grant(raw)) == raw
     elif b"people" in raw:
         assert encode_keys(parse_keys(raw)) == raw
     else:

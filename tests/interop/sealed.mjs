@@ -162,6 +162,11 @@ function padded(size) {
   return Math.ceil(size / unit) * unit;
 }
 
+function isSealedBody(body) {
+  const size = body.length - 73 - 16;
+  return body[0] === 1 && size >= PADDED_MIN && size <= PADDED_MAX && padded(size) === size;
+}
+
 const contextOf = (network, author, space) => joined("hamkor/body/1\0", network, author, space);
 
 /** The key of one body, from the secret of the epoch that it names. */
@@ -174,7 +179,7 @@ export function bodyKey(body, secret, network, author, space) {
 export function openBody(body, key, network, author, space) {
   const [nonce, commitment, hidden] = [body.subarray(17, 41), body.subarray(41, 73), body.subarray(73)];
   const size = hidden.length - 16;
-  check(body[0] === 1 && size >= PADDED_MIN && size <= PADDED_MAX && padded(size) === size, "no sealed body");
+  check(isSealedBody(body), "no sealed body");
   check(same(commitment, derived(key, ["hamkor/commitment/1"])), "a commitment to another key");
   let text;
   try {
@@ -203,3 +208,23 @@ export function inPlain(entry, seal, network) {
   check(shown.kind === "record" || shown.kind === "step", "a record or a step");
   return { ...entry, ...shown, space: null };
 }
+
+// -- grants and lists (13.8, 13.9) -----------------------------------------------------------------
+
+export function readGrant(bytes) {
+  const body = decode(bytes, { max: BODY_MAX });
+  check(hasFields(body, "entries", "keys", "record", "tell") && areIds(body.entries, 1024) && body.entries.length > 0 &&
+    isBytes(body.record, 32) && (body.tell === null || isBytes(body.tell, 32)) && isBytes(body.keys) &&
+    isSealedBody(body.keys), "no body of a grant");
+  return body;
+}
+
+/** The keys of a grant's entries, in their order. */
+export function handedKeys({ entries, keys }, secret, network, author, space) {
+  const { kind, refs, body } = openBody(keys, bodyKey(keys, secret, network, author, space), network, author, space);
+  check(kind === "grant" && refs.length === 0 && body.length === 32 * entries.length, "a key for each entry");
+  return entries.map((_, i) => body.subarray(32 * i, 32 * i + 32));
+}
+
+export const listOf = (network, owner, name) =>
+  spaceOf(network, encode({ nonce: Buffer.from("hamkor/list/1\0\0\0"), owner, readers: [[owner, "", `#${name}`]] }));

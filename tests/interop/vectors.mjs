@@ -14,6 +14,7 @@ import { auditBundle, readMessage, readMessages, unpack } from "./ledger.mjs";
 import { checkProof } from "./proof.mjs";
 import { Compartments } from "./readers.mjs";
 import * as sealed from "./sealed.mjs";
+import { holding, isWithdrawn } from "./tells.mjs";
 
 const unhex = (digits) => (digits === null ? null : Buffer.from(digits, "hex"));
 const isZstd = ({ hex: digits }) => digits.startsWith("01");
@@ -163,6 +164,11 @@ const COMPARTMENTS = {
   readers: (raw, one) => (sealed.readReaders(raw), [raw, one.hex]),
   team: (raw, one) => (sealed.readTeam(raw), [raw, one.hex]),
   keys: (raw, one) => (sealed.readKeys(raw), [raw, one.hex]),
+  list: (_, one) => [sealed.listOf(one.network_id, one.agency, one.title), one.space],
+  grant: (raw, one) => {
+    const keys = sealed.handedKeys(sealed.readGrant(raw), one.secret, one.network_id, one.author, one.space);
+    return one.body ? [Buffer.concat(keys), one.body] : [raw, one.hex];
+  },
   sealed: (raw, one) => {
     const key = sealed.bodyKey(raw, one.secret, one.network_id, one.author, one.space);
     const found = sealed.openBody(raw, key, one.network_id, one.author, one.space);
@@ -173,9 +179,11 @@ const COMPARTMENTS = {
   },
 };
 
-function readCompartment(raw, { is, name, error, reason, kind, unit, refs, value, ...digits }) {
+function readCompartment(raw, { is, name, error, reason, kind, unit, title, refs, value, scene, ...digits }) {
+  if (is === "tells") return check(holding(scene).join() === scene.holding.join(), "other tells hold");
+  if (is === "withdrawal") return check(isWithdrawn(scene) === scene.withdrawn, "withdrawn, or not");
   const bytes = Object.fromEntries(Object.entries(digits).map(([field, text]) => [field, unhex(text)]));
-  const [found, expected] = COMPARTMENTS[is](raw, { ...bytes, kind, unit, refs });
+  const [found, expected] = COMPARTMENTS[is](raw, { ...bytes, kind, unit, title, refs });
   check(same(found, expected), "other bytes");
   if (value) says(raw, { value });
 }

@@ -42,6 +42,12 @@ def test_sealing_without_a_fault_finds_nothing() -> None:
     assert violations((1, 4)) == ""
 
 
+def test_lists_that_race_end_alike_everywhere() -> None:
+    result = play(1, 4, 0, weather=replace(SEALED, lists_every_s=6), minutes=3)
+    assert result.violations == []
+    assert result.faults["crossed changes"]
+
+
 def test_whoever_read_again_for_a_while_is_no_outsider() -> None:
     """The council cut off a root key by whose word somebody had left, and then that decision became void."""
     assert run_case(with_set(draw(5019, 8, 5), ["sealed_every_s=8"])).violations == []

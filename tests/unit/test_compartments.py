@@ -537,7 +537,7 @@ def test_strangers_removals_are_read_once(monkeypatch: pytest.MonkeyPatch) -> No
     for _ in range(50):
         story.write(stranger, "readers", encode_readers(Removal(OWNED.space(NETWORK), (Grantee(SCC),))))
     looked = []
-    monkeypatch.setattr(scope, "_leaves", lambda *given: looked.append(given))
+    monkeypatch.setattr(scope, "may_leave", lambda *given: looked.append(given))
     assert story["Saidova"] in compartment(story.view(None), OWNED).people
     assert len(looked) == 50
 
