@@ -68,7 +68,7 @@ def check_verifier(verify: Callable[[bytes, bytes, bytes], bool]) -> None:
     for name, public, signature, holds in _EDGES:
         if verify(bytes.fromhex(public), _MESSAGE, bytes.fromhex(signature)) != holds:
             raise LocalError(
-                "the libsodium that is installed here verifies signatures otherwise than all other nodes ({name}): "
-                "install PyNaCl as requirements.lock names it",
+                "the installed libsodium verifies signatures differently from other nodes ({name}): install the "
+                "PyNaCl version named in requirements.lock",
                 name=name,
             )

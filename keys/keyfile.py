@@ -111,10 +111,10 @@ def load_key_file(path: Path, passphrase: bytes) -> tuple[SigningKey, KeyOwner]:
         raise KeyFileError("wrong passphrase for {path} (key of {name}); try again", path=path, name=owner.name)
     clear = {name: value for name, value in fields.items() if name != "sealed"}
     if len(opened) != SEED_BYTES + 32 or opened[SEED_BYTES:] != _digest(clear):
-        raise KeyFileError("{path} was altered: what it says of its owner is not what was sealed", path=path)
+        raise KeyFileError("{path} was altered: its owner's details do not match the encrypted key", path=path)
     key = SigningKey.from_seed(opened[:SEED_BYTES])
     if key.public != owner.public:
-        raise KeyFileError("{path} was altered: it holds another key than it says", path=path)
+        raise KeyFileError("{path} was altered: its key does not match its public key", path=path)
     return key, owner
 
 

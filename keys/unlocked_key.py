@@ -70,7 +70,7 @@ class OpenedKey(SigningKey):
         except OSError:
             answer = b""
         if answer[:1] != b"=":
-            raise KeyFileError("the opened key was closed meanwhile; open it again with: hamkor unlock")
+            raise KeyFileError("the key was locked meanwhile; open it again with: hamkor unlock")
         return answer[1:]
 
 
@@ -96,7 +96,7 @@ def own_folder() -> Path:
             if _is_own(folder):
                 return folder
     raise KeyFileError(
-        "there is no folder that only this account reaches; {folder} is none, or belongs to another", folder=folder
+        "this account has no private folder: {folder} is not private, or belongs to another account", folder=folder
     )
 
 

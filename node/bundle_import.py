@@ -1,9 +1,9 @@
-"""Taking in a bundle: wholly or not at all, and without keeping a node from its officers.
+"""Imports a bundle atomically, without blocking the node's officers for long.
 
-A bundle is one transaction, and nothing else is written while that is open. Anybody can make a file of a megabyte that
-unpacks to gigabytes, and brings nothing. So the transaction makes way once somebody has waited PATIENCE_NS: it is
-undone, and begun anew after them. Frames that brought nothing are passed over then, by their hashes; where others were
-undone, the next attempt has twice the time, and so comes to an end.
+A bundle is one transaction, and blocks all other writes. Anybody can make a one-megabyte file that unpacks to gigabytes
+and adds nothing. So once another writer has waited PATIENCE_NS, the import is undone and restarts after that writer.
+The next attempt skips, by their hashes, the frames that added nothing. If useful frames were undone, it gets twice the
+time, so the import always finishes.
 
 A frame may stand before what it needs: a certificate, or the cutoff that endorses its branch. So the file is read in
 rounds, each of which offers again what the last one left out, until nothing more comes in (SPEC.md 8.2).
@@ -35,7 +35,7 @@ _PASSED_MAX: Final = 1 << 18  # frames that are remembered
 
 
 class MadeWayError(BusyError):
-    """Somebody waited: nothing was changed, and the same import is to be tried again."""
+    """The import yielded to a waiting writer. Nothing was changed: try it again."""
 
 
 class Import:

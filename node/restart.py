@@ -55,7 +55,9 @@ def end_where_unreadable(store: Callable[[], Path | None]) -> None:
         if path is not None:
             with suppress(OSError):
                 mark_unreadable(path)
-        told = _("the disk does not give back a part of the store: type this again, or start the node again if it runs")
+        told = _(
+            "part of the store cannot be read from the disk: run this command again, or restart the node if it runs"
+        )
         os.write(2, f"hamkor: {told}\n".encode())
         os._exit(StorageError.exit_code)
 

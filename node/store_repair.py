@@ -58,7 +58,7 @@ def mend(path: Path) -> Literal["", "mended", "lost"]:
             sync_folder(path)
         except OSError as error:
             raise StorageError(
-                "the store in {path} cannot be mended ({strerror}): that takes as much room as the store",
+                "the store in {path} cannot be repaired ({strerror}): that takes as much room as the store",
                 path=path,
                 strerror=error,
             ) from None

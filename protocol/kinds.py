@@ -1,4 +1,4 @@
-"""Every kind of entry that this program knows, in one table (SPEC.md 3.1). Another kind is carried, and says nothing.
+"""Every kind of entry that this program knows (SPEC.md 3.1). Other kinds are passed on, and have no effect.
 
 To add one, add it here, write its parser and its sentence, and give it its section in SPEC.md.
 """

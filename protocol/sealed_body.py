@@ -25,7 +25,7 @@ from protocol.limits import PADDED_BYTES_MAX, PADDED_BYTES_MIN, REFS_MAX
 from protocol.sealed_keys import EPOCH_BYTES, epoch_name
 from protocol.shape import code
 
-# What decides anything is never sealed: nodes that can read it and nodes that cannot would differ.
+# Kinds that decide anything are never sealed: nodes that can read them and nodes that cannot would differ.
 DECIDING: Final = frozenset({
     "act", "address", "alarm", "checkpoint", "erasure", "keys", "readers", "sealed", "team", "version",
 })  # fmt: skip
@@ -41,7 +41,7 @@ _END: Final = b"\x80"
 
 @dataclass(frozen=True, slots=True)
 class Content:
-    """What is sealed: what the kind, refs and body of an entry in plain would be."""
+    """The content of a sealed entry: the kind, refs and body that it would have in plain."""
 
     kind: str
     refs: tuple[EntryId, ...]  # ascending
@@ -49,7 +49,7 @@ class Content:
 
 
 def context_of(network_id: NetworkId, author: PublicKey, space: Space) -> bytes:
-    """What a sealed body is bound to: it opens in no other network, log or compartment."""
+    """The context that binds a sealed body to one network, log and compartment."""
     return _CONTEXT + network_id + author + space
 
 
@@ -95,7 +95,7 @@ def is_key_of(body: bytes, key: bytes) -> bool:
 
 
 def open_content(body: bytes, key: bytes, context: bytes) -> Content:
-    """What is sealed in `body`, which `key` must be the one key of. Raises FormatError."""
+    """Decrypt `body`. Raises FormatError if it is malformed, or `key` is not the key that it commits to."""
     epoch_of(body)
     if not is_key_of(body, key):
         raise FormatError("the body was sealed with another key, in another log, compartment or network")
@@ -109,7 +109,7 @@ def open_content(body: bytes, key: bytes, context: bytes) -> Content:
 
 
 def padded_size(size: int) -> int:
-    """To how many bytes a text of `size`, its end mark included, is filled up: 256, beyond that Padmé's.
+    """The padded size of a text of `size` bytes, end mark included: 256 at least, then by Padmé.
 
     Padmé (Nikitin and others, 2019) leaves sizes that begin with few binary digits, and adds at most 12 %.
     """

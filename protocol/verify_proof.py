@@ -19,9 +19,9 @@ WHAT IS CHECKED, in this order; numbers and words are those of SPEC.md 8.6, the 
   6  act         step by step from the charter: each certificate, revocation and council decision was made by one who
                  might make it
   7  standing    every author was certified, every attesting node as a node, and nothing lies after a revocation
-  8  sealed      what was sealed was so for whom the proof says, and opens with the one key that the proof has for it
+  8  sealed      each sealed entry has the readers that the proof names, and opens with the one key given for it
   9  record      the entries are the record that is named, and steps on that record; where the text of the first one
-                 was erased, two keys with a say over it said so, and why
+                 was erased, two authorised keys ordered that, and gave a reason
  10  checkpoint  every attestation is a checkpoint whose signed note holds
  11  path        every entry lies, by a Merkle path, in the log and ledger to which a checkpoint attests
 
@@ -33,9 +33,9 @@ REFUSED   a check failed, named by its word. Nothing in the file may be relied o
 WHAT A PROOF CANNOT SHOW: that there is nothing else. A later revocation, another branch of a log, a later step may
 have been left out; an audit of the whole ledger shows those. Times are claims of the clocks of whoever wrote them;
 that agencies independent of one another attest an entry is what dates it. A body may be withheld: then only its hash
-is shown. Of what was sealed it shows the one text that was signed, not that those for whom it was sealed could open it
+is shown. For a sealed entry it shows the one text that was signed, but not that its readers could open it
 too: an audit with a reader's key shows that. A key says who held the key, not who sat at the keyboard. Nobody signs
-the page: what it says in words counts for nothing, what this program prints counts.
+the page: only this program's output counts.
 """
 
 import json
@@ -111,9 +111,9 @@ NEGATIVE = {0xD0: (1, -33), 0xD1: (2, -129), 0xD2: (4, -(1 << 15) - 1), 0xD3: (8
 
 
 class Reader:
-    """Reads canonical values from the front of `raw`. Every method raises Malformed on what it does not ask for.
+    """Reads canonical values from the front of `raw`. Every method raises Malformed on anything unexpected.
 
-    What has a known shape is read in that shape, so hostile bytes cost no more than the shape allows.
+    Values are read by their expected shape, so hostile bytes cost no more than that shape allows.
     """
 
     def __init__(self, raw: bytes) -> None:
@@ -146,7 +146,7 @@ class Reader:
         return what, number
 
     def one(self, what: str, least: int = 0, most: int = FILE_BYTES_MAX) -> int:
-        """The number or size of what comes next, which must be a `what`."""
+        """The number or size of the next value, which must be a `what`."""
         found, number = self.head()
         if found != what or not least <= number <= most:
             raise Malformed
@@ -218,7 +218,7 @@ HIDDEN = re.compile("[\x00-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u
 
 
 def is_text(value: Any, least: int = 1, most: int = 200) -> bool:
-    """Text of so many bytes that shows all that it says."""
+    """Whether the value is text of `least` to `most` bytes, without hidden characters."""
     return type(value) is str and least <= len(value.encode()) <= most and HIDDEN.search(value) is None
 
 
@@ -238,7 +238,7 @@ def between(least: int, most: int) -> Rule:
 
 
 def is_ascending(values: list[Any]) -> bool:
-    """Strictly: nothing stands there twice."""
+    """Whether the values ascend strictly, so that none repeats."""
     return all(one < other for one, other in pairwise(values))
 
 
@@ -683,12 +683,12 @@ class Authority:
             self.roots[terms["key"]] = terms["name"]
 
     def _cut(self, key: bytes, cutoff: Cutoff) -> None:
-        """Of several cutoffs of a key the lowest counts (SPEC.md 4.4.3)."""
+        """Add a cutoff. A key's lowest cutoff counts (SPEC.md 4.4.3)."""
         both = cutoff, self.cutoffs.get(key, cutoff)
         self.cutoffs[key] = min(both, key=lambda one: (one[1] is not None, one[0], one[1] or b""))
 
     def counts(self, item: Item) -> bool:
-        """Whether the entry does not lie after the cutoff of its log."""
+        """Whether the entry is within its log's cutoff, if there is one."""
         if item.header.key not in self.cutoffs:
             return True
         (seq, last), here = self.cutoffs[item.header.key], item.header.seq
@@ -737,7 +737,7 @@ def unsealed(item: Item, network: bytes) -> Item:
 
 
 def padded(size: int) -> int:
-    """To how many bytes a text is filled up: 256, or what Padmé gives."""
+    """The padded size of a text: 256 at least, then by Padmé."""
     exponent = size.bit_length() - 1
     unit = 1 << max(0, exponent - exponent.bit_length())
     return max(PADDED_MIN, -(-size // unit) * unit)
@@ -761,7 +761,7 @@ def check_steps(record: bytes, steps: list[Item]) -> None:
 
 
 def check_erased(proof: Proof, authority: Authority) -> None:
-    """Check 9 of version 3: a text that was erased, the words of two keys that let it go, and steps on it."""
+    """Check 9 of version 3: an erased text, its erasures by two keys, and steps on it."""
     first, *others = proof.entries
     said = [entry for entry in others if is_erasure(entry)]
     need(first.id == proof.record and first.header.kind in ("record", "sealed", "step"), "record")
@@ -829,7 +829,7 @@ def is_attested(entry: Item, path: Path, checkpoint: dict[str, Any]) -> bool:
 
 
 class Shown(NamedTuple):
-    """What a proof shows that is not refused."""
+    """The facts established by a proof that was not refused."""
 
     charter: Charter
     proof: Proof
@@ -885,7 +885,7 @@ def check(proof: bytes, charter: bytes) -> dict[str, Any]:
 
 
 def as_json(shown: Shown) -> dict[str, Any]:
-    """What is shown, for a program."""
+    """The result, for a program."""
     return {
         "verdict": "proven" if shown.proven() else "unproven",
         "reason": None if shown.proven() else "threshold",
@@ -911,7 +911,7 @@ def is_erasure(entry: Item) -> bool:
 
 
 def as_text(shown: Shown) -> str:
-    """What is shown, for a person."""
+    """The result, for a person."""
     word, than = ("PROVEN", "at least") if shown.proven() else ("UNPROVEN", "fewer than")
     lines = [
         f"{word}: nodes of {than} {shown.authority.threshold} agencies attest record {shown.proof.record.hex()}",
@@ -940,12 +940,12 @@ def as_text(shown: Shown) -> str:
             *(() if attested else ("  attested by nobody in this proof",)),
         ]
     lines += ["", "Not shown: whether there are later steps, revocations or other branches. An audit shows those."]
-    # What does not print is written out, so that it cannot play tricks on a terminal.
+    # Unprintable characters are escaped, so that they cannot control a terminal.
     return "\n".join("".join(c if c.isprintable() else f"\\u{ord(c):04x}" for c in line) for line in lines)
 
 
 def readers_of(definition: bytes, authority: Authority) -> str:
-    """For whom something was sealed: an agency, its people in a unit, or a person."""
+    """The readers of a sealed entry, each an agency, its people in a unit, or a person."""
     return ", ".join(
         f"{authority.roots.get(key, key.hex()[:12])}{unit and f'/{unit}'}{name and f' {name}'}"
         for key, unit, name in decode(definition)["readers"]

@@ -1,7 +1,7 @@
-"""Who may and who must be able to read what was sealed in a world, judged in the plainest way (SPEC.md 13).
+"""A naive judge of who may, and who must, be able to read each sealed entry of a world (SPEC.md 13).
 
-Who reads is found from the auditor's judgement of all acts, by loops over everything. What opens is tried with every
-key that there is, and with all that was ever signed, whatever became of it.
+It derives the readers from the auditor's judgement of all acts. Then it tries every key against every entry that was
+ever signed, even void and lost ones.
 """
 
 from collections.abc import Collection, Iterable, Mapping
@@ -48,7 +48,7 @@ def is_(who: Described, reader: Grantee, agency: str) -> bool:
 
 
 class Judge:
-    """What must be so at the end of a world."""
+    """Checks access to sealed entries at the end of a run."""
 
     def __init__(
         self, stage: Stage, writers: Writers, sealing: SealedWriters, staff: Mapping[PublicKey, str], found: Found
@@ -71,7 +71,7 @@ class Judge:
         ]  # fmt: skip
 
     def problems(self) -> list[str]:
-        """What is not as it must be, in a world that has come together."""
+        """The violations in a world that has converged."""
         machines = self._stage.machines
         views = [self._sealing.view(machine) for machine in machines]
         found: list[str] = []
@@ -152,10 +152,10 @@ class Judge:
         return found | self._now(note.definition)
 
     def _came_back(self, note: SealedNote) -> set[PublicKey]:
-        """Who had left, as the writer knew, and read again as somebody found who knew all that and gave others keys.
+        """Former readers, as the writer knew them, whom a better informed giver of keys saw as readers again.
 
-        By what they had left was void there, after a cutoff of which the writer had not heard. That may have become
-        void, too, or they may have left once more; what was given to them meanwhile they keep.
+        For that giver their departure was void, after a cutoff unknown to the writer. They keep the keys given to them
+        meanwhile, even if that cutoff became void too, or they left again.
         """
         space = note.definition.space(self._sealing.network_id)
         return {
@@ -165,9 +165,9 @@ class Judge:
         }  # fmt: skip
 
     def _is_news(self, note: SealedNote, entry: Written) -> bool:
-        """Whether a writer may not have held an entry of somebody who could still write, as far as the writer knew.
+        """Whether the writer may have missed this entry, by an author whom the writer thought still active.
 
-        Of a log that forked it may have held another branch.
+        In a forked log the writer may have held another branch.
         """
         held = min(note.heard.held.get(entry.key, 0), self._found.forks.get(entry.key, SEQ_MAX))
         return entry.seq >= held and not self._is_stopped(note, entry.key)
@@ -221,7 +221,7 @@ class Judge:
     def _able(
         held: Catalogue, rings: Mapping[PublicKey, Ring], row: Kept, content: Content, problems: list[str]
     ) -> set[PublicKey]:  # fmt: skip
-        """Who can open an entry; all must find the same in it."""
+        """The keys that can open an entry. All must get the same content."""
         read = {key: read_sealed(held, ring, row) for key, ring in rings.items()}
         if any(isinstance(found, Content) and found != content for found in read.values()):
             problems.append(f"invariant 9: entry {row.id.hex()[:12]} says something else to some of its readers")
@@ -236,9 +236,9 @@ class Judge:
         )  # fmt: skip
 
     def _help(self, held: Catalogue, left: Catalogue, keys: Collection[SigningKey]) -> Catalogue | None:
-        """What is held once somebody has written in each compartment, and all have helped; None: they never end.
+        """The catalogue after one write to each compartment and all key repairs; None if the repairs never end.
 
-        left: what those who help go by, each at a machine of its own.
+        left: the catalogue that the repairing readers see.
         """
         rings = [Ring(key) for key in keys if left.people.authority.may_write(key.public)]
         entropy = self._stage.rng.randbytes

@@ -1,4 +1,4 @@
-"""People who write for some and not for others (SPEC.md 13), and nodes that hand newcomers their keys.
+"""Simulated people who seal entries (SPEC.md 13), and nodes that hand newcomers their keys.
 
 They come, move between units, lose their keys and get new ones; what they know is what their machine holds. Some offer
 keys for what they do not read, and copy others' boxes. `access_judge.py` judges what comes of it.
@@ -51,7 +51,7 @@ _ROWS: Final = 1 << 20
 
 @dataclass(slots=True, eq=False)
 class Person:
-    """Somebody with a key, which is another one after a loss."""
+    """A person, whose key is replaced after a loss."""
 
     key: SigningKey
     which: int  # agency
@@ -62,7 +62,7 @@ class Person:
 
 @dataclass(frozen=True, slots=True)
 class Heard:
-    """What a machine knew when somebody sealed something there."""
+    """A machine's knowledge at the moment when somebody sealed an entry there."""
 
     readers: Mapping[Space, frozenset[Grantee]]  # of each compartment
     authority: Authority
@@ -70,9 +70,9 @@ class Heard:
     forks: Mapping[PublicKey, int]
 
     def has_all_of(self, other: "Heard", forks: Mapping[PublicKey, int]) -> bool:
-        """Whether all that is known there is known here, or is void here, so that it need not come.
+        """Whether this has every entry that `other` has, apart from those that are void here.
 
-        forks: those of the whole world. Of a log whose fork is not known here, what is held may be another branch.
+        forks: those of the whole world. If a log's fork is unknown here, this may hold another branch.
         """
         for key, size in other.held.items():
             have, standing = self.held.get(key, 0), self.authority.of(key)
@@ -84,7 +84,7 @@ class Heard:
 
 @dataclass(frozen=True, slots=True)
 class SealedNote:
-    """Something that was sealed: what it says, for whom, and what its writer's machine knew."""
+    """A sealed entry: its content, its readers, and its writer's knowledge."""
 
     content: Content
     definition: Definition
@@ -140,7 +140,7 @@ class SealedWriters:
         return key
 
     def _care(self) -> None:
-        """Whoever lost their key, or whose was revoked, gets a new one; whoever has no certificate gets one."""
+        """Replace lost and revoked keys, and certify the keys that have no certificate."""
         which = self._rng.randrange(len(AGENCIES))
         authority, lacking = self._agencies.authority(which), []
         for person in [one for one in self.people if one.which == which]:
@@ -153,7 +153,7 @@ class SealedWriters:
         self._agencies.certify(which, lacking)
 
     def _move(self) -> None:
-        """Somebody serves in another unit from now on."""
+        """Move a random person to another unit."""
         person = self._rng.choice(self.people)
         person.unit = self._rng.choice((TEAM, f"unit-{person.which}", ""))
         self._agencies.certify(person.which, [(person.key, person.name, person.unit)])
@@ -161,7 +161,7 @@ class SealedWriters:
     # -- what they write --------------------------------------------------------------------------
 
     def view(self, machine: Machine) -> Catalogue:
-        """What a machine knows about compartments."""
+        """A machine's catalogue of compartments."""
         ledger = machine.ledger
         known = ledger.authority, ledger.acts, _forks(machine)
         if machine.number not in self._views or self._views[machine.number][0] != known:
@@ -180,7 +180,7 @@ class SealedWriters:
         self._ask(person, partial(self._seal, person))
 
     def _seal(self, person: Person) -> Sequence[Spaced]:
-        """As `hamkor` does it: whoever reads helps others on the way, whoever writes sees to all."""
+        """Act as `hamkor` does: a reader gives missing keys, and a writer repairs all keys before sealing."""
         machine, ring = person.home, Ring(person.key)
         held = self.view(machine)
         if self._rng.randrange(3) == 0:
@@ -198,7 +198,7 @@ class SealedWriters:
         return [*self._given(machine, held, pen.drafts), *_spaced([sealed])]
 
     def _given(self, machine: Machine, held: Catalogue, drafts: Sequence[Sealed]) -> list[Spaced]:
-        """The entries that hand keys to others; what was known there is kept for the judge."""
+        """Return the drafts for signing. If they give keys, record the machine's knowledge for the judge."""
         if any(draft.kind == "keys" for draft in drafts):
             self.givers.append(self._heard(machine, held))
         return _spaced(drafts)
@@ -209,7 +209,7 @@ class SealedWriters:
         return Heard(readers, held.people.authority, sizes, held.people.forks)
 
     def _mine(self, person: Person, held: Catalogue) -> list[Definition]:
-        """What somebody reads."""
+        """The compartments that a person reads."""
         return [one for one in self.definitions if person.key.public in compartment(held, one).people]
 
     def _change(self) -> None:
@@ -269,7 +269,7 @@ class SealedWriters:
     # -- who means ill ----------------------------------------------------------------------------
 
     def _meddle(self) -> None:
-        """Somebody offers a key of their own, or says of others' that it is for something else."""
+        """Let somebody offer a key of their own, or pass off another's key as one for a different space."""
         person = self._rng.choice(self.people)
         meddle = self._rng.choice((self._offer, self._offer, self._copy))
         self._ask(person, partial(meddle, person, self._rng.choice(self.definitions)))

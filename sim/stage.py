@@ -1,4 +1,4 @@
-"""Virtual time and what stands in it: the event heap, the weather, the machines.
+"""Virtual time, the event heap, the weather and the machines.
 
     Stage.at(delay_ns, action)     schedule
     Stage.run(until_ns)            let time pass
@@ -97,7 +97,7 @@ class Backup:
 
 @dataclass(slots=True)
 class Machine:
-    """One node and those who write there."""
+    """One node and its officers."""
 
     number: int
     key: SigningKey
@@ -106,7 +106,7 @@ class Machine:
     ledger: Ledger
     engine: Engine
     alive: bool = True
-    life: int = 0  # counts starts: what was under way in an earlier life is lost
+    life: int = 0  # counts starts; work begun before a restart is lost
     wakes_at: int | None = None
     outbox: deque[Callable[[], Run | None]] = field(default_factory=deque)  # what to sign next, one at a time
     pending: Run | None = None  # signed and not answered
@@ -139,7 +139,7 @@ class Stage:
         self._number = 0
 
     def feed(self, machine: Machine, event: Event) -> None:
-        """Hand an event to a machine's engine and carry out what it says."""
+        """Hand an event to a machine's engine and carry out its outputs."""
         raise NotImplementedError
 
     def note(self, text: str, machine: Machine | None = None) -> None:
@@ -182,7 +182,7 @@ class Stage:
         return Now(self.now_ns, START_WALL_MS + self.now_ns // MS + (0 if machine is None else machine.skew_ms))
 
     def count(self, fault: str, text: str, machine: Machine | None = None) -> None:
-        """Something went wrong: count it, and say so in the trace."""
+        """Count a fault, and note it in the trace."""
         self.faults[fault] += 1
         self.note(text, machine)
 

@@ -1,6 +1,6 @@
-"""Bodies that are not here: erased by two keys of their agency, or missing for no reason (SPEC.md 12, 14).
+"""Explains absent bodies: erased by two keys of their agency, or missing without a reason (SPEC.md 12, 14).
 
-It is looked for only where such a body is missing: then all entries are read once more, for the erasures among them.
+Runs only if a body is absent, because finding the erasures means reading all entries again.
 """
 
 from collections.abc import Callable, Iterable, Mapping
@@ -33,7 +33,7 @@ _Row: TypeAlias = tuple[PublicKey, int, EntryId | None, EntryId, bytes]  # as `S
 
 
 def without(fact: Facts) -> Told:
-    """What is said of an entry without its body."""
+    """The finding's text for an entry without its body."""
     return told("the body ({size} bytes, SHA-256 {hash}) is not here", size=fact.body_size, hash=fact.body_hash.hex())
 
 
@@ -74,7 +74,7 @@ def _agreed(
     hole: Hole, said: Mapping[PublicKey, Erasure], standing: Mapping[PublicKey, AuditedStanding],
     is_owner: Callable[[PublicKey, PublicKey], bool],
 ) -> Told | None:  # fmt: skip
-    """By whom and why a text was erased; None: it was not."""
+    """A sentence on who erased a text and why; None if it was not erased."""
     if hole.key not in standing or hole.kind not in ERASABLE:
         return None
     able = [key for key in sorted(said) if key in standing and _may_order(standing[key]) and is_owner(key, hole.key)]

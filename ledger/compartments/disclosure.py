@@ -1,4 +1,4 @@
-"""Showing one sealed entry to somebody who is no reader, such as a court (SPEC.md 8.6, 13.4)."""
+"""Discloses one sealed entry to somebody who is not a reader, such as a court (SPEC.md 8.6, 13.4)."""
 
 from keys.errors import LocalError
 from ledger.compartments.catalogue import Catalogue
@@ -10,13 +10,13 @@ from protocol.proof import Seal
 
 
 def seal_of(held: Catalogue, ring: Ring, entry: Entry) -> Seal:
-    """What opens this entry for whoever is given it, and nothing else; the ring must open it.
+    """The key that opens this entry and no other, with its compartment's definition. The ring must open it.
 
-    Raises LocalError where it is not known here for whom it was sealed.
+    Raises LocalError if the compartment's definition has not arrived.
     """
     found = held.definitions.get(Space(entry.space or b""))
     if found is None:
-        raise LocalError("it is not known here yet for whom entry {id} was sealed", id=entry.id.hex()[:12])
+        raise LocalError("the list of readers of entry {id} has not arrived yet", id=entry.id.hex()[:12])
     key = key_of_body(held, ring, entry)
     assert key is not None, "the ring opens it"
     return Seal(key.key, found.raw)

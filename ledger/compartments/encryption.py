@@ -1,17 +1,17 @@
 """Sealing an entry for a compartment, and reading one.
 
     who = people(ledger.authority, ledger.acts)                     # who is who
-    held = hold(ledger.network_id, who).with_rows(rows)             # what entries say; rows: of `ledger.kept`
+    held = hold(ledger.network_id, who).with_rows(rows)             # the catalogue; rows: from `ledger.kept`
     ring = Ring(officer_key)                                        # what this key can open
 
-    pen = prepare(held, ring, definition([Reader(scc), Reader(mia, "imt-4")]), system_entropy)
+    pen = prepare(held, ring, definition([Grantee(scc), Grantee(mia, "imt-4")]), system_entropy)
     drafts = [*pen.drafts, pen.seal(contents("record", (), body))]  # sign them in this order, in one go
 
     content = read_sealed(held, ring, row)                          # kind, refs and body, or `Unread`
 
-`prepare` finds out what must be signed first: the definition where nobody has stated it, a new key where somebody has
-left, boxes for newcomers. Mostly that is nothing. Many entries can be sealed with one pen; whoever writes again later
-asks for a new one, since readers may have left meanwhile.
+`prepare` drafts the entries that must be signed first: the definition if it is not in the ledger, a new key if a reader
+has left, boxes for newcomers. Usually there are none. One pen can seal many entries. Get a new pen for a later write,
+since readers may have left meanwhile.
 """
 
 from collections.abc import Container
@@ -34,7 +34,7 @@ from protocol.sealed_body import Content, body_key, context_of, epoch_of, is_key
 
 @dataclass(frozen=True, slots=True)
 class Pen:
-    """Seals for one compartment, for those who read it now."""
+    """Seals entries for the present readers of one compartment."""
 
     drafts: tuple[Draft, ...]  # to be signed before anything that it seals
     space: Space
@@ -105,7 +105,7 @@ def prepare_any(held: Catalogue, ring: Ring, definition: Definition, entropy: En
 
 
 def read_sealed(held: Catalogue, ring: Ring, row: Kept | Entry, unshown: Container[Space] = ()) -> Content | Unread:
-    """What is sealed in an entry of kind `sealed`, or why that cannot be read.
+    """The content of a `sealed` entry, or the reason why it cannot be read.
 
     unshown: compartments whose keys are not used. Whether the entry counts is another question. Cost: about 15 us.
     """

@@ -1,7 +1,7 @@
-"""Keys that lie under others: who carries whom, walked without going in circles.
+"""The graph of keys that carry other keys, walked safely despite cycles.
 
-Two writers who did not hear of each other may make keys that carry one another, and a bad one may tie any knot. All
-here costs O(keys + what they carry).
+Two concurrent writers may make keys that carry each other, and a hostile writer can build any graph. Every function
+costs O(keys + edges).
 """
 
 from collections import defaultdict

@@ -1,8 +1,8 @@
-"""What must be written so that everybody reads who should: new keys, missing boxes, older keys (SPEC.md 13.5).
+"""Drafts the entries that give every reader access: new keys, missing boxes, older keys (SPEC.md 13.5).
 
-`mend` brings the keys of one circle or compartment in order. Afterwards there is a good key, all readers have it, and
-it carries whatever else something was sealed under. A writer does so before sealing. For **newcomers** the nodes that
-read do it unasked, one after another: see `lacks`.
+`mend` repairs the keys of one circle or compartment. Afterwards there is a good key, all readers have it, and it
+carries every other key in use. A writer calls it before sealing. For **newcomers**, the nodes among the readers do it
+unasked, one after another: see `lacks`.
 """
 
 from collections.abc import Iterable, Mapping, Sequence, Set
@@ -44,7 +44,7 @@ class Mended:
 
 @dataclass(frozen=True, slots=True)
 class Lack:
-    """Somebody cannot read what they should, and this node can help, if after `wait_ms` nobody has."""
+    """A reader lacks a key. This node gives it if no other has done so after `wait_ms`."""
 
     scope: Scope
     asked: bytes  # who lacks a box, or the space itself: its readers have no good key, or not all older ones
@@ -95,9 +95,9 @@ def awaits(held: Catalogue, ring: Ring, scope: Scope) -> bool:
 
 
 def lacks(held: Catalogue, ring: Ring) -> list[Lack]:
-    """What this node should seal for others, and how long it waits first.
+    """The missing keys that this node can give, and how long it waits before each.
 
-    The nodes among those who read help in the order of SHA-256(asked ‖ node), each a minute after the one before. When
+    The nodes among the readers help in the order of SHA-256(asked ‖ node), each a minute after the one before. When
     the time has come, ask again, and sign what `help_out` gives for what is still lacking. A circle that no compartment
     names needs no key. Cost: O(boxes held).
     """
@@ -111,7 +111,7 @@ def lacks(held: Catalogue, ring: Ring) -> list[Lack]:
 
 
 def lacks_now(held: Catalogue, ring: Ring) -> list[Lack]:
-    """What a person who is here anyway can seal for others at once, without waiting for nodes to do it."""
+    """The missing keys that a person can give at once, without waiting for nodes."""
     return [
         Lack(scope, asked, 0) for scope, asked in _lacking(held, ring)
         if scope.circles is not None or not awaits(held, ring, scope)
@@ -128,7 +128,7 @@ def wanting(held: Catalogue, ring: Ring) -> list[tuple[PublicKey, list[PublicKey
 
 
 def _lacking(held: Catalogue, ring: Ring) -> list[tuple[Scope, bytes]]:
-    """Where somebody cannot read what they should, and who: see `Lack`."""
+    """The scopes in which a reader lacks a key, each with who is affected: see `Lack`."""
     found: list[tuple[Scope, bytes]] = []
     named = {reader for definition in held.definitions.values() for reader in readers_of(held, definition)[0]}
     for reader in [one for one in held.people.circles(ring.public) if one in named]:
@@ -186,7 +186,7 @@ def _plan(held: Catalogue, ring: Ring, scope: Scope) -> _Plan:
     people, circles = recipients(held, scope)
     mine = [one for one in scope.circles or () if ring.public in one.people]
     if mine and all(awaits(held, ring, one) for one in mine):
-        people |= {ring.public}  # a newcomer reads what it writes
+        people |= {ring.public}  # a newcomer must be able to read their own entries
     people = frozenset(one for one in people if sealing_public(one) is not None)
     have = ring.have(scope.space, [one for one in true if one.keys.key == name])
     used = held.sealed_to if scope.circles is None else held.used.get(scope.space, frozenset())
@@ -213,9 +213,9 @@ def _head(able: Set[bytes], groups: Iterable[Sequence[bytes]], carried: Mapping[
 
 
 def _to_pass_on(held: Catalogue, ring: Ring, scope: Scope) -> set[bytes]:
-    """The keys of which we know all that their makers knew: nobody has left meanwhile of whom we have not heard.
+    """The keys that are safe to pass on: their makers knew of no departure that is unknown here.
 
-    Who left may have made a key, but has no say any longer in whether it is passed on.
+    A former reader may have made a key, but can no longer stop it from being passed on.
     """
     claims = [
         (one.keys.key, is_known(held, one.keys.made), one.counts and one.author in scope.people)
@@ -225,9 +225,9 @@ def _to_pass_on(held: Catalogue, ring: Ring, scope: Scope) -> set[bytes]:
 
 
 def _is_left_out(held: Catalogue, ring: Ring, scope: Scope) -> bool:
-    """Whether somebody who reads cannot open a key in use that can be opened here.
+    """Whether some reader cannot open a key that is in use and that this ring opens.
 
-    Where there is no good key, who has which is believed: whoever writes next makes a new one and sees to all.
+    If there is no good key, the boxes are trusted unchecked: the next writer makes a new key for everybody.
     """
     plan = _plan(held, ring, scope)
     if plan.name is not None:
@@ -257,7 +257,7 @@ def _entries(
     first: Keys, people: Mapping[PublicKey, bytes], circles: Mapping[SealingPublic, bytes],
     carries: Mapping[bytes, bytes],
 ) -> Iterable[Keys]:  # fmt: skip
-    """As many entries as it takes. first: what all of them say."""
+    """Split boxes and carried keys over as many entries as needed. first: the fields that they share."""
     rest = iter(people.items()), iter(circles.items()), iter(carries.items())
     while True:
         some = dict(islice(rest[0], _ENTRY_ITEMS))

@@ -1,4 +1,4 @@
-"""What one key opens of all that is sealed, each entry as it would be if it had been written in plain."""
+"""Turns the sealed entries that one key opens into plain entries."""
 
 from collections.abc import Container, Iterable
 from dataclasses import replace

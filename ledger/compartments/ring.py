@@ -1,4 +1,4 @@
-"""The keys that one person or node can open: its own boxes, those of its circles, and what those keys carry."""
+"""The secrets that one person or node can open: from its own boxes, its circles' boxes, and the keys these carry."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
@@ -31,7 +31,7 @@ class Ring:
     def secrets(self, held: Catalogue, space: Space) -> Mapping[bytes, Secret]:
         """The secrets of a circle or compartment that can be opened, by the names of its keys.
 
-        Cost: once for what is held, 200 us for each box of this key or its circles.
+        Cost: 200 us for each box of this key or its circles, once per catalogue.
         """
         if self._held is not held:
             self._held, self._looked = held, set()
@@ -69,13 +69,13 @@ class Ring:
             self._pairs[pair.public] = pair
 
     def take(self, held: Catalogue, other: "Ring") -> None:
-        """Keep all that another ring opens, such as that of the same person's former key."""
+        """Add every secret that another ring opens, such as the ring of the same person's former key."""
         for space in held.circles.keys() | held.epochs.keys():
             for name, secret in other.secrets(held, space).items():
                 self.add(space, name, secret)
 
     def true(self, space: Space, said: Iterable[KeyOffer]) -> list[KeyOffer]:
-        """Those entries about keys that are open here whose authors had the key, too. Cost: 1 us each."""
+        """The offers whose key is open here and whose author proved to have it. Cost: 1 us each."""
         known = self._secrets.get(space, {})
         return [
             one for one in said
@@ -83,7 +83,7 @@ class Ring:
         ]  # fmt: skip
 
     def carried(self, space: Space, said: Iterable[KeyOffer]) -> dict[bytes, set[bytes]]:
-        """For each key that is open here, those that lie under it by what true entries say, without wrong ones."""
+        """For each open key, the keys that these offers correctly carry under it."""
         known = self._secrets.get(space, {})
         found: dict[bytes, set[bytes]] = {name: set() for name in known}
         for one in said:
@@ -109,7 +109,7 @@ class Ring:
         return found
 
     def _open(self, space: Space, said: Sequence[KeyOffer]) -> None:
-        """Open what can be: boxes first, then what lies under the keys in them. Nothing is tried twice."""
+        """Open the boxes, then the keys that they carry. Nothing is tried twice."""
         known = self._secrets.setdefault(space, {})
         under: dict[bytes, list[KeyOffer]] = defaultdict(list)
         for one in said:

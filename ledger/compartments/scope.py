@@ -1,8 +1,8 @@
-"""For whom keys are made: the people of a circle, or of a compartment (SPEC.md 13.2).
+"""The people who get a key: the members of a circle, or the readers of a compartment (SPEC.md 13.2).
 
-A reader of a compartment is in while one addition that counts names every removal of that reader that counts; the
-definition is an addition that names none. There is no order and no clock in this: a removal that an addition did not
-see wins, until somebody adds again.
+A reader belongs to a compartment if one addition names every removal of that reader. Only entries that count are used,
+and the definition is an addition that names no removal. Order and clocks play no part: a removal that an addition did
+not see wins, until somebody adds the reader again.
 """
 
 from collections import defaultdict
@@ -18,11 +18,11 @@ from protocol.sealed_keys import Known
 
 @dataclass(frozen=True, slots=True)
 class Scope:
-    """Who is to have the keys for a space, now."""
+    """The people who should have a space's keys now."""
 
     space: Space
     people: frozenset[PublicKey]
-    left: frozenset[Known]  # by what others left: whoever makes a key must know of it
+    left: frozenset[Known]  # the departures that the maker of a key must know
     persons: frozenset[PublicKey]  # those of the people to whom keys are sealed one by one
     circles: tuple["Scope", ...] | None  # to which a compartment's keys are sealed; None: this is a circle itself
 
@@ -47,9 +47,9 @@ def compartment(held: Catalogue, definition: Definition) -> Scope:
 
 
 def readers_of(held: Catalogue, definition: Definition) -> tuple[Sequence[Grantee], frozenset[Known]]:
-    """The readers of a compartment now, ascending, and where the removals stand that hold.
+    """A compartment's present readers, ascending, and the places of the valid removals.
 
-    Cost: O(readers named in all that was said of it).
+    Cost: O(readers named in its definition and changes).
     """
     if definition.owner is None:
         return definition.readers, frozenset()

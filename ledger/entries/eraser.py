@@ -1,10 +1,10 @@
-"""Texts that are gone, or are to go: who said so, and the dropping of their bodies (SPEC.md 14).
+"""Tracks which texts are closed or erased and on whose order, and drops their bodies (SPEC.md 14).
 
-Everything happens in the transaction that brings the last word on a text: from then on no row here has it, and one that
-comes later is kept without it. What the disk still holds in places that are free, `Storage.scrub` takes away.
+A text is dropped in the transaction that brings the deciding erasure. From then on no row here has it, and a row that
+arrives later is stored without it. `Storage.scrub` removes the remains from free space on the disk.
 
 Table `meta` has, under `gone` 00 id: one byte (NAMED; CLOSED by one key; ERASED; RECORD: steps on it go, too) and the
-places of the erasures that name the entry, 12 bytes each. What is closed is kept and sent, and read by nobody here.
+places of the erasures that name the entry, 12 bytes each. A closed text is kept and sent, but shown to nobody here.
 """
 
 from bisect import bisect_left
@@ -66,7 +66,7 @@ def is_erased(reader: Reader, entry_id: bytes) -> bool:
 
 
 def text_state(reader: Reader, known: bytes, kind: str, refs: Iterable[bytes]) -> str:
-    """What has become of a text here: it is "erased", "closed" until it is, or "kept"."""
+    """The state of a text here: "kept", "closed" (awaiting a second key) or "erased"."""
     if is_erased(reader, known):
         return "erased"
     return "closed" if Closed(reader).hides(known, kind, refs) else "kept"
@@ -82,7 +82,7 @@ def emptied(reader: Reader) -> int:
 
 
 def tell_copy(reader: Reader, copy: Writer) -> None:
-    """Let a copy of a part of the ledger know which texts of that part are closed or gone by now; not who said so."""
+    """Record in a partial copy of the ledger which of its texts are closed or erased now, but not by whom."""
     for at, value in reader.scan("meta", GONE, _GONE_END):
         known = at[len(GONE) :]
         if value[:1] != NAMED and (copy.get("ids", known) or copy.get("branches", known)) is not None:
@@ -117,7 +117,7 @@ class Closed:
 
 
 class Eraser:
-    """What is known of texts that go, within one write transaction."""
+    """Closes and erases texts within one write transaction."""
 
     def __init__(self, txn: Writer, log_of_key: Callable[[PublicKey], LogState]) -> None:
         self._txn = txn
@@ -153,7 +153,7 @@ class Eraser:
         return any(value[:1] == RECORD for value in found.values())
 
     def heard(self, place: bytes, body: bytes | None) -> None:
-        """An erasure came, and stands there."""
+        """Record an erasure entry that arrived at `place`."""
         said = _read(body)
         for known in said.entries if said is not None else ():
             found = self._txn.get("meta", GONE + known) or NAMED
@@ -170,7 +170,7 @@ class Eraser:
     # -- what goes --------------------------------------------------------------------------------
 
     def due(self, authority: Authority, acts: Iterable[ActEntry]) -> list[EntryId]:
-        """The texts that are to go by what counts now, steps on them included; they are marked as gone.
+        """Mark as erased the texts that valid erasures now require, with their steps, and return their ids.
 
         acts: all that are held.
         """
@@ -199,7 +199,7 @@ class Eraser:
         return found
 
     def _judge(self, known: EntryId, value: bytes, authority: Authority, whose: _Whose) -> bytes:
-        """What is to become of a text by the words on it that count now; NAMED: nothing, or it is not here."""
+        """The state that valid erasures give a text; NAMED if they do nothing, or the text is not here."""
         place, row = self._txn.get("ids", known), _row(self._txn, known)
         log = None if place is None else log_numbered(self._txn, PLACE.unpack(place)[0])
         kind = None if row is None else unpack_row(row)[0]
@@ -246,7 +246,7 @@ class Eraser:
                 yield place, EntryId(known)
 
     def drop(self, ids: Iterable[EntryId]) -> list[tuple[bytes | None, ErasedText | None]]:
-        """Keep these entries without their texts. Returns the place of each, None beside a log, and what it said."""
+        """Strip the bodies from these entries. Returns each one's place (None on a branch) and former text."""
         gone: list[tuple[bytes | None, ErasedText | None]] = []
         for known in ids:
             aside, place = self._txn.get("branches", known), self._txn.get("ids", known) or b""
@@ -257,7 +257,7 @@ class Eraser:
             value = self._txn.get("rows", place)
             if value is None or value[:32] != known:
                 continue
-            self._txn.delete("rows", place)  # else a block would keep the text under what is put over it
+            self._txn.delete("rows", place)  # or the block would keep the old text under the new row
             self._txn.put("rows", place, known + without_body(value[32:]))
             gone.append((place, self._text(place, value[32:])))
         return gone
@@ -282,9 +282,9 @@ def _is_step_on(records: set[bytes], row: bytes) -> bool:
 
 
 def void_texts(reader: Reader, log: LogState) -> Iterator[tuple[EntryId, str, bool]]:
-    """The entries of a log that are held beyond what counts, have a text and may go: id, kind, whether it is closed.
+    """Yield a log's erasable texts that are held and do not count: id, kind, whether it is closed.
 
-    Those on branches beside the log included. Cost: O(these, and all branches).
+    Includes those on other branches. Cost: O(these entries + all branches).
     """
     start, end = PLACE.pack(log.number, log.size), PLACE.pack(log.number, log.held)
     rows = [(value[:32], value[32:]) for _, value in Undamaged(reader).scan("rows", start, end)]
@@ -309,7 +309,7 @@ def file_of(body: bytes) -> bytes | None:
 
 
 def files_to_go(reader: Reader) -> tuple[set[bytes], set[bytes]]:
-    """The lists of files whose steps were erased, and those of all that others attach. Cost: `attached`'s, if any."""
+    """The file lists that only erased steps attach, and those still attached. Cost: that of `attached`, if any."""
     gone = {at[len(FILE) :] for at, _ in reader.scan("meta", FILE, _FILE_END)}
     kept = attached(reader) if gone else set()
     return gone - kept, kept

@@ -1,7 +1,7 @@
-"""The acts of a proof, read one after another: who is who, and where logs end (SPEC.md 8.6, check 6).
+"""Reads the acts of a proof in order, to find its certificates and cutoffs (SPEC.md 8.6, check 6).
 
-A proof brings only the acts that matter to it, in an order in which each has an effect when it is read. So this is not
-`ledger/authority`, which finds out what any set of acts comes to; it decides nothing that the acts leave open.
+A proof has only the acts that matter to it, ordered so that each takes effect when read. So this is simpler than
+`ledger/authority`, which evaluates any set of acts. It decides nothing that the acts leave open.
 """
 
 from collections.abc import Iterable
@@ -35,7 +35,7 @@ _BY_ADMIN: Final = ("node", "officer")  # the ranks that an admin certifies and 
 
 @dataclass(frozen=True, slots=True)
 class Certified:
-    """Whom an act certified, as what, and who signed that."""
+    """A certificate: its subject, rank and signer."""
 
     key: PublicKey
     rank: str
@@ -55,7 +55,7 @@ class _Open:
 
 
 class ProofActs:
-    """Who is who, as acts read one after another say it. At first that is the charter."""
+    """The authority after the acts read so far, starting from the charter."""
 
     def __init__(self, charter: Charter) -> None:
         self.members = {agency.name: agency for agency in charter.agencies}
@@ -64,7 +64,7 @@ class ProofActs:
         self.certified: dict[PublicKey, Certified] = {}
         self.cutoffs: dict[PublicKey, Cutoff] = {}
         self.revoked: dict[PublicKey, str] = {}  # the reasons given
-        self.changes: list[tuple[Change, tuple[str, ...]]] = []  # what passed, and who had said yes
+        self.changes: list[tuple[Change, tuple[str, ...]]] = []  # the changes that passed, with their voters
         self.units: dict[str, Unit] = {}
         self._proposals: dict[EntryId, _Open] = {}
         self._read: set[EntryId] = set()
@@ -110,7 +110,7 @@ class ProofActs:
         return answers and self._first_roots[key] == owner
 
     def counts(self, entry: Entry) -> bool:
-        """Whether an entry does not lie after a cutoff."""
+        """Whether an entry is within its log's cutoff, if there is one."""
         cutoff = self.cutoffs.get(entry.key)
         if cutoff is None:
             return True

@@ -115,7 +115,9 @@ def add_signing(parser: argparse.ArgumentParser) -> None:
 def add_clock(parser: argparse.ArgumentParser) -> None:
     """Add --clock-is-right, which overrides the check of the clock."""
     parser.add_argument(
-        "--clock-is-right", action="store_true", help=_("sign by this machine's clock, whatever the ledger knows")
+        "--clock-is-right", action="store_true", help=_(
+            "sign with this machine's time, even if the ledger contradicts it"
+        )
     )
 
 
@@ -123,7 +125,7 @@ def add_why(parser: argparse.ArgumentParser) -> None:
     """Add --why, the purpose for reading marked records."""
     parser.add_argument(
         "--why", metavar="TEXT",
-        help=_("what you read marked records for (default: HAMKOR_WHY); it is written into the ledger"),
+        help=_("your purpose for reading marked records (default: HAMKOR_WHY); it is written into the ledger"),
     )  # fmt: skip
 
 
@@ -165,7 +167,7 @@ def add_sealed(parser: argparse.ArgumentParser) -> None:
     """Whether a question or an alert is sealed for both sides."""
     parser.add_argument(
         "--sealed", action="store_true",
-        help=_("only your own people where you serve and those of --to can read it, and all that follows on it"),
+        help=_("only your own people in your unit and those in --to can read it and its later steps"),
     )  # fmt: skip
     parser.add_argument("--yes", action="store_true", help=_("do not ask whether these are the right readers"))
 

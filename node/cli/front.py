@@ -58,7 +58,7 @@ def first_page() -> str:
         lines.append(f"  {_(label):<{width}}{'  '.join(daily):<44}hamkor help {name}".rstrip())
     return "\n".join([
         *lines, "",
-        _("A word that is no command is looked for:  hamkor 01A777BC"),
+        _("Any other word starts a search:           hamkor 01A777BC"),
         _("One command, with an example:             hamkor help find"),
         _("All commands:                             hamkor help all"), "",
         "--home DIR (HAMKOR_HOME)   --lang en|uz|ru (LANG)   --version",

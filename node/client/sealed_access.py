@@ -1,12 +1,12 @@
-"""What is sealed at a node, opened in this process with an officer's own key (SPEC.md 13).
+"""Fetches a node's sealed entries, and opens them in this process with an officer's own key (SPEC.md 13).
 
     sealed = fetch(home, node)                 # what is held, who reads what, by signatures checked here
     mine = sealed.open(officer_key)            # in memory; the node and its disk learn nothing
     mine.desk.look_up({"op": "find", "words": "geroin"})
 
-The node hands over rows as they were signed. Who reads what follows from the charter in the home and from the acts: a
-node that could say it might add its own key. It can still keep back what it holds; so whoever writes goes by what this
-node has heard.
+The node sends rows as they were signed. This process derives the readers from the home's charter and the acts, because
+a node trusted with that could add its own key. The node can still withhold entries, so a writer knows only what this
+node passes on.
 """
 
 from bisect import bisect_left
@@ -46,7 +46,7 @@ from protocol.sealed_keys import Known
 
 @dataclass(frozen=True)
 class Sealed:
-    """All that a node holds about sealed entries."""
+    """A node's sealed entries, with their readers and keys."""
 
     charter_file: bytes
     charter: Charter
@@ -55,7 +55,7 @@ class Sealed:
 
     @cached_property
     def entries(self) -> list[Arrived]:
-        """Those in which something is sealed."""
+        """The entries of kind `sealed`."""
         return [item for item in self.rows if item.entry.kind == "sealed"]
 
     def for_key(self, key: PublicKey) -> list[Arrived]:
@@ -72,13 +72,13 @@ class Sealed:
         return None
 
     def open(self, key: SigningKey) -> "Mine":
-        """What a key opens. Cost: 25 us an entry, and as much to make it searchable as in a node."""
+        """Open the entries with a key. Cost: 25 us an entry, plus indexing as in a node."""
         return Mine(self, Ring(key))
 
 
 @dataclass(frozen=True)
 class Mine:
-    """What one key opens of it."""
+    """The sealed entries as one key can read them."""
 
     sealed: Sealed
     ring: Ring
@@ -99,7 +99,7 @@ class Mine:
         return Courier(self.sealed.held, self.ring, self.opened, entries.get)
 
     def reads(self, known: EntryId) -> bool:
-        """Whether the key's owner is among those who read an entry's compartment now, whatever they can open."""
+        """Whether this key is now a reader of an entry's compartment, even if it cannot open the entry yet."""
         spaces = {Space(item.entry.space or b"") for item in self.sealed.entries if item.entry.id == known}
         found = [self.sealed.held.definitions[space] for space in spaces & self.sealed.held.definitions.keys()]
         return any(self.ring.public in compartment(self.sealed.held, one).people for one in found)
@@ -111,9 +111,9 @@ class Mine:
 
 
 def fetch(home: Home, node: Node, only: Sequence[int] | None = None) -> Sealed:
-    """All that the node holds about sealed entries. Cost: 100 us an entry or act, most of it for signatures.
+    """Fetch sealed entries, readers and keys. Cost: 100 us an entry or act, mostly for signatures.
 
-    only: the arrivals of those in which something is sealed that are wanted; None: all.
+    only: the arrival numbers of the `sealed` entries to fetch; None: all.
     """
     charter_file, charter = home.charter_file(), home.charter()
     named: list[Entry] = []
@@ -150,7 +150,7 @@ def fetch(home: Home, node: Node, only: Sequence[int] | None = None) -> Sealed:
 
 
 def team_words(sealed: Sealed, node: Node, key: PublicKey) -> dict[str, list[TeamEntry]]:
-    """What the agency of a key says of joint teams, by unit, as its signatures prove."""
+    """The definitions of joint teams by this key's agency, by unit, with their signatures verified."""
     who = sealed.held.people
     match node.ask("teams"):
         case {"signed": list() as rows}:
@@ -166,7 +166,7 @@ def team_words(sealed: Sealed, node: Node, key: PublicKey) -> dict[str, list[Tea
 
 
 def _acts(node: Node) -> tuple[list[Entry], dict[PublicKey, int]]:
-    """The acts that a node holds, and the logs that it knows to be forked: a lie about these makes readers fewer."""
+    """The node's acts, and the logs that it says are forked. A false fork can only remove readers."""
     found: list[Entry] = []
     after: Value = None
     while True:
@@ -181,7 +181,7 @@ def _acts(node: Node) -> tuple[list[Entry], dict[PublicKey, int]]:
 
 
 def _rows(node: Node, only: Sequence[int] | None, named: list[Entry]) -> Iterator[tuple[int, bool, Entry]]:
-    """(arrival, whether the node disputes it, entry) of all that is sealed or says who reads.
+    """Yield (arrival, whether the node disputes it, entry) for every entry about compartments.
 
     named: receives the entries at the places that makers of keys name. A released node sends none.
     """

@@ -63,7 +63,7 @@ def visit(host: str, port: int, question: bytes) -> Visited:
             with stream.makefile("rb") as file:
                 if file.read(len(OPENING)) != OPENING:
                     raise BusyError(
-                        "{host} expects nobody now: a code is good once, for some minutes; ask for a new one", host=host
+                        "{host} expects nobody now: a code works once, for a few minutes; ask for a new one", host=host
                     )
                 size = int.from_bytes(file.read(4), "big")
                 answer = file.read(size) if size <= ANSWER_BYTES_MAX else b""

@@ -52,13 +52,13 @@ class Visitors:
         match request.get("secret"):
             case None:
                 if len(self._meetings) >= _MEETINGS_MAX:
-                    raise BusyError("{count} codes are good now, the most at a time", count=len(self._meetings))
+                    raise BusyError("{count} codes are already open, which is the limit", count=len(self._meetings))
                 meeting = Meeting(system_entropy(SECRET_BYTES), trio.current_time() + MEETING_S, node=self._me)
                 self._meetings.append(meeting)
             case secret:
                 found = [meeting for meeting in self._meetings if meeting.secret == secret]
                 if not found:
-                    raise LocalError("the time of this code is over; make a new one: hamkor invite")
+                    raise LocalError("this code has expired; make a new one: hamkor invite")
                 (meeting,) = found
         match request.get("state"):
             case None:
@@ -68,7 +68,7 @@ class Visitors:
                 if state in ("done", "refused"):
                     meeting.until_s = min(meeting.until_s, trio.current_time() + _KEPT_S)
             case state:
-                raise UsageError("{state} is no state of a visit", state=repr(state))
+                raise UsageError("{state} is not a state of a visit", state=repr(state))
         if isinstance(file := request.get("file"), bytes):
             meeting.file = file
         brought: list[Value] = [{"file": one.file, "from": one.come_from} for one in meeting.brought.values()]

@@ -1,7 +1,7 @@
-"""What is sealed for a node, opened in the indexer's memory: the daemon asks, this answers.
+"""Answers the daemon's questions about the sealed entries that the indexer has opened in memory.
 
-Both speak through a pair of sockets that no other process has, and the node's key goes first: a message is a u32 length
-(big-endian) and a canonical map. So what was sealed stays in the memory of these two processes.
+The two use a private socket pair, over which the daemon first sends the node's key. A message is a u32 length
+(big-endian) and a canonical map. Opened texts stay in the memory of these two processes.
 """
 
 import socket
@@ -34,7 +34,7 @@ def framed(value: Mapping[str, Value]) -> bytes:
 
 
 def message(raw: bytes) -> dict[str, Value]:
-    """What one says. Raises FormatError."""
+    """Decode a message. Raises FormatError."""
     value = decode(raw, size_max=_BYTES_MAX, items_max=ANSWER_ITEMS_MAX)
     if not isinstance(value, dict):
         raise not_understood()
@@ -56,7 +56,7 @@ class Answering:
         return self._stream.fileno()
 
     def follow(self) -> bool:
-        """Open some of what has come; whether there is more."""
+        """Open some newly arrived entries; True if more are left."""
         self.more = False  # also where this fails
         self.more = self._reader.follow(self._follower.ledger())
         return self.more

@@ -1,8 +1,8 @@
 """An audit for people: a summary on the terminal, a table for a spreadsheet, a page to print. One report, three forms.
 
-All take the report as `hamkor audit --json` prints it. What others wrote is escaped: on the terminal it cannot steer,
-in the table it is no formula, on the page it is no markup. The page needs nothing else: no script, nothing is fetched.
-What it says is in the reader's language; kinds, and the columns of the table, are the same in every language.
+All take the report as `hamkor audit --json` prints it. Users' text is escaped, so it cannot become a terminal control,
+a formula or markup. The page has no script and fetches nothing. Sentences are in the reader's language; kinds and
+column names are the same in every language.
 """
 
 import csv
@@ -31,7 +31,7 @@ KINDS: Final = {  # in the order in which they should worry the reader
     "missing": noted("text missing, and not erased"),
     "link": noted("chain broken"),
     "format": noted("entry unreadable"),
-    "given": noted("sealed key given to others than the readers"),
+    "given": noted("sealed key given to outsiders"),
     "foreign": noted("sealed under an outsider's key"),
     "late": noted("sealed for a key that had ended"),
     "boxes": noted("sealed key that does not open"),
@@ -44,7 +44,7 @@ KINDS: Final = {  # in the order in which they should worry the reader
     "index": noted("the store's own tables are wrong"),
     "void": noted("void: after a cutoff"),
     "disputed": noted("disputed: after a fork"),
-    "clock": noted("dated after who attests it"),
+    "clock": noted("dated later than its checkpoint"),
     "malformed": noted("malformed"),
     "erased": noted("body erased or withheld"),
     "resumed": noted("changed since the interruption"),
@@ -71,7 +71,7 @@ footer { margin-top: 2rem; border-top: 1px solid #888; font-size: .82rem; color:
 
 
 class _Part(NamedTuple):
-    """What was found in one source, or by comparing all (then there is no name)."""
+    """The findings for one source, or for the comparison of all (name None)."""
 
     name: str | None
     report: Mapping[str, Any]
@@ -176,13 +176,13 @@ def _is_behind(report: Mapping[str, Any]) -> bool:
 
 
 def _summary(found: Mapping[str, Any]) -> str:
-    """The verdict, and what it rests on."""
+    """The verdict and its reasons."""
     sources = found.get("sources", [found])
     faults = sum(int(one["fault_count"]) for one in sources if "damaged" not in one)
     faults += int(found["fault_count"]) if "sources" in found else 0
     damaged = [str(one["source"]) for one in sources if "damaged" in one]
     told = [f"{_('faults')}: {faults}"] if faults else [] if damaged else [_("No fault was found.")]
-    told += [_("damaged on the way, to be had again: {names}").format(names=", ".join(damaged))] if damaged else []
+    told += [_("damaged in transit, get them again: {names}").format(names=", ".join(damaged))] if damaged else []
     return f"<strong>{_text(_verdict(found))}</strong> · {_text('; '.join(told))}"
 
 
@@ -198,15 +198,15 @@ def _facts(report: Mapping[str, Any], network: str) -> Iterator[tuple[str, str]]
 
 
 def _sealed(report: Mapping[str, Any]) -> list[str]:
-    """For each compartment how much is sealed there, for whom, since when, by whose word; who once could read it."""
+    """A line for each compartment: its entries, readers and former readers, and who defined it when."""
     lines = []
     for item in report.get("sealed", {}).get("compartments", ()):
         if "readers" not in item:
-            lines.append(_("{entries} for readers whom nobody names here").format(entries=item["entries"]))
+            lines.append(_("{entries} whose list of readers is not here").format(entries=item["entries"]))
             continue
         told = _("{entries} for {readers}").format(entries=item["entries"], readers=", ".join(item["readers"]))
         if item["by"] is not None:
-            told += "; " + _("since {date}, by the word of {who}").format(date=when(item["since_ms"]), who=item["by"])
+            told += "; " + _("since {date}, as set by {who}").format(date=when(item["since_ms"]), who=item["by"])
         if "opened" in item:
             told += "; " + _("opened: {count}").format(count=item["opened"])
         for name, text in (("once", _("could read it once: {names}")), ("without_key", _("lack a key: {names}"))):
@@ -243,7 +243,7 @@ def _by_kind(items: Sequence[Mapping[str, Any]]) -> list[tuple[str, list[Mapping
 
 
 def _where(item: Mapping[str, Any]) -> str:
-    """Whose log, and which entry."""
+    """The log and entry of a finding, as a prefix for its text."""
     owner = item["owner"] or (str(item["key"])[:12] if item["key"] else "")
     who = f"{owner} ({item['agency']})" if item["agency"] else owner
     place = "" if item["seq"] is None else f"seq {item['seq']}"

@@ -115,9 +115,9 @@ def sealed_lines(view: Mapping[str, Any], _: Translate) -> list[str]:
                 agency=item["owner"]))  # fmt: skip
     count = sum(item["count"] for item in view["sealed"])
     if count == 1:
-        lines.append(_("This file was given the one key that opens this text. It opens nothing else."))
+        lines.append(_("This file contains the one key that opens this text. It opens nothing else."))
     elif count:
-        lines.append(_("This file was given {count} keys, one for each sealed text in it. They open nothing else."
+        lines.append(_("This file contains {count} keys, one for each sealed text in it. They open nothing else."
                        ).format(count=count))  # fmt: skip
     return lines
 
@@ -157,9 +157,9 @@ def _how(file: str, _: Translate, *, sealed: bool, erased: bool) -> str:
     commands = "".join(f"<li><code>{escaped(command)}</code></li>" for command in typed)
     told = _("Either prints proven, or why not. What this page says counts only when the program has said so.")
     if sealed:
-        told += " " + _("hamkor 0.1 does not know proofs of what was sealed, and refuses them: take a newer one.")
+        told += " " + _("hamkor 0.1 refuses proofs of sealed texts: use a newer version.")
     if erased:
-        told += " " + _("hamkor 0.1 does not know proofs of erased texts, and refuses them: take a newer one.")
+        told += " " + _("hamkor 0.1 refuses proofs of erased texts: use a newer version.")
     return f"<p>{escaped(given)}</p><ul>{commands}</ul><p>{escaped(told)}</p>"
 
 
@@ -175,7 +175,7 @@ def _says(view: Mapping[str, Any], _: Translate) -> str:
         for said in item["values"]:
             value = _("removed") if said["value"] is None else page_lines(name, said["value"])
             rows.append((escaped(label(name)), escaped(value), escaped(who(said, _)), when_of(said["time_ms"])))
-    notes = [_("The field {field} is in conflict: several values stand.").format(field=label(item["field"]))
+    notes = [_("The field {field} is in conflict: it has several values.").format(field=label(item["field"]))
              for item in view["fields"] if len(item["values"]) > 1]  # fmt: skip
     if view["proposals"]:
         told = _("changes that another agency proposed and nobody answered: {count}")
@@ -234,7 +234,7 @@ def step_text(step: Mapping[str, Any], _: Translate) -> str:
     if step["state"] == "withheld":
         return _("its content is withheld; that it was signed is proved all the same")
     if step["state"] == "erased":
-        return _("its text went with the record's")
+        return _("its text was erased with the record's")
     if [*step["fields"]] == ["text"]:  # a comment is what it says
         return page_lines("text", step["fields"]["text"])
     lines: list[str] = []
@@ -304,7 +304,7 @@ def _attested(view: Mapping[str, Any], _: Translate) -> str:
         span = first if first == last else f"{first} – {last}"
         rows.append((escaped(", ".join(who(item, _) for item in items)), span, covers))
     verdict = shortfall(view, _) if view["verdict"] != "proven" else attested_by(view, _)
-    zone = _("Times are of the zone {zone}.").format(zone=zone_of(view["created"]["time_ms"]))
+    zone = _("Times are in the zone {zone}.").format(zone=zone_of(view["created"]["time_ms"]))
     clocks = _("Each time is what that node's clock said.")
     drawn = table((_("node"), _("when"), _("covers")), rows, ("w", "", "s")) if rows else ""
     return f'<p>{escaped(verdict)}</p>{drawn}<p class="note">{escaped(clocks)} {escaped(zone)}</p>'
@@ -321,7 +321,7 @@ def _unproven(view: Mapping[str, Any], _: Translate) -> str:
         lines.insert(0, told.format(count=len(late), total=1 + len(view["steps"]), threshold=view["threshold"]))
     if view["sealed"]:
         lines.append(
-            _("That the others for whom it was sealed could open it: an audit with a reader's key shows that.")
+            _("That its other readers could open it: an audit with a reader's key shows that.")
         )
     if view["erased"]:
         lines.append(_("What the erased text said. Whoever kept it can show by its SHA-256 that it was this one."))

@@ -72,7 +72,7 @@ def _last_heard(item: Mapping[str, Any], _: Translate) -> str:
 def _not_searched(report: Mapping[str, Any], _: Translate) -> str:
     if not report.get("not_searched"):
         return ""
-    told = _("not all searched: of what is held here, the search index lacks {count} entries")
+    told = _("not all searched: the search index lacks {count} of the entries held here")
     said = escape(told.format(count=report["not_searched"]))
     return f'<div class="warning" role="note"><strong>{said}</strong></div>'
 
@@ -80,7 +80,7 @@ def _not_searched(report: Mapping[str, Any], _: Translate) -> str:
 def _left_out(report: Mapping[str, Any], _: Translate) -> str:
     if not report.get("marked_left_out"):
         return ""
-    told = _("Marked records that take no part in this page: {count}. With a purpose (--why) they do.")
+    told = _("Marked records left out of this page: {count}. Give a purpose (--why) to include them.")
     return f'<p class="note">{escape(told.format(count=report["marked_left_out"]))}</p>'
 
 
@@ -113,7 +113,7 @@ def _figures(report: Mapping[str, Any], _: Translate) -> str:
 
 def _foot(report: Mapping[str, Any], _: Translate) -> str:
     made = _("Made from what this node holds. A joint seizure counts once when both agencies have said that it is one.")
-    zone = _("Times are of the zone {zone}.").format(zone=zone_of(report.get("made_ms")))
+    zone = _("Times are in the zone {zone}.").format(zone=zone_of(report.get("made_ms")))
     return f'<footer><p class="note">{escaped(made)} {escaped(zone)}</p></footer>'
 
 

@@ -13,8 +13,8 @@ _AGAINST: Final = {
     "charter": noted("this machine's clock says {now}, but this network was founded on {known}"),
     "others": noted("this machine's clock says {now}, but several agencies have written since, last about {known}"),
     "certificate": noted("this machine's clock says {now}, but this key was certified on {known}"),
-    "own": noted("this machine's clock says {now}, but the last entry by this key is of {known}"),
-    "quiet": noted("this machine's clock says {now}, but the newest that is known here is of {known}"),
+    "own": noted("this machine's clock says {now}, but the last entry by this key is dated {known}"),
+    "quiet": noted("this machine's clock says {now}, but the newest entry here is dated {known}"),
 }
 
 

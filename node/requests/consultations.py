@@ -95,7 +95,7 @@ def _reading(sources: Sources, read: Consultation, time_ms: int, *, signed: bool
 
 
 def read_of(entry: Entry) -> Consultation:
-    """What an entry says of who read. Raises FormatError."""
+    """Parse a consultation or search entry. Raises FormatError."""
     return (parse_search if entry.kind == SEARCH else parse_consultation)(entry.body or b"")
 
 

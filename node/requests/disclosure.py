@@ -23,26 +23,26 @@ from protocol.codec import Value
 from protocol.entry import EntryId
 
 _ONE_READING_MS: Final = 60_000
-_UNSIGNED_MAX: Final = 16  # answers that wait for a signature: whoever asked for older ones has gone
+_UNSIGNED_MAX: Final = 16  # answers awaiting a signature; older ones are taken as abandoned
 
 
 class Readings(Protocol):
-    """Where it is noted who is shown marked records; see `reading_journal.py`."""
+    """The log of who is shown marked records; see `reading_journal.py`."""
 
     def add(self, notes: Sequence[Noted]) -> None:
         """Durable when this returns."""
 
     def to_sign(self, notes: Sequence[Noted], officer: PublicKey) -> dict[str, Value]:
-        """What an officer signs for this reading, and "time_ms"; {}: nobody can sign here. See `signed_reading.py`."""
+        """The statement that an officer signs (`signed_reading.py`); {} if signing is not possible here."""
 
     def signed(self, time_ms: int, signature: Signature) -> Value:
-        """Note it with that signature; durable when this returns. Returns what was read, as it was signed."""
+        """Log the reading durably with its signature. Returns the reading as it was signed."""
 
     def parts(self, records: Collection[EntryId]) -> Sequence[tuple[EntryId, ...]]:
         """The same records as they are written down: those of each part in one consultation."""
 
     def pending(self) -> Sequence[Noted]:
-        """What is no entry yet."""
+        """The readings that are not entries yet."""
 
     def marks(self, records: Collection[EntryId]) -> Mapping[EntryId, str]:
         """Marks that these records have by now, where this is a moment of the past."""
@@ -61,10 +61,10 @@ class Disclosure:
         self._unsigned: dict[int, tuple[Value, tuple[object, ...]]] = {}  # answers, and what was counted in them
 
     def disclose(self, request: Request, answer: Value, *, follows: bool = False) -> Value:
-        """The answer as it may be told: who reads marked records is written down first, or they are hidden.
+        """Release an answer: first log who reads its marked records, or else hide them.
 
-        Where that is to be signed, what is to be signed: the answer waits for it. follows: this is one of many answers
-        to one question, which is not written down where nothing is found.
+        If the reading must be signed, returns the statement to sign, and holds the answer until the signature arrives.
+        follows: this is one answer of a stream, and is not logged if it is empty.
         """
         rows = content_rows(str(request.get("op")), answer)
         if self._journal is not None and rows:
@@ -94,9 +94,9 @@ class Disclosure:
         return self.note(request, answer, self.notes(request, read, own=not plain), figures)
 
     def _note_plain(self, request: Request, records: set[EntryId]) -> None:
-        """In an exercise write down, once for each, that these were shown: afterwards it is told who knew what when.
+        """In an exercise, log the first showing of each plain record, so that the debrief knows who read it when.
 
-        Not of those who lead it: they look at everything, all the time.
+        The instructor's readings are not logged: the instructor looks at everything all the time.
         """
         me = self._ledger.authority.of(self._me) if self._me is not None else None
         fresh = records - self._shown if row_of(request.get("op")).answers else set()
@@ -121,14 +121,14 @@ class Disclosure:
         return self.note(request, len(here), self.notes(request, here))
 
     def signed(self, request: Request) -> Value:
-        """The answer that waited for the `signature` asked for at `time_ms`; and what was read, as it was signed.
+        """The answer that was held for the `signature` requested at `time_ms`, and the reading as it was signed.
 
         Raises UsageError where none waits, or the signature is not for it.
         """
         time_ms, signature = request.get("time_ms"), request.get("signature")
         answer, figures = self._unsigned.pop(time_ms, (None, ())) if isinstance(time_ms, int) else (None, ())
         if self._journal is None or not isinstance(time_ms, int) or not isinstance(signature, bytes):
-            raise FormatError("a signed reading has the time at which it was asked for, and a signature")
+            raise FormatError("a signed reading needs the time of its request, and a signature")
         read = self._journal.signed(time_ms, Signature(signature))
         self._counted = (wall_ms(), *figures) if figures else self._counted
         return {"answer": answer, "read": read}
@@ -136,9 +136,9 @@ class Disclosure:
     def note(
         self, request: Request, answer: Value, notes: Sequence[Noted], figures: tuple[object, ...] = ()
     ) -> Value:  # fmt: skip
-        """Write readings down, and give the answer; or have them signed first, where whoever asks can do that."""
+        """Log readings and return the answer; or first ask for a signature, if the caller can sign."""
         if self._journal is None:
-            raise LocalError("there is no place here to write down who reads marked records, so they are not shown")
+            raise LocalError("readings of marked records cannot be logged here, so they are not shown")
         officer = request.get("officer")
         if request.get("sign") is True and isinstance(officer, bytes):
             given = self._journal.to_sign(notes, PublicKey(officer))
@@ -153,9 +153,9 @@ class Disclosure:
         return answer
 
     def notes(self, request: Request, records: Collection[EntryId], *, own: bool = False) -> list[Noted]:
-        """What is written down of a reading: nobody is named who has not signed it. None found: that it was searched.
+        """The journal lines for a reading, or for a search that found nothing. Only a signer is ever named.
 
-        own: that is for the node's own people alone. Raises UsageError where the words are not such as may be written.
+        own: only the node's own people may read the line. Raises UsageError if the purpose or names are invalid.
         """
         why = str(request.get("why") or "").strip()
         check_purpose(why)
@@ -172,8 +172,7 @@ class Disclosure:
 
 
 def _looked_into(request: Request, answer: Value) -> tuple[set[EntryId], int, int]:
-    """What an answer says besides, taken out of it: which marked records were counted, and how many were looked through
-    by what they say, in plain and sealed.
+    """Remove and return an answer's counted marked records, and how many were searched in plain and sealed.
     """
     if not isinstance(answer, dict) or request.get("op") not in ("find", "stats"):
         return set(), 0, 0

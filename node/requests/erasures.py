@@ -1,4 +1,4 @@
-"""What stands around a text that is to go: what goes with it, who names it, who read it, and where it is gone (14)."""
+"""Requests about erasing a text: its steps, links and readers, and which nodes have erased it (SPEC.md 14)."""
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator
@@ -24,9 +24,9 @@ _SHOWN: Final = 100
 
 
 def erasure_view(ledger: Ledger, search: Index, entry: Entry, me: PublicKey | None, key: Value) -> Value:
-    """What a person looks at before they let a text go, and who asks where it went. Nothing of the text is in it.
+    """The facts to review before erasing a text, and the progress afterwards. It never includes the text.
 
-    key: of that person, to say in "may" whether their word on it counts.
+    key: the caller's; "may" says whether that key may erase the text.
     """
     agencies = agencies_of(ledger.authority, entry.key, ledger.acts)
     state, theirs, words = _said_on(ledger, entry)
@@ -48,7 +48,7 @@ def erasure_view(ledger: Ledger, search: Index, entry: Entry, me: PublicKey | No
 
 
 def gone_view(ledger: Ledger, entry: Entry) -> Value:
-    """Whether a text was erased, or is closed until it is, and who said so; None: neither, be it here or not."""
+    """Whether a text is erased or closed, and on whose order; None if it is neither."""
     if entry.body is not None:
         return None
     state, agencies, words = _said_on(ledger, entry)
@@ -59,17 +59,18 @@ def check_there(ledger: Ledger, entry: Entry) -> None:
     """Raises UsageError where a text was erased, or is closed until it is."""
     state, known = "kept" if entry.body is not None else _said_on(ledger, entry)[0], short_id(ledger, entry.id)
     if state == "erased":
-        raise UsageError("the text of {id} was erased; who said so, and why: hamkor erased {id}", id=known)
+        raise UsageError("the text of {id} was erased; see who ordered that, and why: hamkor erased {id}", id=known)
     if state == "closed":
         raise UsageError(
-            "the text of {id} is closed and is to be erased; who said so, and why: hamkor erased {id}", id=known
+            "the text of {id} is closed and is to be erased; see who ordered that, and why: hamkor erased {id}",
+            id=known,
         )
 
 
 def _said_on(ledger: Ledger, entry: Entry) -> tuple[str, frozenset[str], list[tuple[PublicKey, int, EntryId]]]:
-    """What became of a text, the agencies that answer for it, and the words on it: log, seq and id of each.
+    """A text's state, the agencies responsible for it, and its erasures as (log, seq, id).
 
-    Of a step that went with its record these are the record's.
+    For a step that was erased with its record, these are the record's.
     """
     with ledger.storage.read() as view:
         state = text_state(view, entry.id, entry.kind, entry.refs)
@@ -80,7 +81,7 @@ def _said_on(ledger: Ledger, entry: Entry) -> tuple[str, frozenset[str], list[tu
 
 
 def _named_with(ledger: Ledger, entry: Entry, erasures: Iterable[EntryId]) -> Iterator[Value]:
-    """What was sealed for the same readers and is closed by the same words: nobody can open it to see what it is on."""
+    """Other entries of the compartment that the same erasures closed. Nobody can open them to find their record."""
     if entry.space is None:
         return
     found = [ledger.entry(known) for known in erasures]
@@ -114,9 +115,9 @@ def _bytes(value: Value) -> bytes:
 
 
 def void_view(ledger: Ledger, name: str, key: Value) -> Value:
-    """What a revoked key wrote that does not count, and is held here with its text: "ids", and how many of each kind.
+    """A revoked key's void entries that still have their texts here: "ids", and a count for each kind.
 
-    name: of the key, or its first digits; key: as above. "closed": of how many one key has said that they are to go.
+    name: the revoked key's owner or first digits. key: the caller's. "closed" counts the texts that await a second key.
     """
     log = ledger.log(_ended_key(ledger, name))
     agencies = agencies_of(ledger.authority, log.key, ledger.acts) if log is not None else frozenset()
@@ -141,7 +142,7 @@ def _ended_key(ledger: Ledger, name: str) -> PublicKey:
     if len(ended) == 1:
         return ended[0]
     if found and not ended:
-        raise UsageError("{name} still writes; what a key wrote is void once it is revoked", name=repr(name))
+        raise UsageError("{name} is not revoked; only a revoked key has void entries", name=repr(name))
     raise refusal(name, several=bool(found))
 
 
@@ -158,7 +159,7 @@ def _word(ledger: Ledger, agencies: Collection[str], key: PublicKey, seq: int, k
 
 
 def _readers(ledger: Ledger, search: Index, entry: Entry) -> Iterator[Value]:
-    """Who read it while it was marked, the last first, as the nodes wrote it down."""
+    """The logged readings of a marked record, newest first."""
     for known in search.consultations(entry.id, None, "", 0, SEQ_MAX, _SHOWN):
         found = ledger.entry(known)
         if found is not None and found.body is not None:
@@ -184,7 +185,7 @@ def _said(ledger: Ledger, words: list[tuple[PublicKey, int, EntryId]]) -> list[E
 
 
 def _nodes(ledger: Ledger, search: Index, said: _Said, me: PublicKey | None, *, erased: bool) -> Iterator[Value]:
-    """What each node makes of it: "gone" where it has attested the erasures, and runs a program that obeys them."""
+    """Each node's progress: "gone" if it has attested the erasures and runs a program that obeys them."""
     for key, version in versions(ledger).items():
         log = ledger.log(key)
         if key != me and version.program == RELEASED.program and log is not None and log.size:

@@ -49,7 +49,7 @@ def hear(beside: Value) -> None:
 
 def told_behind(beside: Mapping[str, Value]) -> str:
     """The sentence for a person."""
-    text = _("not all searched: of what is held here, the search index lacks {count} entries").format(
+    text = _("not all searched: the search index lacks {count} of the entries held here").format(
         count=beside.get("missing")
     )
     why = str(beside.get("why") or "")

@@ -3,8 +3,8 @@
     asked = question(request, plain)                     # what to ask of those that were opened; None: nothing
     answer = joined(request, plain, {"answer": opened.answer(asked), "unread": 3})
 
-A node joins so what is sealed for it, and an officer's own program what only the officer's key opens. Rows that were
-sealed say "sealed": true; "sealed_unread" says how many sealed entries are here that nobody here can read.
+A node joins the entries sealed for it; an officer's program joins those that only the officer's key opens. Rows that
+were sealed say "sealed": true; "sealed_unread" says how many sealed entries are here that nobody here can read.
 """
 
 from collections.abc import Callable, Mapping
@@ -42,7 +42,7 @@ class Join:
 
 
 def question(request: Mapping[str, Value], plain: Value) -> dict[str, Value] | None:
-    """What to ask of opened entries, given the answer about plain ones; None: nothing of them belongs to it."""
+    """The question for the opened entries, given the plain answer; None if they add nothing to this request."""
     join = _join_of(request)
     asked = join.ask(request, _map(plain)) if join else None
     alerts = {one: row["author"]["agency"] for row in _alerts(request, plain) for one in _chain(row)} if asked else {}
@@ -223,7 +223,7 @@ def _merge_operations(_: _Map, plain: Value, read: _Map) -> _Row:
 
 
 def _hits(plain: list[_Row], opened: list[_Row]) -> list[_Row]:
-    """Hits of both, the newest first. A sealed step on a plain record that was found too is told with that."""
+    """Merge both lists of hits, newest first. A sealed step joins its plain record's hit, if there is one."""
     known = {row["id"]: row for row in plain}
     rest = []
     for row in opened:

@@ -37,8 +37,8 @@ def prepare(sources: Sources, request: Request) -> Value:
     if standing is None:
         raise AdmissionError(
             "uncertified",
-            "key {key} has no certificate here; have its card certified by its agency (hamkor certify), and "
-            "let this node hear of it",
+            "key {key} has no certificate here; have its card certified by its agency (hamkor certify), and let this "
+            "node receive the certificate",
             key=key.hex()[:12],
         )
     if standing.ended is not None:

@@ -57,14 +57,14 @@ def _document_view(sources: Sources, document: Document) -> dict[str, Value]:
 def record(sources: Sources, request: Request) -> Value:
     """What a step needs to know of the record it is on: the one at `prefix`, or the one that step is on.
 
-    "live" gives, for each slot, the operations whose values stand there. None: nothing begins so.
+    "live" gives, for each slot, the operations with current values. None: no id has that prefix.
     """
     entry = entry_at(sources, text_in(request, "prefix"))
     if entry is None:
         return None
     check_there(sources.ledger, entry)
     if entry.kind == "sealed":
-        return {"sealed": entry.id.hex()}  # whoever asks may be able to open it
+        return {"sealed": entry.id.hex()}  # the caller may be able to open it
     if entry.kind not in ("record", "step"):
         raise UsageError(
             "{request} is of kind {kind}; steps are added to records", request=request["prefix"], kind=entry.kind
@@ -101,7 +101,7 @@ def record(sources: Sources, request: Request) -> Value:
 
 
 def history(sources: Sources, request: Request) -> Value:
-    """Everything that happened to the record at `prefix`: who set what when, and what that replaced."""
+    """Everything that happened to the record at `prefix`: who changed which field when, and its earlier value."""
     entry = entry_at(sources, text_in(request, "prefix"))
     if entry is None:
         return None
@@ -134,7 +134,7 @@ def history(sources: Sources, request: Request) -> Value:
 
 
 def erasure(sources: Sources, request: Request) -> Value:
-    """What stands around the text of the entry whose id begins with `prefix`; None: there is none."""
+    """The erasure facts of the entry whose id begins with `prefix`; None if there is none."""
     entry = entry_at(sources, str(request.get("prefix") or ""))
     return None if entry is None else erasure_view(sources.ledger, sources.index, entry, sources.me, request.get("key"))
 

@@ -1,4 +1,4 @@
-"""Who can read what is sealed, in words for people; and what may be for one key."""
+"""Names a compartment's readers for people, and finds the compartments that a key may open."""
 
 from collections import Counter
 from collections.abc import Iterable
@@ -25,7 +25,7 @@ class DefiningEntry(NamedTuple):
 
 
 def readers_view(held: Catalogue, space: bytes | None, stated: DefiningEntry | None) -> Value:
-    """Who can read a compartment, since when, and by whose word; None: nobody has said it here."""
+    """A compartment's readers, and who defined it when; None if its definition has not arrived."""
     definition = held.definitions.get(Space(space or b""))
     if definition is None:
         return None
@@ -85,7 +85,7 @@ def reader_text(who: People, reader: Grantee) -> str:
 
 
 def spaces_for(held: Catalogue, key: PublicKey, spaces: Iterable[bytes | None]) -> set[bytes | None]:
-    """Those of some compartments that a key may be able to open: it reads there now, or it or its circle has a box."""
+    """The `spaces` that a key may be able to open: it is a reader now, or it or its circle has a box."""
     circles = [said.keys for found in held.circles.values() for said in found]
     own = {keys.key for keys in circles if key in keys.people}
     while more := {name for keys in circles if keys.key in own for name in keys.carries} - own:

@@ -1,11 +1,11 @@
-"""What one key opens, in the memory of this process: a small ledger with an index of its own, asked like any other.
+"""The entries that one key opens, as a small in-memory ledger with its own search index.
 
     opened = Opened(InMemory(charter_file, charter, authority))
     opened.take(open_all(held, ring, sealed))
     opened.answer({"op": "find", "words": "geroin"})
 
-A node has one for what is sealed for it, and an officer's own program one for what only the officer's key opens.
-What is asked of it, and how its answers join those about plain records: `join.py`. Nothing of it reaches a disk.
+A node has one for the entries sealed for it. An officer's program has one for those that only the officer's key opens.
+`join.py` merges their answers with the plain ones. Nothing of it reaches a disk.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -35,7 +35,7 @@ from protocol.limits import SEQ_MAX
 
 
 class _Index(MemoryIndex):
-    """Tells hits as they came into the ledger, whenever they were opened. plain: the index of what is plain."""
+    """Orders hits by their arrival in the ledger, not by when they were opened. plain: the plain records' index."""
 
     def __init__(self, ledger: InMemory, plain: Index | None) -> None:
         self._memory = ledger
@@ -45,7 +45,7 @@ class _Index(MemoryIndex):
     def find(
         self, query: Query, limit: int, *, now_ms: int, authors: frozenset[bytes] | None = None, after: int = -1
     ) -> list[Hit]:  # fmt: skip
-        """As for every index. What was opened late may stand before what is newer, so as many more are looked at."""
+        """See `Index.find`. Entries opened late are out of order, so that many extra hits are fetched."""
         late = self._memory.opened_late if after < 0 else 0
         hits = super().find(query, limit + late, now_ms=now_ms, authors=authors, after=after)
         found = [replace(hit, arrival=self._memory.came[hit.arrival]) for hit in hits]
@@ -73,11 +73,11 @@ class _Index(MemoryIndex):
         return sorted(((came[at], entry, record) for at, entry, record in rows if came[at] > after), reverse=True)
 
     def terms(self) -> Terms:
-        """What agencies say of their records' times holds for sealed ones, too."""
+        """The agencies' review terms, which apply to sealed records too."""
         return self._plain.terms() if self._plain is not None else super().terms()
 
     def changed(self, records: Iterable[bytes]) -> Iterator[tuple[bytes, Document]]:
-        """As for every index, also of the plain records on which something is sealed."""
+        """See `Index.changed`. Also covers plain records, which may have sealed steps."""
         records = list(records)
         yield from super().changed(records)
         if self._plain is not None:
@@ -153,7 +153,7 @@ class Opened:
         return frozenset(found.union(*(group for group in groups if not found.isdisjoint(group))))
 
     def receipts_due(self) -> list[EntryId]:
-        """See `node.requests.workflows.receipts_due`: of what was opened since this was asked last."""
+        """See `node.requests.workflows.receipts_due`: for the entries opened since the last call."""
         if self._me is None:
             return []
         due, self._receipted = receipts_due(self.ledger, self._index, self._me, self._receipted)

@@ -1,12 +1,12 @@
-"""Reads what is sealed for one key of all that a ledger holds, as entries arrive (SPEC.md 13).
+"""Opens the entries sealed for one key as they arrive in a ledger (SPEC.md 13).
 
     reader = SealedReader(node_key, search)          # search: the index of the ledger; it says where sealed entries are
     while reader.follow(ledger):
         continue
     reader.answer({"op": "find", "words": "geroin"})
 
-What it opens stays in the memory of this process (`sealed_index.py`). It also finds out who lacks keys and can be given
-them.
+The opened entries stay in this process's memory (`sealed_index.py`). It also finds the readers that it can give missing
+keys to.
 """
 
 from collections import defaultdict
@@ -52,7 +52,7 @@ _EPOCH: Final = slice(1, 17)  # of a sealed body: the name of its key
 
 
 class SealedReader:
-    """What `key` reads."""
+    """Follows a ledger, and opens every entry that `key` can read."""
 
     def __init__(self, key: SigningKey, search: Index) -> None:
         self._me = key.public
@@ -60,10 +60,10 @@ class SealedReader:
         self._search = search
         self._basis: tuple[object, Mapping[PublicKey, int]] = (None, {})  # by which it was found out who reads what
         self._held: Catalogue | None = None
-        self._tried: Catalogue | None = None  # what was held when keys were last looked for
+        self._tried: Catalogue | None = None  # the catalogue at the last search for our keys
         self._opened: Opened | None = None
         self._emptied = 0  # how often texts had been closed or erased
-        self._looked: Catalogue | None = None  # what was held when it was last found out who lacks keys
+        self._looked: Catalogue | None = None  # the catalogue at the last check of who lacks keys
         self._lacks: Sequence[Lack] = ()
         self._asked: dict[tuple[Space, bytes], int] = {}  # since when somebody lacks a key, ms
         self._unknown: set[Known] = set()  # places that makers of keys name and that are not held yet
@@ -84,7 +84,7 @@ class SealedReader:
     # -- following --------------------------------------------------------------------------------
 
     def follow(self, ledger: Ledger) -> bool:
-        """Take some of what has arrived and is in the index; whether there is more. Cost: 100 us an entry opened."""
+        """Process some newly indexed entries; True if more are left. Cost: 100 us an entry opened."""
         held, opened = self._who_reads(ledger)
         opened.ledger.beside, opened.ledger.authority = ledger, ledger.authority
         rows = self._next(ledger)
@@ -136,7 +136,7 @@ class SealedReader:
         return again
 
     def _take(self, held: Catalogue, rows: Sequence[Kept]) -> Catalogue:
-        """Keep which rows are to be opened; returns all that is held, with what they say of keys and readers."""
+        """Queue the sealed rows for opening; returns the catalogue with their keys and readers added."""
         for row in rows:
             self._sealed += row.kind == "sealed"
             if row.body is None:
@@ -151,9 +151,9 @@ class SealedReader:
         return held.with_rows(rows)
 
     def _who_reads(self, ledger: Ledger) -> tuple[Catalogue, Opened]:
-        """What is held; looked through again where acts, forks or the ends of logs say something else than before.
+        """The catalogue and the opened entries, rebuilt if acts, forks or cutoffs have changed.
 
-        Cost then: 5 us a sealed entry, and where some of them count no longer, or again, that of indexing all.
+        A rebuild costs 5 us a sealed entry, plus indexing them all if any has started or stopped counting.
         """
         if ledger.emptied() != self._emptied:  # of erased texts nothing may stay here
             self._emptied, self._held, self._opened = ledger.emptied(), None, None
@@ -175,7 +175,7 @@ class SealedReader:
         return held, self._opened
 
     def _counted_anew(self, ledger: Ledger, disputed: Mapping[EntryId, bool], viewers: frozenset[PublicKey]) -> Opened:
-        """What was opened before, as it counts now."""
+        """The opened entries, updated for which of them count now."""
         found = self._opened.records.items.values() if self._opened is not None else ()
         if self._opened is not None and all(disputed.get(item.entry.id) == item.disputed for item in found):
             self._opened.ledger.authority, self._opened.viewers = ledger.authority, viewers
@@ -196,7 +196,7 @@ class SealedReader:
         return self._sealed - (len(self._opened.records.items) if self._opened is not None else 0)
 
     def answer(self, question: Mapping[str, Value] | None) -> dict[str, Value]:
-        """What `joined` takes: the answer to a question, None where there is none, and how many are not read here.
+        """The input for `joined`: the answer to a question, if any, and the number of unreadable entries.
 
         "readers": who reads it, where one sealed entry is asked for. "missing": how many are still to be looked at.
         """
@@ -281,14 +281,14 @@ class SealedReader:
         return sorted(gone - self._opened.files())
 
     def seal(self, space: Space, kind: str, body: bytes, entropy: Entropy, refs: Sequence[EntryId] = ()) -> list[Draft]:
-        """What this node is to sign so that the readers of a compartment, and nobody else, can read an entry.
+        """The drafts that this node must sign to seal an entry for a compartment's readers.
 
-        space: b"" for the node's own people, who also read it where the node may write there no longer: it may serve
-        elsewhere by now, and still open what it could read before. Raises LocalError where it has no people.
+        space: b"" seals for the node's own people. They are also the fallback if the node may no longer write to
+        `space`: it may have changed units, and can still open older entries. Raises LocalError if it has no people.
         """
         held = self._held
         if held is None:
-            raise LocalError("nobody has said here who reads compartment {space}", space=space.hex()[:12])
+            raise LocalError("the list of readers of compartment {space} has not arrived", space=space.hex()[:12])
         told = (self._courier.audiences(record) for record in held.grants)
         home = held.definitions.get(space)
         write = prepare_any if any(one and one.home == home and self._me in one.people for one in told) else prepare
@@ -297,12 +297,12 @@ class SealedReader:
             with suppress(NoWriterError):
                 pen = write(held, self._ring, definition, entropy)
                 return [*pen.drafts, pen.seal(contents(kind, refs, body))]
-        raise LocalError("nobody has said here who reads compartment {space}", space=space.hex()[:12])
+        raise LocalError("the list of readers of compartment {space} has not arrived", space=space.hex()[:12])
 
     # -- helping ----------------------------------------------------------------------------------
 
     def help(self, now_ms: int, entropy: Entropy) -> tuple[list[Draft], int | None]:
-        """What this node is to sign now so that others can read, and in how many ms to ask again, if ever.
+        """The drafts that give other readers their missing keys, and in how many ms to call again, if ever.
 
         now_ms: by a clock that does not go back. Cost: O(boxes held).
         """
@@ -322,7 +322,7 @@ class SealedReader:
         return drafts, min((wait_ms for wait_ms in left.values() if wait_ms > 0), default=None)
 
     def status(self) -> dict[str, Value]:
-        """What a node's status says of it: "types": how many records of each are read; and who lacks keys."""
+        """The sealed part of a node's status: readable records by type ("types"), and who lacks keys."""
         counts: dict[str, Value] = dict(self._opened.counts()) if self._opened is not None else {}
         holders = self._holders
         agency = holders.held.people.agency(self._me)
@@ -333,7 +333,7 @@ class SealedReader:
         }  # fmt: skip
 
     def lacking(self) -> list[Value]:
-        """Who cannot read yet what is for them, and which nodes could give them the keys."""
+        """The readers who lack keys, and the nodes that could give them."""
         if self._held is None:
             return []
         authority = self._held.people.authority
@@ -353,7 +353,7 @@ def _said(who: People) -> tuple[object, ...]:
 
 
 def _kept(ledger: Ledger, arrivals: Sequence[int]) -> list[Kept]:
-    """The entries with these arrivals, ascending, that are about what is sealed."""
+    """The entries about compartments among these arrivals, ascending."""
     return [
         row for first, count in stretches(arrivals) for row in ledger.kept(first, count)[0]
         if row.kind in SEALING and row.arrival < first + count
@@ -361,7 +361,7 @@ def _kept(ledger: Ledger, arrivals: Sequence[int]) -> list[Kept]:
 
 
 def _entries(ledger: Ledger, arrivals: Sequence[int]) -> Iterator[Arrived]:
-    """The same, whole, but for what is damaged in the store: `status` tells of that."""
+    """The full entries with these arrivals, skipping damaged ones, which `status` reports."""
     for first, count in stretches(arrivals):
         with suppress(DamagedError):
             yield from [item for item in ledger.arrived(first, count)[0] if item.arrival < first + count]

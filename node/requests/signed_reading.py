@@ -29,7 +29,7 @@ _WORD: Final = re.compile(r"[^\W\d_]{3}")  # of any alphabet
 def check_purpose(why: str) -> None:
     """Raise UsageError where no word is in a purpose: a dot is none."""
     if _WORD.search(why) is None:
-        raise UsageError("say in words what you read it for: {why} is no purpose", why=repr(why[:40]))
+        raise UsageError("say in words why you read it: {why} is not a purpose", why=repr(why[:40]))
 
 
 def to_be_signed(

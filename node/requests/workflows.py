@@ -1,6 +1,6 @@
-"""Boards: what people must answer for, laid out for a screen: requests, alerts, procedures, exhibits, operations.
+"""Boards of open work, laid out for a screen: requests, alerts, procedures, exhibits, operations.
 
-What is not known is said: a unit that has not been heard may have written what is not here.
+Each board names the units that are not heard from: their entries may not have arrived.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
@@ -27,7 +27,7 @@ _AT_ONCE: Final = 256  # documents in memory
 _NEVER_MS: Final = 2**53
 _MET_MAX: Final = 64  # operations that are named as meeting one
 RECEIPTED: Final = ("alert", "rfi", "sop")  # types whose coming to a unit its node writes down
-_CHANGING: Final = frozenset({"move", "service", "score"})  # steps that say how something stands
+_CHANGING: Final = frozenset({"move", "service", "score"})  # steps that change a state
 _CHANGED: Final = frozenset({"holder_unit", "condition", "next_service", "score"})
 
 
@@ -122,7 +122,7 @@ class Boards:
         return self._head("evidence", document) | kept | {"moves": self._moves(self._steps(document))}
 
     def moves(self, request: Mapping[str, Value]) -> Value:
-        """The moves of one exhibit, `record`: for whoever writes the next one, as "record" for other steps."""
+        """The moves of one exhibit, `record`, as needed to write its next move."""
         record = request.get("record")
         if not isinstance(record, bytes):
             return []
@@ -211,7 +211,7 @@ class Boards:
         }  # fmt: skip
 
     def _others(self, unit: str, document: Document, steps: list[Operation], voices: Voices) -> Value:
-        """Who said something in the name of a unit for which they do not speak, and what kind of thing."""
+        """The steps written in a unit's name by people who may not speak for it."""
         to = names(document.fields().get("to"))
         return [
             {

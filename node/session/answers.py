@@ -89,7 +89,7 @@ def tell_unread(answer: Mapping[str, Value]) -> None:
 def tell_left_out(answer: Mapping[str, Value]) -> None:
     """Say how many marked records took no part in an answer, because no purpose was given."""
     if answer.get("marked_left_out"):
-        told = _("marked records here that take no part in this answer: {count}; with --why TEXT they do")
+        told = _("marked records left out of this answer: {count}; --why TEXT includes them")
         note(told.format(count=answer["marked_left_out"]))
 
 

@@ -58,6 +58,6 @@ def typed(session: Session, about: str) -> Iterator[Typed]:
         yield text
     except BaseException:
         if text.path.exists():
-            note(_("what you typed is kept, in {path}: to go on with it, type the same again").format(path=text.path))
+            note(_("what you typed is kept, in {path}: to continue, run the same command again").format(path=text.path))
         raise
     text.forget()

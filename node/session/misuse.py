@@ -24,5 +24,5 @@ def digits(prefix: str) -> str:
     """The first digits of an id, as a person may have copied them. Raises UsageError."""
     found = prefix.strip().lower()
     if _ID.fullmatch(found) is None:
-        raise UsageError(_("{id} is no id: an id is up to 64 of 0-9 and a-f").format(id=repr(prefix)))
+        raise UsageError(_("{id} is not an id: an id is up to 64 of 0-9 and a-f").format(id=repr(prefix)))
     return found

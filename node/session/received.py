@@ -29,7 +29,9 @@ def handed(path: Path, kind: str) -> bytes:
     found = all_handed(path, kind)
     if len(found) > 1:
         raise UsageError(
-            "there are {count} texts of this kind in {path}, and one is needed: keep that", count=len(found), path=path
+            "there are {count} texts of this kind in {path}, and only one is needed: remove the others",
+            count=len(found),
+            path=path,
         )
     return found[0]
 

@@ -39,7 +39,7 @@ def draft(raw: bytes, source: str) -> tuple[str, list[str]]:
     except (ValueError, RecursionError):
         raise FormatError("{source} is not JSON", source=source) from None
     if not isinstance(value, dict) or not isinstance(value.get("exercise"), dict) or not _items(value, "injects"):
-        raise FormatError("{source} is no exercise in the Common Exercise Format", source=source)
+        raise FormatError("{source} is not an exercise in the Common Exercise Format", source=source)
     about = value["exercise"]
     seconds = str(about.get("total_duration", ""))
     minutes = min(20_160, max(1, int(seconds) // 60)) if seconds.isdecimal() and len(seconds) < 10 else 120

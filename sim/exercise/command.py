@@ -42,7 +42,7 @@ def add(commands: Commands) -> None:
         named, "play", "", _("play a case without people, over real nodes on this machine"),
         "hamkor exercise play joint-seizure --auto --html debrief.html",
     )  # fmt: skip
-    play.add_argument("--auto", action="store_true", help=_("the moves in the file are made by themselves"))
+    play.add_argument("--auto", action="store_true", help=_("play the file's moves automatically"))
     faster = _("let the clock go N times as fast (default: it leaps from event to event)")
     play.add_argument("--speed", type=float, metavar="N", help=faster)
     play.add_argument("--keep", type=Path, metavar="DIR", help=_("keep the exercise there"))
@@ -73,7 +73,7 @@ def add(commands: Commands) -> None:
     joined.add_argument("--keep", type=Path, default=_JOINED, metavar="DIR", help=made)
     joined.set_defaults(run=join_case)
     debrief = command(
-        named, "debrief", "", _("how it went, and how the word went round"),
+        named, "debrief", "", _("the results, and how the news spread"),
         "hamkor exercise debrief my-exercise --html debrief.html",
     )  # fmt: skip
     debrief.add_argument("folder", type=Path, metavar="DIR", help=_("where the exercise was kept"))
@@ -153,7 +153,7 @@ def convert_case(args: argparse.Namespace) -> int:
         return 0
     say(_("{path}: a draft; name the teams, and who is to answer how").format(path=args.output))
     for one in left_out:
-        note(_("not taken over, for no search finds it: {what}").format(what=one))
+        note(_("left out, because no search can find it: {what}").format(what=one))
     return 0
 
 
@@ -166,7 +166,7 @@ def play_case(args: argparse.Namespace) -> int:
 
     spoken = language()
     if not args.auto:
-        raise UsageError("without people a case is played with --auto")
+        raise UsageError("to play a case without people, give --auto")
     if args.speed is not None and not 1 <= args.speed <= SPEED_MAX:
         raise UsageError("a speed is from 1 to {most}", most=SPEED_MAX)
     _check_free(args.html)
@@ -260,7 +260,7 @@ def _away(args: argparse.Namespace, case: "Case") -> list[str]:
     try:
         IPv4Address(args.address or "127.0.0.1")
     except ValueError:
-        raise UsageError("{address} is no address such as 192.0.2.7", address=repr(args.address)) from None
+        raise UsageError("{address} is not an address such as 192.0.2.7", address=repr(args.address)) from None
     return list(dict.fromkeys(away))
 
 
@@ -346,7 +346,7 @@ def tell_scores(found: "Debrief", spoken: str) -> None:
         for part in wrapped(f"{state}: {sentence(one)}", room() - len(start)):
             say(start + part)
     if len(told) < len(found.came):
-        say("  " + _("expected of what was never told: {count}").format(count=len(found.came) - len(told)))
+        say("  " + _("expectations whose inject was never sent: {count}").format(count=len(found.came) - len(told)))
     for word in found.words:
         for knew in word.teams:
             if why := stopped(word, knew):

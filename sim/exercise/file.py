@@ -140,7 +140,7 @@ class _Reader:
             regions = part.words("regions")
             for region in regions:
                 if _REGION.fullmatch(region) is None:
-                    part.refuse("regions", told("{region} is no code of a region, such as UZ-SU", region=region))
+                    part.refuse("regions", told("{region} is not a region code, such as UZ-SU", region=region))
             self._teams[unit] = ExerciseTeam(
                 unit, agency, part.word("title", unit), tuple(sorted(regions)), officers, admins
             )
@@ -306,7 +306,7 @@ class _Reader:
             while wanted:
                 if wanted in seen:
                     chain = " < ".join([*seen, wanted])
-                    part.refuse("", told("this never happens, for each waits for the next: {chain}", chain=chain))
+                    part.refuse("", told("this never happens, because each waits for the next: {chain}", chain=chain))
                 seen.append(wanted)
                 next_ = after.get(wanted)
                 wanted = "" if next_ is None or next_.latest_ms is not None else next_.upon or next_.answered

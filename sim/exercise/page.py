@@ -26,7 +26,7 @@ def render_debrief(found: Debrief, language: str) -> str:
         _head(found, title, language),
         _figures(found),
         section(_("What was expected, and what came"), _scores(found, language)),
-        section(_("How the word went round"), "\n".join(_word(found, word, language) for word in found.words)),
+        section(_("How the news spread"), "\n".join(_word(found, word, language) for word in found.words)),
         section(_("What happened"), _time_line(found, language), "rows"),
         _foot(found),
     ]
@@ -211,7 +211,9 @@ def _outcome(came: Came, language: str) -> str:
 
 
 def _foot(found: Debrief) -> str:
-    how = _("Who could know something is told by the checkpoints of their node, who read it by the readings that each"
-            " node signed, who acted by what they wrote. What teams sealed for one another is not here.")  # fmt: skip
-    zone = _("Times are of the zone {zone}.").format(zone=zone_of(found.case.begins_ms))
+    how = _(
+        "Checkpoints show who could know a fact, signed readings show who read it, and entries show who acted. "
+        "Records that teams sealed for one another are not included."
+    )  # fmt: skip
+    zone = _("Times are in the zone {zone}.").format(zone=zone_of(found.case.begins_ms))
     return f'<footer><p class="note">{escaped(how)} {escaped(zone)}</p></footer>'

@@ -144,4 +144,4 @@ class Part:
         for key in self.values:
             if key not in self._asked:
                 near = get_close_matches(key, sorted(self._asked), 1, 0.0)
-                self.refuse(key, told("nothing here is called so; the nearest is {near}", near=near[0]))
+                self.refuse(key, told("nothing here has that name; the nearest is {near}", near=near[0]))

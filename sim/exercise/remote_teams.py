@@ -91,7 +91,7 @@ def called(words: list[str]) -> BytesIO:
     """The team's file, from the instructor's machine. words: its address, and the code. Raises LocalError."""
     answer = Visit(words).ask(b"team")
     if answer.file is None:
-        raise LocalError("this code is for something else than an exercise")
+        raise LocalError("this code is not for an exercise")
     return BytesIO(answer.file)
 
 

@@ -172,7 +172,7 @@ def test_checkpoint_that_does_not_add_up_is_told_and_shows_nothing(past: Past) -
     lie = past.attest(FIRST_MS + 10 * DAY_MS, root=bytes(32))
     status, out, err = past.run("node-1", lie, "find", "heroin")
     assert (status, out) == (1, "")
-    assert "does not add up" in err
+    assert "does not match the checkpoint" in err
     assert not (past.copies / lie).exists()
     past.attest(FIRST_MS + 11 * DAY_MS)
 
@@ -213,14 +213,14 @@ def test_what_was_closed_or_erased_since_is_neither_shown_nor_in_any_copy(past: 
 @pytest.mark.parametrize(
     ("words", "status", "told"),
     [
-        (("node-1", "2026-02-01", "find", "heroin"), 1, "no checkpoint here"),
+        (("node-1", "2026-02-01", "find", "heroin"), 1, "from that time or earlier"),
         (("nobody", "7d", "find", "heroin"), 2, "no node has the name"),
-        (("node-1", "0123456789", "find", "heroin"), 2, "no whole checkpoint"),
+        (("node-1", "0123456789", "find", "heroin"), 2, "not a complete checkpoint"),
         (("node-1", "yesterday", "find", "heroin"), 2, "is no time"),
-        (("node-1", "7d", "add", "seizure"), 2, "as-of is followed by"),
-        (("node-1", "7d", "log", "--follow"), 2, "as-of is followed by"),
+        (("node-1", "7d", "add", "seizure"), 2, "as-of needs a command"),
+        (("node-1", "7d", "log", "--follow"), 2, "as-of needs a command"),
         (("node-1", "7d", "find"), 2, "required"),
-        (("node-1", "7d"), 2, "followed by find"),
+        (("node-1", "7d"), 2, "arguments: find"),
     ],
 )
 def test_what_cannot_be_asked_is_said(past: Past, words: tuple[str, ...], status: int, told: str) -> None:

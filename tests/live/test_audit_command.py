@@ -154,7 +154,7 @@ def test_file_that_was_damaged_on_its_way_accuses_nobody(folder: Path, capsys: p
     (folder / "b").write_bytes(raw)
     status, found, _err = audit(capsys, "a", "b", "--html", "page.html")
     assert (status, found["fault_count"], "damaged" in found["sources"][1]) == (1, 0, True)
-    assert "<strong>DAMAGED</strong> · damaged on the way, to be had again: b</p>" in (folder / "page.html").read_text()
+    assert "<strong>DAMAGED</strong> · damaged in transit, get them again: b</p>" in (folder / "page.html").read_text()
 
 
 def test_summary_table_and_page_tell_the_same(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:

@@ -398,7 +398,7 @@ def shrink_store(home: Path) -> None:
         (damage_nothing, ["import", "charter"], None, 11, "not a hamkor bundle"),
         (damage_nothing, ["join", "charter"], None, 11, "invitation is expected"),
         (damage_nothing, ["certify", "b/node.card", "--key", "mia.key"], SECRET, 2, "certifies its own"),
-        (damage_nothing, ["show", "xyz"], None, 2, "no id"),
+        (damage_nothing, ["show", "xyz"], None, 2, "not an id"),
         (swap_charter, ["find", "heroin"], None, 5, "another network"),
         (swap_charter, ["export", "never.bundle"], None, 5, "another network"),
         (damage_nothing, ["export", "mia.key"], None, 3, "no hamkor bundle"),

@@ -133,7 +133,7 @@ def test_purpose_may_stand_in_the_environment_and_other_nodes_hear_of_the_readin
 def test_words_and_figures_of_marked_records_are_told_for_a_purpose_only(office: Office, marked: str) -> None:
     before = len(readings(office, 0, marked))
     status, out, err = office.run(0, "find", "hidden", "--format", "ids")
-    assert (status, out, "take no part in this answer: 1" in err) == (1, "", True)
+    assert (status, out, "left out of this answer: 1" in err) == (1, "", True)
     open_, left_out = (office.json(0, "stats")[name] for name in ("rows", "marked_left_out"))
     assert (open_[0]["count"], left_out) == (1, 1)
     assert len(readings(office, 0, marked)) == before

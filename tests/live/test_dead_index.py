@@ -45,7 +45,7 @@ def test_index_that_cannot_follow_is_told_of_until_it_has(cluster: Cluster, caps
         assert main([*home, "find", "qorovul"]) == 9
         told = capsys.readouterr()
         assert told.out == ""
-        assert "not all searched: of what is held here, the search index lacks 1 entries" in told.err
+        assert "not all searched: the search index lacks 1 of the entries held here" in told.err
         assert "none known" not in told.err
         assert main([*home, "find", "earlier", "--json"]) == 9  # what is found may not be all
         answer = json.loads(capsys.readouterr().out)
@@ -89,7 +89,7 @@ def test_every_question_to_the_index_says_that_not_all_was_searched(
     monkeypatch.setattr(Projection, "catch_up", fail)
     assert main(["--home", str(home.path), *words]) == 9
     told = capsys.readouterr().err
-    assert "not all searched: of what is held here, the search index lacks 2 entries; the disk is full" in told
+    assert "not all searched: the search index lacks 2 of the entries held here; the disk is full" in told
     if words[0] == "report":
         assert "the search index lacks 2 entries" in Path("report.html").read_text()
     assert main(["--home", str(home.path), "status"]) == 1

@@ -187,7 +187,7 @@ def test_a_person_sees_what_goes_and_a_second_one_lets_it_go(network: Network) -
     status, error = network.refused(*words, "tosheva.key", secret=SECRET)
     assert (status, "coordinators and admins of scc" in error) == (2, True)
     said = network.text(*words, "chief.key", secret=SECRET)
-    for told in ("Tosheva", "with it go 1 steps", other[:7], "closed; a second key"):
+    for told in ("Tosheva", "1 steps are erased with it", other[:7], "closed; a second key"):
         assert told in said, (told, said)
     assert network.shell.here("--home", "scc", "find", MARK)[:2] == (1, "")
     said = network.text("--home", "scc", "show", known)
@@ -224,7 +224,7 @@ def test_all_that_a_revoked_key_wrote_goes_by_one_command(network: Network) -> N
         network.write("tosheva", "add", "case", f"title={MARK} {number}")
     network.write("tosheva", "comment", good, f"{MARK} of a thief")
     words = ("--home", "scc", "erase", "--void", "tosheva", "--reason", "stolen key", "--key")
-    assert "still writes" in network.refused(*words, "chief.key", secret=SECRET)[1]
+    assert "is not revoked" in network.refused(*words, "chief.key", secret=SECRET)[1]
     network.run("--home", "scc", "revoke", "tosheva", "--last", good, "--reason", "stolen", "--key", "scc.key")
     assert "coordinators and admins of scc" in network.refused(*words, "mia.key", secret=SECRET)[1]
     said = network.text(*words, "chief.key", secret=SECRET)
@@ -235,5 +235,5 @@ def test_all_that_a_revoked_key_wrote_goes_by_one_command(network: Network) -> N
     entries = network.run("--home", "scc", "log", "--key", "tosheva", secret=None)["entries"]
     assert [entry["status"] for entry in entries] == ["ok", *["erased"] * 4]
     audited = network.text("--home", "scc", "audit", str(home), "--charter", "charter")
-    assert "nothing void" in network.shell.here(*words, "scc.key", secret=SECRET)[2]
+    assert "no void entries" in network.shell.here(*words, "scc.key", secret=SECRET)[2]
     assert audited

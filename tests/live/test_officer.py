@@ -304,7 +304,7 @@ def test_file_is_fetched_only_when_asked_resumed_after_a_cut_and_verified(office
     with office.apart():
         status, _, err = office.run(1, "fetch", record, "-o", tmp_path, "--wait", "1")
         assert status == 1
-        assert "not to be had now" in err
+        assert "not available now" in err
         assert "node-0 last heard" in err
     out = tmp_path / "out"
     out.mkdir()

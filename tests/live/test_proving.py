@@ -122,7 +122,7 @@ def test_a_reader_shows_one_sealed_record_and_nobody_else_does(network: Network)
     told = network.text("audit", "scc", "--charter", "charter")
     assert "2 entries that only their readers can open, in 1 compartments" in told
     assert "2 for scc, scc/imt-4; since " in told
-    assert "by the word of Tosheva (scc)" in told
+    assert "as set by Tosheva (scc)" in told
     assert "opened: 2" in network.text("audit", "scc", "--charter", "charter", "--key", "tosheva.key", secret=SECRET)
     assert "opened: 2" in network.text("audit", "scc", "--charter", "charter", "--key", "scc/node.key")
 

@@ -324,7 +324,7 @@ def test_other_ways_to_write_refuse_it_and_say_why(office: Office, tmp_path: Pat
     for words, told in (
         (("amend", plain, "handling.tlp=RED"), "written in plain"),
         ((*INTEL, f"narrative={WORD}", "--edit", "--to", "scc"), "editor"),
-        (operation, "hides this"),
+        (operation, "would hide this"),
         (("import-csv", table, "--type", "case", "--map", fields), "not written in plain"),
         ((*INTEL, f"narrative={WORD}", "--to", "scc"), "--yes"),
         ((*INTEL, f"narrative={WORD}", "--to", "unit-0,oficer 1"), "scc officer 1"),

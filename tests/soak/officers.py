@@ -141,7 +141,7 @@ class Officer(threading.Thread):
             raise MarkError(said)
         if done.returncode in (BusyError.exit_code, AdmissionError.exit_code):
             raise BusyError(said)  # the reason of a refusal is told to its next writing
-        if "does not give back a part of the store" in said:
+        if "part of the store cannot be read from the disk" in said:
             raise BusyError(said)  # it met that before the node did, and has it mended at the next start
         if done.returncode == StorageError.exit_code:
             raise StorageError(said)

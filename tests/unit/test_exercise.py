@@ -88,13 +88,13 @@ MINUTE_MS = 60_000
     [
         ('at = "5m"', 'at = "5 minutes"', "small.toml, line 15: at: this is a length of time"),
         ('at = "5m"', 'att = "5m"', "line 13: say when, with one of: at, upon, answered, found"),
-        ('wait = "2m"', 'wiat = "2m"', "line 25: wiat: nothing here is called so; the nearest is wait"),
+        ('wait = "2m"', 'wiat = "2m"', "line 25: wiat: nothing here has that name; the nearest is wait"),
         ('cut = "imt-1"', 'cut = "imt-2"', "line 27: cut: there is no 'imt-2' in this exercise; the nearest is imt-4"),
         ('answered = "truck"', 'answered = "turck"', "line 24: answered: there is no 'turck'"),
         (
             'answered = "truck"',
             'upon = "next"',
-            "line 22: this never happens, for each waits for the next: next < next",
+            "line 22: this never happens, because each waits for the next: next < next",
         ),
         ('as = "scc@imt-4"', 'as = "mia@imt-4"', "line 43: as: there is no 'mia@imt-4'"),
         ('kind = "alert"', 'kind = "alarm"', 'line 46: kind: "alarm" is not one of'),

@@ -160,7 +160,7 @@ def test_folder_that_others_reach_is_not_used(account: Path) -> None:
     assert own_folder() == account / f"hamkor-{os.getuid()}"
     (account / f"hamkor-{os.getuid()}").rmdir()
     (account / f"hamkor-{os.getuid()}").symlink_to(account / "me")
-    with pytest.raises(KeyFileError, match="only this account"):
+    with pytest.raises(KeyFileError, match="no private folder"):
         own_folder()
 
 

@@ -147,7 +147,7 @@ async def test_a_running_node_expects_guests_only_while_a_code_is_good() -> None
     assert open_answer(secret, visitors.answer(question, "192.0.2.7"), question).state == "refused"
     offline = True
     assert not visitors.expects()
-    with pytest.raises(UsageError, match="no state"):
+    with pytest.raises(UsageError, match="not a state"):
         visitors.control({"secret": secret, "state": "x"})
-    with pytest.raises(LocalError, match="time of this code is over"):
+    with pytest.raises(LocalError, match="code has expired"):
         visitors.control({"secret": OTHER})

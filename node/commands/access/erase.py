@@ -1,4 +1,4 @@
-"""`hamkor erase`: let texts go that may be kept no longer; two keys of the agency do it."""
+"""`hamkor erase`: erase texts that may no longer be kept; needs two keys of the agency."""
 
 from collections.abc import Iterable
 from pathlib import Path
@@ -23,13 +23,17 @@ def declare(parser: Parser) -> None:
     """The arguments of `erase`."""
     runs(parser, erase, "hamkor erase 3fa9c1d --reason 'five years have passed' --ground expired")
     list_of(parser, "ids", str, "ID", nargs="*")
-    parser.add_argument("--void", metavar="NAME", help=_("all that a revoked key wrote and that does not count"))
-    parser.add_argument("--reason", required=True, metavar="TEXT", help=_("why; it stays, so say nothing of the text"))
+    parser.add_argument("--void", metavar="NAME", help=_("all void entries of a revoked key"))
+    parser.add_argument("--reason", required=True, metavar="TEXT", help=_(
+        "the reason; it is kept for ever, so do not quote the text"
+    ))
     parser.add_argument(
         "--ground", choices=("expired", "unfounded", "court", "person"), default="expired",
         help=_("on what ground (default: expired)"),
     )  # fmt: skip
-    parser.add_argument("--undo", action="store_true", help=_("take back what this key said, while the text is here"))
+    parser.add_argument("--undo", action="store_true", help=_(
+        "cancel this key's order to erase, while the text is still here"
+    ))
     parser.add_argument("--yes", action="store_true", help=_("do not ask"))
     add_key(parser)
 
@@ -52,24 +56,24 @@ def _erase_these(
     rows = erasure_rows(session, ids, owner.public)
     for row in rows:
         if row["kind"] == "keys":
-            raise UsageError(_("{id} holds keys and no text; without them others could not open theirs").format(
+            raise UsageError(_("{id} holds keys and no text; others need these keys to open their texts").format(
                 id=row["short"]))  # fmt: skip
         if not row["can_go"]:
-            raise UsageError(_("{id} decides or attests something; it cannot go").format(id=row["short"]))
+            raise UsageError(_("{id} decides or attests something; it cannot be erased").format(id=row["short"]))
         if not row["may"]:
-            whose = _("{id} goes by the word of coordinators and admins of {agency}, or of its root key")
+            whose = _("only coordinators and admins of {agency}, or its root key, can erase {id}")
             raise UsageError(whose.format(id=row["short"], agency=row["author"]["agency"] or "–"))
     if not session.json:
         for row in rows:
             _tell(row)
         tell_old_nodes(rows[0])
-        note(_("what people have saved elsewhere stays there: pages, tables, bundles, backups"))
+        note(_("copies saved elsewhere are not erased: pages, tables, bundles, backups"))
     steps = [step for row in rows for step in row.get("sealed_steps") or ()]
     mine = [step["id"] for step in steps if step["agency"] == owner.agency]
     theirs = sorted({step["agency"] or "–" for step in steps} - {owner.agency})
     if mine and not session.json:
         names = ", ".join(known[:7] for known in mine)
-        say(_("with it go sealed steps by your agency: {names}").format(names=names))
+        say(_("your agency's sealed steps are erased with it: {names}").format(names=names))
     if theirs:
         told = _("sealed steps by others stay until they erase them: {agencies}")
         note(told.format(agencies=", ".join(theirs)))
@@ -99,10 +103,10 @@ def _erase_void(
     found = _void(session, owner, void=void)
     author, kinds = found["author"], ", ".join(f"{count} {_(kind)}" for kind, count in found["kinds"].items())
     if not found["ids"]:
-        note(_("of that key nothing void is here that has a text"))
+        note(_("that key has no void entries with a text here"))
         return 1
     if not found["may"]:
-        whose = _("what {name} wrote goes by the word of coordinators and admins of {agency}, or of its root key")
+        whose = _("only coordinators and admins of {agency}, or its root key, can erase what {name} wrote")
         agencies = ", ".join(found["agencies"]) or "–"
         raise UsageError(whose.format(name=author["name"] or author["key"][:12], agency=agencies))
     if not session.json:
@@ -146,7 +150,7 @@ def _tell(row: dict[str, Any]) -> None:
     """Print the text's entry, its steps, the records that link to it, and its readers."""
     say_row(f"{row['short']}  {_(row['kind'])}  {who_of(row)}  {when(row['time_ms'])}")
     if row["steps"]:
-        say("  " + _("with it go {count} steps, but for receipts").format(count=row["steps"]))
+        say("  " + _("{count} steps are erased with it; receipts stay").format(count=row["steps"]))
     if row["links"]:
         names = ", ".join(f"{one['short']} ({one['relation']})" for one in row["links"])
         say("  " + _("these refer to it, and stay: {names}").format(names=names))

@@ -1,4 +1,4 @@
-"""`hamkor erased`: by whom and why a text went, and from which nodes."""
+"""`hamkor erased`: who erased a text and why, and which nodes have erased it."""
 
 from collections.abc import Iterable
 from typing import Any
@@ -23,7 +23,7 @@ def gone_page(found: dict[str, Any]) -> None:
     entry_head({**found, "status": state, "sealed": None} | ({"told": None, "note": ""} if state == "closed" else {}))
     _say_words(found["gone"]["words"])
     if state == "erased":
-        say("  " + _("that it stood there can be proved: hamkor prove {id} -o FILE").format(id=found["short"]))
+        say("  " + _("to prove that it existed: hamkor prove {id} -o FILE").format(id=found["short"]))
 
 
 def _say_words(words: Iterable[dict[str, Any]]) -> None:
@@ -34,7 +34,7 @@ def _say_words(words: Iterable[dict[str, Any]]) -> None:
 
 
 def erased(session: Session, *, id_: str) -> int:
-    """`erased`: by whom and why a text went, and from which nodes. Exit 1 where it is here."""
+    """`erased`: who erased a text and why, and which nodes have erased it. Exit 1 where it is here."""
     (row,) = erasure_rows(session, [id_])
     if session.json:
         print_json(row)
@@ -49,7 +49,7 @@ def erased(session: Session, *, id_: str) -> int:
             if one["state"] == "unheard" and one["last_ms"] is None:
                 say("  " + _("{node} has said nothing yet").format(node=one["node"]["name"]))
             elif one["state"] == "unheard":
-                told = _("{node} has not said yet that it is gone there; it last wrote {time}")
+                told = _("{node} has not confirmed the erasure yet; it last wrote {time}")
                 say("  " + told.format(node=one["node"]["name"], time=when(one["last_ms"])))
     tell_old_nodes(row)
     return 0 if row["state"] == "erased" else 1

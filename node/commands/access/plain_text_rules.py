@@ -31,12 +31,14 @@ def refuse_mark(before: Mapping[str, Value], changed: Mapping[str, Value]) -> No
     tlp = never_plain(changed)
     if tlp and not never_plain(before):
         raise UsageError(
-            _("this record was written in plain, and every agency has it: TLP {tlp} cannot take that back. Write a new"
-              " one with: hamkor add --to; or mark this AMBER, and whoever reads it is written down").format(tlp=tlp)
+            _(
+                "this record was written in plain, and every agency has it: TLP {tlp} cannot take that back. Write a "
+                "new one with: hamkor add --to; or mark this AMBER, so that every reading is logged"
+            ).format(tlp=tlp)
         )  # fmt: skip
 
 
 def refuse_editor(*, sealed: bool) -> None:
     """Raise UsageError if a sealed text would be handed to an editor."""
     if sealed:
-        raise UsageError(_("an editor would leave in plain on the disk what is sealed: give the words without --edit"))
+        raise UsageError(_("an editor would leave the sealed text on the disk in plain: give the words without --edit"))

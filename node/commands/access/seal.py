@@ -73,13 +73,15 @@ def _readers_for(
     standing, agency = who.authority.of(key), who.agency(key)
     circles = who.circles(key)
     if standing is None or agency is None or not circles:
-        raise LocalError(_("your key has no certificate here that counts, so nothing can be sealed for you"))
+        raise LocalError(_("your key has no valid certificate here, so nothing can be sealed for you"))
     tlp, me = never_plain(fields), Grantee(agency, name=standing.name)
     named = [word for one in given for word in _words(who, one) or [one]]
     if not named and type_name in _TOLD:
         raise UsageError(
-            _("TLP {tlp} hides this from those for whom it is there: say who is to read it, with hamkor add {type} --to"
-              " or rfi new --sealed; or mark it AMBER").format(tlp=tlp, type=type_name)
+            _(
+                "TLP {tlp} would hide this from its addressees: say who is to read it, with hamkor add {type} --to or"
+                " rfi new --sealed; or mark it AMBER"
+            ).format(tlp=tlp, type=type_name)
         )  # fmt: skip
     if not named and tlp == "AMBER+STRICT":
         return definition([Grantee(agency)])
@@ -177,4 +179,4 @@ def _confirm(session: Session, sealed: Sealed, found: Definition, key: PublicKey
     if not isinstance(named, list) or not named or session.yes:
         return
     if not (sys.stdin.isatty() or can_ask()) or not confirmed(yes=session.yes):
-        raise UsageError(_("nothing was written: these readers are confirmed once, by answering or with --yes"))
+        raise UsageError(_("nothing was written: confirm these readers once, at the prompt or with --yes"))

@@ -49,14 +49,14 @@ def declare(parser: Parser) -> None:
         "moment", metavar="TIME_OR_CHECKPOINT",
         help=_("its last checkpoint by then, by its clock (2026-03-14, 2026-03-14T22:40, 7d), or a checkpoint's id"),
     )  # fmt: skip
-    parser.add_argument("words", nargs=REMAINDER, metavar="COMMAND", help=_("what to ask then, as it is typed"))
+    parser.add_argument("words", nargs=REMAINDER, metavar="COMMAND", help=_("the command to run for that moment"))
 
 
 def as_of(session: Session, *, node: str, moment: str, words: list[str]) -> int:
     """`as-of`: exit 1 where that cannot be shown, else as the command that is run."""
     inner = parse(words)
     if inner.typed not in _READING or getattr(inner, "follow", False):
-        raise UsageError(_("as-of is followed by find, show, history, stats or log, and what belongs to that"))
+        raise UsageError(_("as-of needs a command and its arguments: find, show, history, stats or log"))
     as_json = inner.json or session.json
     home = session.home
     with open_reader(home) as ledger:
@@ -65,7 +65,7 @@ def as_of(session: Session, *, node: str, moment: str, words: list[str]) -> int:
             return 2
         stated = _stated(ledger, attester, moment)
         if stated is None:
-            note(_("{name} has no checkpoint here of that time or before").format(name=attester.name))
+            note(_("no checkpoint of {name} from that time or earlier is here").format(name=attester.name))
             return 1
         header = _header(ledger, attester, stated)
         with ledger.storage.read() as reader:
@@ -77,8 +77,8 @@ def as_of(session: Session, *, node: str, moment: str, words: list[str]) -> int:
     if path is None:
         note(header)
         note(_(
-            "the copy does not add up to the root that {name} attested: its word is false, or what it held and did not"
-            " count decided there what counts; hamkor audit tells"
+            "this copy does not match the checkpoint of {name}. Either the checkpoint is wrong, or entries that are "
+            "missing here changed which ones are valid. Run: hamkor audit"
         ).format(name=attester.name))  # fmt: skip
         return 1
     programs = as_json or getattr(inner, "format", "text") != "text"
@@ -136,7 +136,7 @@ def _by_id(ledger: Ledger, node: Standing, digits: str) -> Stated:
             stated = latest(reader, node.key, found[0].seq + 1)
         if stated is not None and stated.id == found[0].id:
             return stated
-    raise UsageError(_("{id} is no whole checkpoint of {name}").format(id=digits, name=node.name))
+    raise UsageError(_("{id} is not a complete checkpoint of {name}").format(id=digits, name=node.name))
 
 
 def _header(ledger: Ledger, node: Standing, stated: Stated) -> str:

@@ -56,14 +56,14 @@ def declare(parser: Parser) -> None:
     list_of(parser, "sources", Path, "FILE_OR_HOME", text=_("several are audited one by one, then compared"))
     parser.add_argument("--charter", type=Path, required=True, metavar="FILE")
     parser.add_argument(
-        "--since", metavar="CHECKPOINT", help=_("audited before up to this: its id, or its note's file")
+        "--since", metavar="CHECKPOINT", help=_("the checkpoint of an earlier audit: its id, or its note's file")
     )
     parser.add_argument("--resume", metavar="FILE", type=Path, help=_("go on with an audit that was interrupted"))
     parser.add_argument("--csv", metavar="FILE", type=Path, help=_("write the findings as a table"))
     parser.add_argument("--html", metavar="FILE", type=Path, help=_("write a page to print"))
     parser.add_argument(
         "--key", metavar="FILE", type=Path,
-        help=_("a reader's key file: open what is sealed for it, and name what does not open"),
+        help=_("a reader's key file: open its sealed entries, and report those that fail"),
     )  # fmt: skip
     add_passphrase(parser)
 
@@ -256,7 +256,7 @@ def _opened(path: Path, charter: Charter, stack: ExitStack) -> BundleSource | St
     except OSError as error:
         raise LocalError("{path} cannot be read: {strerror}", path=path, strerror=error) from None
     if not known:
-        raise FormatError("{path} is no hamkor bundle, nor a home", path=path)
+        raise FormatError("{path} is neither a hamkor bundle nor a home", path=path)
     return BundleSource(file, charter)
 
 

@@ -23,7 +23,7 @@ from protocol.entry import EntryId
 def declare(parser: Parser) -> None:
     """The arguments of `authority`."""
     runs(parser, authority, "hamkor authority --at 3fa9c1d")
-    parser.add_argument("--at", metavar="ENTRY", help=_("as the writer of that entry could know it"))
+    parser.add_argument("--at", metavar="ENTRY", help=_("as far as the writer of that entry could know"))
     add_why(parser)
 
 
@@ -38,7 +38,7 @@ def authority(session: Session, *, at: str | None) -> int:
                 found = ledger.ids_with(at, 2)
             entry = ledger.entry(found[0]) if len(found) == 1 else None
             if entry is None:
-                note(_("there is no such entry here, or several begin so"))
+                note(_("no entry here has that id, or several ids begin with it"))
                 return 1
             past = causal_past(ledger, entry)
             standing = known_authority(ledger, past)
@@ -102,7 +102,7 @@ def _say_authority(answer: dict[str, Any]) -> None:
         return
     if answer["missed"]:
         say()
-        say(red(_("what its writer did not know, and what is about them:")))
+        say(red(_("acts about its writer that the writer did not know:")))
         for act in answer["missed"]:
             entry_line(act)
     say(_("{count} acts that are held here were not known to that writer").format(count=answer["acts_not_known"]))

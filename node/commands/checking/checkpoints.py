@@ -55,7 +55,7 @@ def _wrong(answer: Mapping[str, Value], row: Mapping[str, Any]) -> Iterator[tupl
         yield _("DIFFERS"), told.format(id=row["differing"][0][:12], node=name, me=own_name(answer), time=since)
     yield from otherwise(answer, row)
     if row["malformed"]:
-        told = _("{node} wrote what is no checkpoint (hamkor checkpoint show {id})")
+        told = _("{node} wrote a malformed checkpoint (hamkor checkpoint show {id})")
         yield _("MALFORMED"), told.format(id=row["malformed"][0][:12], node=name)
     if last is not None and last["verdict"] == "parts":
         yield _("PARTS"), _("{node} has another branch of a forked log (hamkor forks)").format(node=name)
@@ -87,7 +87,7 @@ def disagreeing(answer: Mapping[str, Value]) -> Iterator[tuple[str, str]]:
     """(label, text) for each node that has exchanged everything with this one and still differs."""
     found: Any = answer.get("disagreements")
     for row in found or ():
-        told = _("{me} and {node} give each other all they have, and do not hold the same, since {time}")
+        told = _("{me} and {node} have exchanged everything and still differ, since {time}")
         line = told.format(me=own_name(answer), node=_name(row), time=when(row["since_ms"]))
         yield _("ALARM"), line + _which(row)
         yield "", what_to_do(row)
@@ -97,7 +97,7 @@ def otherwise(answer: Mapping[str, Value], row: Mapping[str, Any]) -> Iterator[t
     """(label, text) for a node whose last checkpoint has the same acts as here, and counts other entries."""
     found = row.get("otherwise")  # a node that was not started again since the upgrade has none
     if found is not None:
-        told = _("{me} and {node} know the same acts and count other entries, by checkpoint {id} of {time}")
+        told = _("{me} and {node} know the same acts but count different entries, by checkpoint {id} of {time}")
         last = row["checkpoint"]
         line = told.format(me=own_name(answer), node=_name(row), id=last["id"][:12], time=when(last["time_ms"]))
         yield _("ALARM"), line + _which(found)

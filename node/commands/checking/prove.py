@@ -1,4 +1,4 @@
-"""`hamkor prove`: write a proof of a record: a file that stands without any node."""
+"""`hamkor prove`: write a proof of a record: a file that can be checked without a node."""
 
 from collections.abc import Collection
 from pathlib import Path
@@ -74,7 +74,7 @@ def prove(session: Session, *, id_: str, output: Path, partial: bool, force: boo
         if session.json:
             print_json({"file": None, **verdict.to_json()})
         note(shortfall(view, _))
-        note(_("nothing was written: wait until nodes of more agencies attest it, or write it so with --partial"))
+        note(_("nothing was written: wait until nodes of more agencies attest it, or write it now with --partial"))
         return 1
     if mark:
         consult(session, [proof.record], mark)  # anybody with the file can read the record
@@ -133,7 +133,8 @@ def _is_erased(ledger: Ledger, known: EntryId) -> bool:
         closed = Closed(view).hides(known, entry.kind, entry.refs)
     if closed and not erased:
         raise LocalError(
-            "the text of {id} is closed and is to be erased, so it is not proved; who said so: hamkor erased {id}",
+            "the text of {id} is closed and is to be erased, so it cannot be proved; see who ordered that: hamkor "
+            "erased {id}",
             id=known.hex()[:12],
         )
     return erased

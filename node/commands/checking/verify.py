@@ -29,17 +29,17 @@ from protocol.sentences import GROUNDS_TOLD
 
 UNREADABLE: Final = 2
 _WHY: Final = {  # why a proof is refused
-    "form": noted("this is no proof, or it was damaged"),
+    "form": noted("this is not a proof, or it was damaged"),
     "page": noted("the page was changed after the proof was made; what it says may be false"),
-    "network": noted("it is of another network than the charter"),
-    "entry": noted("an entry in it is not in the form of one, or was changed"),
-    "signature": noted("a signature in it does not hold"),
-    "act": noted("an act in it has no effect where it stands"),
+    "network": noted("it belongs to a different network than the charter"),
+    "entry": noted("an entry in it is malformed, or was changed"),
+    "signature": noted("a signature in it is invalid"),
+    "act": noted("an act in it has no effect at its position"),
     "standing": noted("somebody in it lacks a certificate, or signed after the end of their log"),
-    "sealed": noted("a key in it does not open what was sealed, or that was sealed for others than it says"),
+    "sealed": noted("a key in it does not open its sealed text, or the text has other readers than it says"),
     "record": noted("its entries are not one record and steps on it, or the erasures of its text"),
-    "checkpoint": noted("what should attest it is no checkpoint of that node"),
-    "path": noted("an entry in it is not in what the checkpoint attests"),
+    "checkpoint": noted("an attestation in it is not a checkpoint of that node"),
+    "path": noted("an entry in it is not covered by the checkpoint"),
 }  # fmt: skip
 
 

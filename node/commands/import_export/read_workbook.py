@@ -81,7 +81,7 @@ def chosen_sheet(path: Path, name: str, wanted: str) -> str:
         tables = [one for one in filled if not wanted and _is_table(_sheet(path, one))]
         filled = tables if len(tables) == 1 else filled
     except (CalamineError, OSError) as error:
-        raise UsageError(_("{file} is no table that can be read: {why}").format(file=name, why=error)) from None
+        raise UsageError(_("{file} cannot be read as a table: {why}").format(file=name, why=error)) from None
     if len(filled) != 1 or filled[0] not in names:
         told = _("{file} has these sheets: {names}; say which: [options] sheet = '...' in the map")
         raise UsageError(told.format(file=name, names=", ".join(filled if not wanted else names)))
@@ -116,7 +116,7 @@ def _whole_sheet(path: Path, name: str) -> "CalamineSheet":
     try:
         return _whole(path).get_sheet_by_name(name)
     except CalamineError as error:
-        raise UsageError(_("{file} is no table that can be read: {why}").format(file=path.name, why=error)) from None
+        raise UsageError(_("{file} cannot be read as a table: {why}").format(file=path.name, why=error)) from None
 
 
 def _text(cell: object) -> str:

@@ -45,9 +45,9 @@ def new_key(
 
 def add_card(named: Commands, example: str) -> None:
     """Add the subcommand `card`."""
-    summary = _("show what a card says; make it again where it is lost")
+    summary = _("show a card; recreate it if it is lost")
     parser = command(named, "card", show_card, summary, example)
-    parser.add_argument("card", type=Path, metavar="FILE", help=_("a card, or the key file that it lies beside"))
+    parser.add_argument("card", type=Path, metavar="FILE", help=_("a card, or its key file"))
     add_passphrase(parser)
 
 

@@ -51,7 +51,7 @@ def declare(parser: Parser) -> None:
     add_signing(sub)
 
     sub = command(
-        commands, "merge", merge, _("put together copies of a charter that were signed apart"),
+        commands, "merge", merge, _("merge copies of a charter that were signed separately"),
         "hamkor charter merge from-mia from-scc -o charter",
     )  # fmt: skip
     list_of(sub, "charters", Path, "CHARTER")

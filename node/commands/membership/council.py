@@ -55,7 +55,7 @@ def declare(parser: Parser) -> None:
     add_agency_key(sub, _("your agency's root key"))
 
     sub = command(
-        changes, "remove", propose, _("remove an agency; of its keys' logs what is held here still counts"),
+        changes, "remove", propose, _("remove an agency; its entries that are held here still count"),
         "hamkor council propose remove sss --key scc.key",
     )  # fmt: skip
     sub.add_argument("agency")
@@ -232,8 +232,10 @@ def returning_view(ledger: Ledger, after: Authority) -> list[dict[str, Any]]:
 def say_returning(people: Sequence[dict[str, Any]]) -> None:
     """Warn of them."""
     if people:
-        told = _("By this the revocation of {names} becomes void, and they write and read again."
-                 " Revoke them anew right after it: hamkor revoke")  # fmt: skip
+        told = _(
+            "This cancels the revocation of {names}: they can read and write again. Revoke them again right "
+            "afterwards: hamkor revoke"
+        )  # fmt: skip
         say(red(told.format(names=", ".join(f"{one['name']} ({one['agency']}, {one['key'][:12]})" for one in people))))
 
 
@@ -357,7 +359,7 @@ def entry_of(ledger: Ledger, key: PublicKey, prefix: str) -> Entry:
     with misuse():
         found = [entry for known in ledger.ids_with(prefix) if (entry := ledger.entry(known)) and entry.key == key]
     if len(found) != 1:
-        raise UsageError(_("{digits} is no entry of log {key} that is held here (hamkor log --key)").format(
+        raise UsageError(_("{digits} is not an entry of log {key} that is held here (hamkor log --key)").format(
             digits=prefix, key=key.hex()[:12]))  # fmt: skip
     return found[0]
 
@@ -400,7 +402,7 @@ def approve(session: Session, *, id_: str, key: Path) -> int:
         say_returning(back)
     body = encode_act(Approve(proposal.id))
     answer = {"proposal": proposal.id, "what": what, "would_change": losses, "would_return": back, "more": more}
-    told = _("it has passed, once others hold this") if not more else ""
+    told = _("it has passed, once other nodes receive this") if not more else ""
     return _sign(session, body, (proposal.id, *passed), answer, told, key=key)
 
 

@@ -1,4 +1,4 @@
-"""`hamkor lock`: close your key before its time."""
+"""`hamkor lock`: lock your key before the shift ends."""
 
 from keys.unlocked_key import opened
 from node.cli.arguments import Parser, runs

@@ -1,4 +1,4 @@
-"""`hamkor rekey`: make a new key in place of a node's, or with --key of an officer's or agency's; the old one ends."""
+"""`hamkor rekey`: replace the node's key, or with --key an officer's or agency's; the old one stops signing."""
 
 import shlex
 import sys
@@ -38,7 +38,7 @@ def declare(parser: Parser) -> None:
     parser.add_argument("-o", "--output", metavar="FILE", type=Path, help=_("the key file to make"))
     parser.add_argument(
         "--hand-to", metavar="FILE", type=Path,
-        help=_("an officer's new key, certified by now, that is to open what only the old one does"),
+        help=_("an officer's new, certified key, which gets access to what only the old one opens"),
     )  # fmt: skip
     parser.add_argument("--no-passphrase", action="store_true", help=_("for a machine that must start unattended"))
     add_passphrase(parser, creates=True)
@@ -68,7 +68,7 @@ def _of_node(session: Session, *, no_passphrase: bool, kdf: str) -> int:
         raise BusyError(_("the node runs with the old key; stop it first"))
     old = _card_of(home.card_path, home.key_path)
     if old.rank != "node":
-        raise KeyFileError(_("{file} is not of a node").format(file=home.card_path))
+        raise KeyFileError(_("{file} does not belong to a node").format(file=home.card_path))
     free = not home.key_path.exists() or read_cost(home.key_path) == NO_PASSPHRASE_COST
     secret = b"" if free or no_passphrase else session.passphrase(old.name, new=True)
     before = _for_readings(session, home, old.name)
@@ -224,7 +224,7 @@ def take_over(session: Session, old_path: Path, path: Path) -> int:
     if session.json:
         print_json({"ids": [known.hex() for known in ids]})
     elif ids:
-        say(_("the new key of {name} opens now what the old one does").format(name=owner.name))
+        say(_("the new key of {name} now opens everything that the old one does").format(name=owner.name))
     else:
         say(_("nothing is here that only the old key of {name} opens").format(name=owner.name))
     return 0

@@ -1,4 +1,4 @@
-"""`hamkor revoke`: end a key: what its log holds after an entry is void."""
+"""`hamkor revoke`: revoke a key: its entries after a chosen one become void."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -77,7 +77,7 @@ def revoke(session: Session, *, name: str, last: str | None, all_: bool, reason:
         print_json({"id": known, "subject": subject.key, "seq": seq, "last": last_id, "endorses": endorses,
                     "changes": losses, "would_return": back})  # fmt: skip
         return 0
-    say(f"{known.hex()[:12]}  " + _("{name} writes no more with that key").format(name=subject.name))
+    say(f"{known.hex()[:12]}  " + _("{name} can no longer write with that key").format(name=subject.name))
     if subject.rank == "node":
         say(_("the node makes a new key (hamkor rekey); then: hamkor certify NEW.card --key {key}").format(
             key=key))  # fmt: skip

@@ -187,14 +187,14 @@ def _say_stolen(answer: dict[str, Any]) -> None:
     say_moved(answer["void"])
     say_returning(answer["would_return"])
     _say_records(answer)
-    say(_("Nothing was signed. To revoke it so:"))
+    say(_("Nothing was signed. To revoke it this way:"))
     say("  " + answer["command"])
 
 
 def _say_records(answer: dict[str, Any]) -> None:
     gone = [row for row in answer["records"] if row["gone"]]
     changed = [row for row in answer["records"] if row["fields"]]
-    told = _("{gone} records would not count any longer, {changed} would say something else, {steps} steps would fall")
+    told = _("{gone} records would become void, {changed} would change, {steps} steps would become void")
     say(told.format(
         gone=len(gone), changed=len(changed), steps=sum(row["steps"] for row in answer["records"])))  # fmt: skip
     for row in [*gone, *changed][:_RECORDS_SHOWN]:

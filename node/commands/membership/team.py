@@ -1,4 +1,4 @@
-"""`hamkor team`: name the agencies of a joint team: whom your agency's people mean by --to and its name."""
+"""`hamkor team`: name the agencies of a joint team, for your agency's use of --to."""
 
 from collections.abc import Mapping
 from pathlib import Path
@@ -43,7 +43,7 @@ def team(session: Session, *, unit: str, agency: list[str], key: Path) -> int:
     if session.json:
         print_json({"ids": ids})
     else:
-        means = _("{id}  whoever of {agency} writes to {unit} with --to means the people there of: {agencies}")
+        means = _("{id}  when people of {agency} write with --to {unit}, the readers are its people from: {agencies}")
         say(means.format(id=ids[0].hex()[:10], agency=owner.agency, unit=unit, agencies=", ".join(sorted(named))))
     return 0
 

@@ -38,7 +38,8 @@ class Visit:
         visited = visit(self.host, self.port, question)
         self.own_host = visited.own_host
         if not visited.answer:
-            raise LocalError("{host} does not know this code: are the words right? It is good once", host=self.host)
+            raise LocalError(
+                "{host} does not know this code: are the words right? A code works only once", host=self.host)
         answer = open_answer(self._secret, visited.answer, question)
         if answer.state == "taken":
             raise UsageError("this code was used by another machine; if it was not yours, tell whoever gave it to you")

@@ -1,4 +1,4 @@
-"""`hamkor accept`: make another agency's proposal count, or decline it."""
+"""`hamkor accept`: accept or decline another agency's proposal."""
 
 from typing import cast
 

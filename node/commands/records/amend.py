@@ -1,4 +1,4 @@
-"""`hamkor amend`: set fields of a record anew; by an officer of another agency it is a proposal."""
+"""`hamkor amend`: change a record's fields; from another agency's officer it is a proposal."""
 
 import json
 from hashlib import sha256
@@ -48,7 +48,7 @@ def amend(session: Session, *, id_: str, fields: list[str], unset: list[str] | N
     else:
         changed = amended_fields(fields, target.values)
         for name, count in dropped(target.values, changed).items():
-            told = _("{name}: {count} that stood there are replaced; to add to them: hamkor fix {id} '{name}+=...'")
+            told = _("{name}: {count} earlier values are replaced; to add to them: hamkor fix {id} '{name}+=...'")
             note(told.format(name=name, count=count, id=id_))
         changed |= dict.fromkeys(unset or [])
     if not changed:

@@ -19,7 +19,7 @@ def declare(parser: Parser) -> None:
     """The arguments of `conflicts`."""
     runs(parser, conflicts, "hamkor conflicts 3fa9c1d --take place=2")
     parser.add_argument("id", nargs="?", help=_("the first digits of its id"))
-    parser.add_argument("--take", action="append", metavar="FIELD=N", help=_("the value that is to stand"))
+    parser.add_argument("--take", action="append", metavar="FIELD=N", help=_("the value to keep"))
     add_why(parser)
     add_key(parser)
 

@@ -197,7 +197,7 @@ def _tell_files(files: Sequence[_File], there: Sequence[_File], name: str | None
         if file.problem is not None:
             note(f"{file.here}: {spoken(file.problem.told)}")
         elif file.missing:
-            note(_("{name}: {count} parts are not to be had now; ask again later").format(
+            note(_("{name}: {count} parts are not available now; ask again later").format(
                 name=file.here, count=file.missing))  # fmt: skip
         else:
             say(file.here)

@@ -55,7 +55,7 @@ def edited_fields(fields: Mapping[str, Value], about: list[str], typed: Typed | 
     lines = [json.dumps(fields, ensure_ascii=False, indent=2), "", *(f"# {line}" for line in about)]
     before = "\n".join(lines) + "\n"
     if again := typed.before:
-        told = _("this was typed before and not sent: save and leave to send it, or leave nothing in here")
+        told = _("you typed this before and did not send it: save and quit to send it, or empty the file")
         before = f"# {told}\n" + "\n".join(line for line in again.split("\n") if not line.startswith(f"# {told}"))
     while True:
         after = typed.edit(before)

@@ -1,4 +1,4 @@
-"""`hamkor history`: who set what when, and what that replaced."""
+"""`hamkor history`: who changed which field when, and its earlier value."""
 
 from node.cli.arguments import Parser, add_id, add_own_key, add_why, runs
 from node.clock import wall_ms
@@ -18,7 +18,7 @@ def declare(parser: Parser) -> None:
 
 
 def history(session: Session, *, id_: str) -> int:
-    """`history`: who set what when, and what that replaced."""
+    """`history`: who changed which field when, and its earlier value."""
     with open_reading(session) as node:
         found = read_one(session, node, "history", prefix=digits(id_))
         if not isinstance(found, dict):

@@ -27,10 +27,10 @@ def link(session: Session, *, id_: str, to: str, relation: str, remove: bool) ->
 def write_link(session: Session, prefix: str, other: str, relation: str, *, remove: bool) -> int:
     """Write the step that links two records, or takes the link away."""
     source = target_of(session, prefix, content=remove)
-    named = _("{id} is sealed, and this would name it in plain").format(id=other)
+    named = _("{id} is sealed, and this link would reveal it in plain").format(id=other)
     target = target_of(session, other, sealed="" if source.mine is not None else named)
     if source.record == target.record:
-        raise UsageError(_("a record is not linked to itself"))
+        raise UsageError(_("a record cannot be linked to itself"))
     if relation == "same_event" and {source.type, target.type} != {"seizure"}:
         raise UsageError(_("only seizures are counted, so only two seizures can be the same event"))
     fields: dict[str, Value] = {"to": target.record.hex(), "relation": relation}

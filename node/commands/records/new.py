@@ -31,7 +31,9 @@ def declare(parser: Parser) -> None:
     """The arguments of `new`."""
     runs(parser, new, "hamkor new person")
     parser.add_argument("type", help=_("such as person, vehicle, intel; see: hamkor types"))
-    list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_("what need not be asked; as for hamkor add"))
+    list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_(
+        "fields given here are not asked for; as for hamkor add"
+    ))
     parser.add_argument("--photo", action="append", default=[], type=Path, metavar="FILE", help=_("attach it"))
     parser.add_argument("--yes", action="store_true", help=_("sign without asking whether it is right"))
     add_key(parser)
@@ -46,7 +48,7 @@ def _resumed(session: Session, questions: Sequence[Question], *, type_: str) -> 
         answers = Answers(type_, kept["lines"], kept["values"], kept["given"], int(began))
         answers.unfinished, answers.typed = str(kept.get("unfinished") or ""), str(kept.get("typed") or "")
         _note_whole(
-            _("Not sent, of {time}: {text}").format(time=when(answers.began_ms), text=told(answers, questions) or "-")
+            _("Not sent, from {time}: {text}").format(time=when(answers.began_ms), text=told(answers, questions) or "-")
         )
         if agreed(_("Go on with it?")):
             return answers

@@ -11,7 +11,9 @@ def declare(parser: Parser) -> None:
     """The arguments of `seizure`."""
     runs(parser, new, "hamkor seizure")
     parser.set_defaults(type="seizure")
-    list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_("what need not be asked; as for hamkor add"))
+    list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_(
+        "fields given here are not asked for; as for hamkor add"
+    ))
     parser.add_argument("--photo", action="append", default=[], type=Path, metavar="FILE", help=_("attach it"))
     parser.add_argument("--yes", action="store_true", help=_("sign without asking whether it is right"))
     add_key(parser)

@@ -1,4 +1,4 @@
-"""`hamkor show`: show a record as it stands, and what happened to it."""
+"""`hamkor show`: show a record's current state, and what happened to it."""
 
 from node.cli.arguments import Parser, add_id, add_own_key, add_why, runs
 from node.client import open_node

@@ -27,7 +27,7 @@ def step(session: Session, *, id_: str, step: str, fields: list[str], file: str 
     """`step`: any step that the record's type has."""
     target = target_of(session, id_)
     if step in ("amend", "accept", "tag", "link", "retract", "attach"):
-        raise UsageError(_("for this there is a command of its own: hamkor {step} --help").format(step=step))
+        raise UsageError(_("this step has its own command: hamkor {step} --help").format(step=step))
     given = given_fields(empty=True, fields=fields, file=file)
     if len(given) == 1:
         return write_step(session, target, step, given[0][1])

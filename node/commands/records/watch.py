@@ -27,7 +27,7 @@ def watch(session: Session, *, words: list[str]) -> int:
     query = with_saved(home, " ".join(words))
     with open_reading(session) as node:
         if sys.stderr.isatty() and not session.json and node.running:
-            note(_("what comes and fits {words} is shown here; Ctrl-C ends that").format(words=query))
+            note(_("new records that match {words} are shown here; Ctrl-C stops").format(words=query))
         for hit in node.follow("watch", words=query, tell_behind=True, **session.purpose()):
             if isinstance(hit, dict) and isinstance(behind := hit.get("behind"), dict):
                 note(told_behind(behind))

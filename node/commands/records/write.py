@@ -178,7 +178,7 @@ def find_target(node: Node, prefix: str) -> Target:
     """Like `target_of`, with a node at hand; for programs that were written against 0.1."""
     found = node.ask("record", prefix=digits(prefix))
     if isinstance(found, dict) and "sealed" in found:
-        raise UsageError(_("{id} is sealed, and this would name it in plain").format(id=prefix))
+        raise UsageError(_("{id} is sealed, and this link would reveal it in plain").format(id=prefix))
     return _target(found, prefix)
 
 
@@ -197,7 +197,7 @@ def _target(found: Value, prefix: str) -> Target:
 def editor_hints(type_name: str) -> list[str]:
     """The comment lines that an editor shows above the fields of a type."""
     schema = type_schema(type_name)
-    lines = [_("Lines that begin with # are left out. Save and leave to write; leave unchanged to give up.")]
+    lines = [_("Lines that begin with # are ignored. Save and quit to write; quit unchanged to cancel.")]
     for name, field in schema["properties"].items():
         mark = "*" if name in schema["required"] else " "
         lines.append(f"{mark} {name}: {resolve(field).get('description', '')}")

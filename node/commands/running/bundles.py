@@ -34,7 +34,7 @@ def write_down(session: Session, logs: Mapping[PublicKey, int]) -> None:
             with open_node(home) as node:
                 ask(session, node, "consult", {"records": [*marked[:CONSULTED_MAX]], **asked})
     except StorageError as error:  # what can be saved of a damaged home is saved all the same
-        note(_("who takes this bundle is not written down: {why}").format(why=spoken(error.told)))
+        note(_("the export of this bundle was not logged: {why}").format(why=spoken(error.told)))
 
 
 def import_bundle(session: Session, *, file: Path) -> int:

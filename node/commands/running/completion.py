@@ -1,4 +1,4 @@
-"""`hamkor completion`: what lets your shell complete commands, units and ids.
+"""`hamkor completion`: a script that lets your shell complete commands, units and ids.
 
 The shell's script asks `hamkor completion words -- WORD...` with the words typed so far; the last word is unfinished.
 """
@@ -50,7 +50,7 @@ def declare(parser: Parser) -> None:
     """The arguments of `completion`."""
     runs(parser, completion, "hamkor completion bash >> ~/.bashrc", printing=False)
     parser.add_argument("shell", choices=("bash", "zsh", "fish", "words"))
-    list_of(parser, "words", str, "WORD", nargs="*", text=_("for the script itself: what stands on the line"))
+    list_of(parser, "words", str, "WORD", nargs="*", text=_("for the script itself: the words typed so far"))
 
 
 def completion(session: Session, *, shell: str, words: list[str]) -> int:

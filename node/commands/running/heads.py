@@ -34,7 +34,7 @@ def heads(session: Session, *, output: Path) -> int:
     if session.json:
         print_json({"file": str(output), "logs": count})
     else:
-        written = _("{file}: {count} logs; where it is handed over: hamkor export FILE --for {name}")
+        written = _("{file}: {count} logs; on the other node run: hamkor export FILE --for {name}")
         say(written.format(file=output, count=count, name=output.name))
     return 0
 

@@ -1,4 +1,4 @@
-"""`hamkor reindex`: build the search index anew; may be interrupted."""
+"""`hamkor reindex`: rebuild the search index; may be interrupted."""
 
 import time
 

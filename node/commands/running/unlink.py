@@ -1,4 +1,4 @@
-"""`hamkor unlink`: have no links with the nodes of an agency, also after a restart."""
+"""`hamkor unlink`: block links with an agency's nodes, even after a restart."""
 
 from node.cli.arguments import Parser, runs
 from node.i18n import _

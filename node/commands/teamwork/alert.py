@@ -1,4 +1,4 @@
-"""`hamkor alert`: alerts to units, and how far each has come."""
+"""`hamkor alert`: alerts to units, and who has received and read each."""
 
 from ledger.records.workflow import names
 from node.cli.arguments import (

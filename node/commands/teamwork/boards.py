@@ -37,7 +37,7 @@ def tell_others(row: dict[str, Any]) -> None:
     """Print the steps written in a unit's name by people who may not speak for it."""
     for unit in row["units"]:
         for said in unit["others"]:
-            told = _("{id}  {step} on {record} is no word of {unit}: it is by {who}")
+            told = _("{id}  {step} on {record} does not speak for {unit}: it is by {who}")
             say_row("    " + red(told.format(
                 id=said["short"], step=_(said["step"]), record=row["short"], unit=unit["unit"],
                 who=f"{said['author']['name']}, {said['author']['agency']}")))  # fmt: skip

@@ -1,4 +1,4 @@
-"""`hamkor evidence`: exhibits, and who holds them by both sides' word."""
+"""`hamkor evidence`: exhibits and their handovers, confirmed by both sides."""
 
 from keys.errors import UsageError
 from ledger.records.workflow import decimal

@@ -1,4 +1,4 @@
-"""`hamkor news`: what came since you last looked, by arrival."""
+"""`hamkor news`: what has arrived since you last looked."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -58,7 +58,7 @@ def declare(parser: Parser) -> None:
     add_key(sub)
 
     sub = command(
-        commands, "delay", rfi_delay, _("say until when the answer will take, and why"),
+        commands, "delay", rfi_delay, _("say when the answer will come, and why it is delayed"),
         "hamkor rfi delay 3fa9c1d --until +2d 'the register is closed'",
     )  # fmt: skip
     add_id(sub)
