@@ -127,7 +127,7 @@ class Reader:
         return self.raw[start : self.at]
 
     def head(self) -> tuple[str, int]:
-        """What comes next, and its number (integer, nil, bool) or its size (bytes and text: bytes; else items)."""
+        """The next value's type, and its number (integer, nil, bool) or its size in bytes or items."""
         first = self.take(1)[0]
         if first in SHORT:
             return SHORT[first]

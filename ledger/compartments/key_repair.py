@@ -119,7 +119,7 @@ def lacks_now(held: Catalogue, ring: Ring) -> list[Lack]:
 
 
 def wanting(held: Catalogue, ring: Ring) -> list[tuple[PublicKey, list[PublicKey]]]:
-    """Who lacks a key of a circle of this ring's, its own key among them, and the nodes that can give it, in order."""
+    """The members of this ring's circles who lack a key, itself included, each with its helper nodes in order."""
     found = {asked: scope for scope, asked in _lacking(held, ring) if asked != scope.space}
     named = {reader for definition in held.definitions.values() for reader in readers_of(held, definition)[0]}
     for scope in [circle(held, one) for one in held.people.circles(ring.public) if one in named]:
