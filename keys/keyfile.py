@@ -24,7 +24,7 @@ from nacl.pwhash import argon2id
 from nacl.secret import SecretBox
 
 from keys.entropy import Entropy, system_entropy
-from keys.errors import KeyFileError, MarkError
+from keys.errors import KeyFileError, MarkError, PassphraseError
 from keys.files import create_file, has_modes
 from keys.mark import Mark, mark_path
 from keys.passphrases import canonical, spellings
@@ -108,7 +108,7 @@ def load_key_file(path: Path, passphrase: bytes) -> tuple[SigningKey, KeyOwner]:
     cost, salt = _cost(fields, path)
     opened = _unseal(_hex(fields.get("sealed"), path), passphrase, salt, cost)
     if opened is None:
-        raise KeyFileError("wrong passphrase for {path} (key of {name}); try again", path=path, name=owner.name)
+        raise PassphraseError("wrong passphrase for {path} (key of {name}); try again", path=path, name=owner.name)
     clear = {name: value for name, value in fields.items() if name != "sealed"}
     if len(opened) != SEED_BYTES + 32 or opened[SEED_BYTES:] != _digest(clear):
         raise KeyFileError("{path} was altered: its owner's details do not match the encrypted key", path=path)

@@ -8,7 +8,7 @@ import json
 import os
 import re
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import UTC, datetime
 from decimal import Decimal
 from shutil import get_terminal_size
@@ -16,10 +16,11 @@ from textwrap import wrap
 from typing import TYPE_CHECKING, Any, Final, TextIO
 
 from keys.errors import LocalError
+from keys.moved import keep_moved_names
 from keys.translatable import joined
 from node.clock import wall_ms
 from node.field_lines import lines_of as lines_of
-from node.i18n import _, spoken
+from node.i18n import _, language, spoken
 from protocol.zone import ZONE, ZONE_NAME, written
 
 if TYPE_CHECKING:
@@ -67,6 +68,46 @@ def say_row(text: str) -> None:
     """One row, whatever is in it: an end of line in what somebody wrote begins none of its own."""
     row = " ".join(_shown(text).split("\n"))
     _write(row if isinstance(text, Styled) else flowing(row, sys.stdout))
+
+
+def say_lines(lines: Iterable[str]) -> None:
+    """Lines that were laid out already."""
+    for line in lines:
+        _write(_shown(line))
+
+
+def hanging(start: str, text: str, indent: int, style: Callable[[str], str] = str) -> list[str]:
+    """`start` and then all of a text, its further lines indented. In a pipe it is one line."""
+    if not sys.stdout.isatty():
+        return [start + style(_one_line(text))]
+    used = len(_STYLES.sub("", start))
+    lines: list[str] = []
+    for paragraph in filter(str.strip, _whole(safe(text)).split("\n")):
+        first = " " * (indent if lines else used)
+        for part in wrap(paragraph, room(), initial_indent=first, subsequent_indent=" " * indent,
+                         break_on_hyphens=False):  # fmt: skip
+            lines.append((" " * indent if lines else start) + style(part.strip().replace("\xa0", " ")))
+    return lines or [start]
+
+
+def height() -> int:
+    """How many lines stay in sight above the next prompt; in a pipe, any number."""
+    return max(10, get_terminal_size().lines - 1) if sys.stdout.isatty() else _PIPE_CHARS
+
+
+def shows_codes() -> bool:
+    """Whether types and fields keep their codes: in English in a pipe, where scripts look for them."""
+    return language() == "en" and not sys.stdout.isatty()
+
+
+def type_shown(row: Mapping[str, Any]) -> str:
+    """What a record or an entry is, in the reader's words."""
+    from node.values import TYPES, step_label, type_label  # not above: help needs none of it
+
+    name = str(row.get("type") or row.get("kind"))
+    if not shows_codes():
+        name = step_label(name) if row.get("kind") == "step" else type_label(name) if name in TYPES else _(name)
+    return _one_line(name)
 
 
 def _write(text: str) -> None:
@@ -233,7 +274,8 @@ def who_of(item: Mapping[str, Any]) -> str:
     return _one_line(f"{where} {author.get('name') or ''}").rstrip()
 
 
-def _place_of(item: Mapping[str, Any]) -> str:
+def place_of(item: Mapping[str, Any]) -> str:
+    """The author's agency and unit."""
     author = item.get("author")
     if not isinstance(author, Mapping):
         return "?"
@@ -244,13 +286,16 @@ def _place_of(item: Mapping[str, Any]) -> str:
 
 def entry_line(entry: Mapping[str, Any]) -> None:
     """One entry in one line: id, time, author, type, and the start of its content."""
+    from node.record_state import state_word  # not above: help needs none of it
+
     status = entry.get("status")
     mark = "" if status == "ok" else red(f" [{_(str(status))}]")
-    name = str(entry.get("type") or entry.get("kind"))
+    if state_word(entry):
+        mark += red(f" [{state_word(entry)}]")
     gist = masked_text(entry) or entry_note(entry) or " ".join(_leaves(entry.get("fields")))
-    what = f"  {when(entry.get('time_ms'))}  {fit(_place_of(entry), 24):<10} {_one_line(name):<10}"
-    left = room() - len(str(entry.get("short"))) - len(what) - len(mark) - 1
-    say_row(bold(str(entry.get("short"))) + what + mark + f" {fit(gist, max(left, _CELL_CHARS_MIN))}")
+    what = f"  {when(entry.get('time_ms'))}  {fit(place_of(entry), 24):<10} {type_shown(entry):<10}"
+    left = room() - len(str(entry.get("short"))) - len(what) - len(_STYLES.sub("", mark)) - 1
+    say_row(bold(str(entry.get("short"))) + what + mark + f" {fit(gist, max(left, 1))}")
 
 
 def entry_note(entry: Mapping[str, Any]) -> str:
@@ -261,26 +306,6 @@ def entry_note(entry: Mapping[str, Any]) -> str:
 def masked_text(row: Mapping[str, Any]) -> str:
     """The placeholder for a marked record's hidden content; "" if the row is not masked."""
     return _("marked {mark}: --why shows it").format(mark=row.get("marked")) if row.get("masked") else ""
-
-
-def hit_line(hit: Mapping[str, Any]) -> None:
-    """One record in one line: id, when it was written, by whom, type, what it is about, what is unsettled."""
-    marks = [] if hit.get("status") == "ok" else [_(str(hit.get("status")))]
-    marks += [_("conflict")] if hit.get("conflicts") else []
-    marks += [_("proposed")] if hit.get("proposals") else []
-    marks += [_("sealed")] if hit.get("sealed") else []
-    marks += [_("retracted")] if hit.get("retracted") else []
-    marks += [_("expired")] if hit.get("ended_ms") else []
-    marks += [_("similar spelling")] if hit.get("alike") else []
-    state = f"  [{', '.join(marks)}]" if marks else ""
-    written = when(hit.get("time_ms"))[: 10 if sys.stdout.isatty() else None]  # a narrow line has no room for the hour
-    start = "  ".join((
-        "", written, f"{fit(_place_of(hit), 24):<13}",
-        f"{_one_line(str(hit.get('type') or hit.get('kind'))):<7}",
-        f"{_one_line(str((hit.get('fields') or {}).get('region', ''))):<5}", "",
-    ))  # fmt: skip
-    left = max(_CELL_CHARS_MIN, room() - len(str(hit["short"])) - len(start) - len(state))
-    say_row(bold(str(hit["short"])) + start + fit(masked_text(hit) or gist(hit), left) + (red(state) if marks else ""))
 
 
 def gist(hit: Mapping[str, Any]) -> str:
@@ -299,7 +324,7 @@ def entry_page(entry: Mapping[str, Any], indent: str = "") -> None:
     entry_head(entry, indent)
     for name, value in lines_of(entry.get("fields"), ""):
         text = value.replace("\n", f"\n{indent}    ")  # indented, so that users' lines cannot pass for ours
-        say(f"{indent}  {_one_line(name)}: {text}")
+        say(f"{indent}  {field_shown(name)}: {text}")
     entry_ties(entry, indent)
     for step in entry.get("steps") or ():
         say()
@@ -309,9 +334,14 @@ def entry_page(entry: Mapping[str, Any], indent: str = "") -> None:
 
 def entry_head(entry: Mapping[str, Any], indent: str = "") -> None:
     """Print an entry's type, author and time, and any warnings about it."""
+    from node.record_state import state_sentences  # not above: help needs none of it
+
+    for sentence in state_sentences(entry, wall_ms()):
+        say_lines(hanging(indent, sentence, len(indent) + 4, red))
     author = entry.get("author")
     status = str(entry.get("status"))
-    title = f"{entry.get('type') or entry.get('kind')} {entry.get('id')}"
+    brief = sys.stdout.isatty() and entry.get("kind") in ("record", "step")  # an officer needs no place in a log
+    title = f"{type_shown(entry)} {entry.get('short' if brief else 'id')}"
     state = "" if status == "ok" else _(status).upper()
     beside = len(indent) + len(title) + len(state) + 2 <= room()
     say_row(indent + bold(title) + (red(f"  {state}") if beside and state else ""))
@@ -322,7 +352,7 @@ def entry_head(entry: Mapping[str, Any], indent: str = "") -> None:
         name = author.get("name") or author.get("key")
         said = _("by {name} ({agency}{unit})")
         say(f"{indent}  " + said.format(name=name, agency=author.get("agency") or _("uncertified"), unit=unit))
-    at = _("at {time}, entry {seq} of that log")
+    at = _("written at {time}") if brief else _("at {time}, entry {seq} of that log")
     say(f"{indent}  " + at.format(time=when(entry.get("time_ms")), seq=entry.get("seq")))
     if entry.get("header_ms"):
         told = _("its log is dated {time} there: the writer's clock had been ahead before")
@@ -331,10 +361,6 @@ def entry_head(entry: Mapping[str, Any], indent: str = "") -> None:
     if (said := entry_note(entry)) and not (isinstance(entry.get("sealed"), Mapping) and entry.get("fields")):  # opened
         say(f"{indent}  {said}")
     _readers(entry.get("sealed"), indent)
-    if entry.get("retracted"):
-        _warn(indent, _("retracted: {reason}").format(reason=entry["retracted"]))
-    if entry.get("ended_ms"):
-        _warn(indent, _("expired: it held until {time}").format(time=when(entry["ended_ms"])))
     if entry.get("due"):
         closed = _("closed to searches: its review is due since {day} (hamkor review keep {id}, or erase)")
         told = closed if entry.get("closed") else _("to be reviewed since {day} (hamkor review keep {id}, or erase)")
@@ -349,11 +375,14 @@ def _warn(indent: str, text: str) -> None:
 
 def entry_ties(entry: Mapping[str, Any], indent: str = "") -> None:
     """Print a record's conflicts, proposals, links, tags and files."""
+    from node.values import relation_label  # not above: help needs none of it
+
     _unsettled(entry, indent)
     for item in entry.get("links") or ():
-        say_row(f"{indent}  → {item['relation']} {item['to'][:12]} ({', '.join(item['by'])})")
+        say_row(f"{indent}  → {relation_label(item['relation'])} {item['to'][:12]} ({', '.join(item['by'])})")
     for item in entry.get("linked_from") or ():
-        say_row(f"{indent}  ← {item['relation']} {item['short']}")
+        if item["from"] not in [later["id"] for later in entry.get("followed_by") or ()][:1]:  # which stands on top
+            say_row(f"{indent}  ← {item['short']} {relation_label(item['relation'])} {entry['short']}")
     if entry.get("tags"):
         say(f"{indent}  " + _("tags: {tags}").format(tags=", ".join(entry["tags"])))
     for item in entry.get("files") or ():
@@ -390,15 +419,22 @@ def _readers(sealed: Any, indent: str) -> None:
         say(f"{indent}    {_one_line(reader['reader'])}: {_one_line(', '.join(reader['people'])) or '-'}")
 
 
+def field_shown(name: str) -> str:
+    """The name of a field, in the reader's words."""
+    from node.values import label  # not above: help needs none of it
+
+    return _one_line(name if shows_codes() else label(name))
+
+
 def _unsettled(entry: Mapping[str, Any], indent: str) -> None:
     for name, values in (entry.get("conflicts") or {}).items():
-        _warn(indent, _("{field}: IN CONFLICT").format(field=name))
+        _warn(indent, _("{field}: IN CONFLICT").format(field=field_shown(name)))
         for said in values:
             _said(said.get("value"), said, indent, removed=bool(said.get("removed")))
     proposals = entry.get("proposals")
     for proposal in proposals if isinstance(proposals, list) else ():
         for name, value in proposal["set"].items():
-            say(indent + "  " + _one_line(_("{field}: proposed").format(field=name)))
+            say(indent + "  " + _one_line(_("{field}: proposed").format(field=field_shown(name))))
             _said(value, proposal, indent, removed=value is None)
 
 
@@ -440,3 +476,6 @@ def _dim(text: str) -> Styled:
 def red(text: str) -> Styled:
     """Red, for anything that needs attention."""
     return _style(_RED, text)
+
+
+keep_moved_names(__name__)

@@ -40,6 +40,8 @@ def dispatch(args: argparse.Namespace, session: "Session | None" = None) -> int:
 
         end_where_unreadable(lambda: session.used_home / "store" if session and session.used_home else None)
     status: int = run.call(session, args) if isinstance(run, Adapter) else run(args)
+    if session is not None:
+        _last_words(session)
     if (render := sys.modules.get("node.render")) is not None:
         render.tell_zone()
     if session is not None and session.used_home is not None:
@@ -49,6 +51,18 @@ def dispatch(args: argparse.Namespace, session: "Session | None" = None) -> int:
             fail(spoken(why), status)
     unsearched = heard()
     return fail(unsearched, STATUS) if unsearched and status in (0, 1) else status
+
+
+def _last_words(session: "Session") -> None:
+    """Print the notes that belong below the answer, and whether what was written has been sent."""
+    from node.render import note  # not above: not every command has a session
+
+    while session.memory.last_words:
+        note(session.memory.last_words.pop(0))
+    if session.memory.written is not None:
+        from node.session.sending import tell_sent
+
+        tell_sent(session)
 
 
 def by_selector(args: argparse.Namespace, session: "Session | None" = None) -> None:

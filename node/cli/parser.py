@@ -1,13 +1,17 @@
 """From the words of a command line to its arguments."""
 
 import argparse
-from collections.abc import Sequence
+import sys
+from collections.abc import Iterator, Sequence
 from importlib import import_module
+from itertools import takewhile
 from pathlib import Path
 
+from keys.errors import LocalError, UsageError
 from node.cli.arguments import Commands, Parser, add_parser
 from node.cli.front import Chosen, Front, alone
 from node.cli.table import COMMANDS
+from node.dashes import dashed_words
 from node.i18n import LANGUAGES, _
 
 
@@ -15,15 +19,16 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     """Parse the arguments. Unlike plain argparse, this allows options between the items of a list."""
     word = command_in(words)
     parser = build_parser(words, whole=False)
+    _refuse_dashes(parser, words)
     if word is not None and word not in (known := names_of(parser)):
-        if not alone(words, word):
+        if not alone(words, word) and not _is_search(words[words.index(word) :]):
             from difflib import get_close_matches  # not above: it is needed for mistakes only
 
             begun = [name for name in known if name.startswith(word)]
             nearest = (begun or get_close_matches(word, known, 1, 0.0))[0]
             told = _("there is no command {word}; the nearest is: hamkor {name}")
             parser.error(told.format(word=repr(word), name=nearest))
-        at = len(words) - 1 - words[::-1].index(word)
+        at = len(words) - 1 - words[::-1].index(word) if alone(words, word) else words.index(word)
         args = parse([*words[:at], "find", *words[at:]])  # as if that had been asked
         args.run = "running.first_screen:stray"
         return args
@@ -35,6 +40,39 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
         name, kind = more
         setattr(args, name, [*getattr(args, name), *map(kind, rest)])
     return args
+
+
+def _is_search(words: Sequence[str]) -> bool:
+    """Whether a person typed a plate or a name in several words, and no mistyped command."""
+    like_command = (words[0].isascii() and words[0].isalpha() and words[0].islower()) or words[0].lower() in COMMANDS
+    return sys.stdout.isatty() and not like_command and not any(word.startswith("-") for word in words)
+
+
+def _refuse_dashes(parser: Parser, words: Sequence[str]) -> None:
+    """Stop at an option whose dashes were changed on the way: as text it would be signed, and `—sealed` not obeyed.
+
+    Alone it may be an option of any command, as `--name` is never text; within a text, one of this command.
+    After `--` everything is text.
+    """
+    for argument in takewhile(lambda word: word != "--", words):
+        for word in dashed_words(argument) if not argument.isascii() else ():
+            if not word.is_mangled:
+                continue
+            option = f"--{word.name}" if len(word.name) > 1 else f"-{word.name}"
+            is_alone = argument.strip() == word.typed
+            if option == "--sealed" or option in _options(parser) or (is_alone and option in _options(build_parser())):
+                raise UsageError(_(
+                    "{typed} has a long dash; nothing was done. Write {option}, outside any quotes. If it is text, put "
+                    "a blank after the dash"
+                ).format(typed=word.typed, option=option))  # fmt: skip
+
+
+def _options(parser: argparse.ArgumentParser) -> Iterator[str]:
+    for action in parser._actions:  # noqa: SLF001
+        yield from action.option_strings
+        for inner in action.choices.values() if isinstance(action.choices, dict) else ():
+            if isinstance(inner, argparse.ArgumentParser):
+                yield from _options(inner)
 
 
 def build_parser(words: Sequence[str] = (), *, whole: bool = True) -> Parser:
@@ -69,8 +107,6 @@ def add_command(commands: Commands, name: str, *, extra: bool = False) -> None:
             import_module(f"node.commands.{row.module}").declare(parser)
     elif extra:
         from importlib.metadata import entry_points
-
-        from keys.errors import LocalError
 
         points = entry_points(group="hamkor.commands", name=name)
         if not points:

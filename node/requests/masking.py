@@ -43,7 +43,8 @@ record_of = record_id_of  # its name in 0.1
 
 def hide(row: dict[str, Value]) -> None:
     """Take the content out of a row; every name stays, so that whoever reads it finds what it looks for."""
-    row.pop("follows", None)
+    for name in ("follows", "remarks", "remarks_more"):  # that they are there would tell something
+        row.pop(name, None)
     live = row.get("live")  # by slot, whose names say what is in the record
     if isinstance(live, dict):
         row["live"] = {slot: ops for slot, ops in live.items() if slot in (RETRACTED, REVIEWED)}

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from keys.errors import HamkorError, KeyFileError, UsageError
+from keys.errors import HamkorError, KeyFileError, PassphraseError, UsageError
 from keys.keyfile import KeyOwner, load_key_file, read_owner
 from keys.signing import SigningKey
 from keys.translatable import either, told
@@ -23,7 +23,14 @@ from node.home import Home, account_folder, open_home
 from node.i18n import _, spoken
 from node.progress import ProgressBar
 from node.render import note, when
-from node.session.passphrase import ask_passphrase, choose_passphrase, read_passphrase, unprotected_key
+from node.session.passphrase import (
+    ask_passphrase,
+    choose_passphrase,
+    goes_on,
+    read_passphrase,
+    try_passphrases,
+    unprotected_key,
+)
 from node.session.plain_notice import tell_plain
 from protocol.codec import Value
 from protocol.entry import EntryId
@@ -43,6 +50,11 @@ class SessionMemory:
     opened: "dict[EntryId | None, Mine | None]" = field(default_factory=dict)  # by the entry wanted; None: all
     choices: dict[tuple[str, tuple[str, ...]], int] = field(default_factory=dict)  # (question, options) -> answer
     exercise_named: bool = False
+    has_answers: bool = False  # the person has typed something that a failure would lose
+    asks_to_open: bool = True  # whether a passphrase is asked for to read what is sealed
+    written: EntryId | None = None  # the last entry, of which the person hears whether it was sent (`sending.py`)
+    addressees: set[str] = field(default_factory=set)  # the units that it is for
+    last_words: list[str] = field(default_factory=list)  # notes for when the command has printed its answer
 
 
 @dataclass(slots=True, kw_only=True)
@@ -84,7 +96,9 @@ class Session:
             tell_plain(self.home, owner.public)
         signer, _owner = self.signer(path)
         with self.node() as node, ProgressBar(shown=show_progress and len(drafts) > 1) as bar:
-            return self.sign(node, signer, path, kind, drafts, lambda done: bar.count(done, len(drafts)))
+            ids = self.sign(node, signer, path, kind, drafts, lambda done: bar.count(done, len(drafts)))
+        self.memory.written = ids[-1] if ids else self.memory.written
+        return ids
 
     @property
     def home_path(self) -> Path:
@@ -117,7 +131,7 @@ class Session:
         if path is None and (held := opened()) is not None:
             path = held.path
         if path is None:
-            raise UsageError(_("whose key? give your key file with --key, or in HAMKOR_KEY"))
+            raise UsageError(_("whose key? give it with --key or in HAMKOR_KEY; to make one: hamkor help writing"))
         return path, read_owner(path)
 
     def own_key(self) -> Path | None:
@@ -166,7 +180,18 @@ class Session:
                 ranks=either(ranks),
             )
         bare = unprotected_key(path) if self.passphrase_fd is None else None
-        return bare or load_key_file(path, self.passphrase(f"{owner.name} ({path})"))
+        return bare or self.open_key(path, f"{owner.name} ({path})")
+
+    def open_key(self, path: Path, what: str) -> tuple[SigningKey, KeyOwner]:
+        """The key in a file. A person has three tries for the passphrase, and more if answers would be lost."""
+        if self.passphrase_fd is not None or not sys.stdin.isatty():
+            return load_key_file(path, self.passphrase(what))
+        while True:
+            try:
+                return try_passphrases(path, lambda: self.passphrase(what), offer_unlock=self.command != "unlock")
+            except PassphraseError:
+                if not (self.memory.has_answers or self.memory.choices) or not goes_on():
+                    raise
 
     def signer(self, path: Path) -> tuple[SigningKey, KeyOwner]:
         """The officer's key in a file. The passphrase is asked for at most once in a session."""

@@ -8,6 +8,7 @@ from node.client import Node
 from node.errors import not_understood
 from node.i18n import _
 from node.render import last_heard, note, print_json
+from node.requests.arguments import COUNTED_MAX, LIMIT_MAX
 from node.requests.index_lag import is_partial
 from node.session import Session
 from node.session.purpose import ask, follow, reader
@@ -80,10 +81,10 @@ def tell_unread(answer: Mapping[str, Value]) -> None:
     if not answer.get("sealed_unread"):
         return
     if answer.get("must_run"):
-        told = _("{count} sealed entries are here; the node opens those that are for it once it runs (hamkor run)")
+        told = _("sealed entries: {count}; the node opens those that are for it once it runs (hamkor run)")
         note(told.format(count=answer["sealed_unread"]))
     else:
-        note(_("{count} sealed entries are here that this node cannot read").format(count=answer["sealed_unread"]))
+        note(_("sealed for others, and not searched: {count}").format(count=answer["sealed_unread"]))
 
 
 def tell_left_out(answer: Mapping[str, Value]) -> None:
@@ -91,6 +92,24 @@ def tell_left_out(answer: Mapping[str, Value]) -> None:
     if answer.get("marked_left_out"):
         told = _("marked records left out of this answer: {count}; --why TEXT includes them")
         note(told.format(count=answer["marked_left_out"]))
+
+
+def cut_sentence(shown: int, total: Value, *, counted: bool = False) -> str:
+    """Of how many rows a list shows some; empty if it is whole. counted: the total does not stop at COUNTED_MAX."""
+    if not isinstance(total, int) or total <= shown:
+        return ""
+    exact = counted or total < COUNTED_MAX
+    return (_("shown: {count} of {all}") if exact else _("shown: {count} of {all} or more")).format(
+        count=shown, all=total
+    )
+
+
+def tell_cut(shown: int, total: Value, *, counted: bool = False, more: str | None = None) -> None:
+    """Print that, and how to see more: by default with --limit."""
+    if sentence := cut_sentence(shown, total, counted=counted):
+        if more is None:
+            more = f"--limit {min(int(str(total)), LIMIT_MAX)}" if shown < LIMIT_MAX else ""
+        note(_("{shown}; more: {command}").format(shown=sentence, command=more) if more else sentence)
 
 
 def tell_limit(count: int, limit: int) -> None:
@@ -109,7 +128,7 @@ def tell_nothing(node: Node, missing: Value = None, *, as_json: bool = False) ->
     if is_partial():
         note(_("nothing found in what was searched"))
     else:
-        note(_("none known here") if node.running else _("none known here; the node is stopped"))
+        note(_("nothing on record here") if node.running else _("nothing on record here; the node is stopped"))
     tell_missing(missing)
 
 

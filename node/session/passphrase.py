@@ -3,18 +3,63 @@
 import getpass
 import os
 import sys
+from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
-from keys.errors import KeyFileError, UsageError
-from keys.keyfile import COSTS, KeyOwner, load_key_file, read_cost
+from keys.errors import KeyFileError, PassphraseError, UsageError
+from keys.files import replace_file
+from keys.keyfile import COSTS, KeyOwner, load_key_file, read_cost, read_owner
 from keys.signing import SigningKey
 from keys.translatable import told
+from node.clock import wall_ms
 from node.i18n import _, spoken
-from node.render import flowing, note
+from node.render import alarm, flowing, note
+from node.session.prompt import agreed
 
 _PASSPHRASE_BYTES_MAX: Final = 1024
+_TRIES: Final = 3
+_SHIFT_MS: Final = 8 * 3_600_000
+
+
+def try_passphrases(path: Path, ask: Callable[[], bytes], *, offer_unlock: bool = True) -> tuple[SigningKey, KeyOwner]:
+    """The key in a file, in up to three tries. Raises PassphraseError after the last.
+
+    offer_unlock: tell an officer of `hamkor unlock` at the second prompt of a shift.
+    """
+    offer_unlock = offer_unlock and read_owner(path).rank == "officer"
+    for left in reversed(range(_TRIES)):
+        if offer_unlock and _count_prompt(path) == 2:
+            note(_("To type it only once in a shift: hamkor unlock"))
+        try:
+            return load_key_file(path, ask())
+        except PassphraseError:
+            if not left:
+                raise
+            alarm(_("Wrong passphrase. Check the keyboard's language and Caps Lock."))
+    raise AssertionError("the last try returns or raises")
+
+
+def goes_on() -> bool:
+    """Whether the person wants three more tries."""
+    with suppress(EOFError):
+        return agreed(_("Wrong three times. Try again?"))
+    return False
+
+
+def _count_prompt(path: Path) -> int:
+    """Which prompt of this shift for a key's passphrase this is; counted in a file beside the key."""
+    counter, now_ms = path.with_name(f"{path.name}.asked"), wall_ms()
+    try:
+        began_ms, count = map(int, counter.read_text("ascii").split())
+    except (OSError, ValueError):
+        began_ms, count = now_ms, 0
+    if not 0 <= now_ms - began_ms < _SHIFT_MS:
+        began_ms, count = now_ms, 0
+    with suppress(OSError):  # a key on a medium that takes no files: then nothing is offered
+        replace_file(counter, f"{began_ms} {count + 1}\n".encode())
+    return count + 1
 
 
 def choose_passphrase(what: str) -> bytes:

@@ -4,10 +4,11 @@ import os
 import sys
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import partial
+from pathlib import Path
 from typing import cast
 
 from keys.entropy import system_entropy
-from keys.errors import HamkorError, LocalError, UsageError
+from keys.errors import HamkorError, LocalError, PassphraseError, UsageError
 from keys.keyfile import load_key_file, read_owner
 from keys.locked_memory import close_to_others
 from ledger.compartments.encryption import NoWriterError, prepare
@@ -24,6 +25,7 @@ from node.requests.reading_journal import account_name
 from node.requests.signed_reading import check_purpose
 from node.session import Session
 from node.session.misuse import misuse
+from node.session.passphrase import ask_passphrase, try_passphrases
 from node.session.purpose import ask
 from protocol.body import Consultation, encode_consultation
 from protocol.codec import Value
@@ -47,18 +49,37 @@ def open_mine(session: Session, sealed: Sealed, only: EntryId | None = None) -> 
     if not here or (only is not None and all(item.entry.id != only for item in here)):
         return None
     if session.open_signer(path) is None:
+        if not session.memory.asks_to_open:
+            return None
         if session.passphrase_fd is None and not sys.stdin.isatty():
             told = _("sealed entries for {name}: {count}; to read them, give the passphrase with --passphrase-fd N")
             note(told.format(name=owner.name, count=len(here)))
             return None
-        if only is None:
-            words = session.passphrase(_("{name} ({path}), or Enter to leave sealed entries closed").format(
-                name=owner.name, path=path))  # fmt: skip
-            if not words:
-                return None
-            session.memory.unlocked[path] = load_key_file(path, words)
+        if only is None and not _unlock_if_wanted(session, path, owner.name):
+            return None
     close_to_others()  # from here on this process has plain text of it
     return sealed.open(session.signer(path)[0])
+
+
+def _unlock_if_wanted(session: Session, path: Path, name: str) -> bool:
+    """Open the key for a list. Without it, also after wrong passphrases, the person still gets what is in plain."""
+
+    def prompt() -> bytes:
+        words = ask_passphrase(_("Passphrase of {name} (Enter: go on without sealed records): ").format(name=name))
+        if not words:
+            raise EOFError
+        return words
+
+    if session.passphrase_fd is not None:
+        if words := session.passphrase(name):
+            session.memory.unlocked[path] = load_key_file(path, words)
+        return bool(words)
+    try:
+        session.memory.unlocked[path] = try_passphrases(path, prompt)
+    except (EOFError, PassphraseError):
+        session.memory.last_words.append(_("What is sealed for you was not opened, and is missing above."))
+        return False
+    return True
 
 
 def help_newcomers(session: Session, node: Node, mine: Mine | None) -> None:

@@ -111,7 +111,7 @@ def test_show_history_and_statistics_are_of_then(anyhow: Past) -> None:
         counted = json.loads(anyhow.ok("node-1", moment, "stats", "--json", "--why", "yearly"))
         assert counted["rows"][0]["count"] == count + 1
     status, _, err = anyhow.run("node-1", anyhow.first, "show", anyhow.late)
-    assert (status, "none known here" in err) == (1, True)
+    assert (status, "nothing on record here" in err) == (1, True)
 
 
 def test_marked_records_of_then_are_read_for_a_purpose_that_the_home_itself_notes(anyhow: Past) -> None:

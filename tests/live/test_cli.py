@@ -258,7 +258,7 @@ def test_fraction_is_kept_as_it_was_written(founded: Shell) -> None:
 def test_find_ends_with_1_when_nothing_is_known(founded: Shell) -> None:
     status, out, err = founded("--home", "a", "find", "nosuchword")
     assert (status, out) == (1, "")
-    assert "none known here" in err
+    assert "nothing on record here" in err
 
 
 def test_audit_of_bundle_and_home_is_sound_and_agrees(founded: Shell) -> None:

@@ -638,7 +638,7 @@ def test_absence_names_who_is_not_heard(office: Office) -> None:
     with office.apart():
         status, out, err = office.run(0, "find", "nosuchwordatall")
     assert (status, out) == (1, "")
-    assert "none known here" in err
+    assert "nothing on record here" in err
     assert "node-1 last heard 20" in err
 
 

@@ -12,7 +12,7 @@ from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
 from node.cli import main
 from node.commands.records.already_known import known
-from node.i18n import LANGUAGES, use
+from node.i18n import LANGUAGES, _, use
 from node.session import Session
 from protocol.body import encode_record, encode_step
 from tests.cluster import CHEAP, Cluster, sign_run
@@ -128,7 +128,7 @@ def test_record_and_its_history_fit_one_screen_each(look, desk, code):
 @pytest.mark.parametrize(("code", "told"), [("en", "certifies"), ("uz", "tasdiqlaydi"), ("ru", "удостоверяет")])
 def test_acts_are_told_in_the_reader_s_language(look, desk, code, told):
     lines = look("--lang", code, "log")[1]
-    acts = [line for line in lines if " act " in line]
+    acts = [line for line in lines if f" {_('act')} " in line]
     assert acts
     assert all(told in line for line in acts)
     assert told in " ".join(look("--lang", code, "show", acts[-1].split()[0])[1])
@@ -139,15 +139,15 @@ def test_first_screen_says_where_as_whom_what_came_and_what_to_do(look):
     text = "\n".join(lines)
     assert (status, len(lines) <= 23) == (0, True)
     assert lines[0].startswith("node-0 · officer 0 · ")
-    for told in ("alert", "question", "answer", "on yours", "hamkor show", "hamkor reply", "hamkor seizure",
-                 "hamkor ask unit-1 TEXT"):  # fmt: skip
+    for told in ("alerts to you", "hamkor alert ack", "questions to you", "hamkor reply", "on what you wrote: 1"):
         assert told in text
+    assert f"reply: {LONG}" in " ".join(text.split())
 
 
 def test_plate_is_known_in_one_command_and_never_cut(look):
     status, lines = look(PLATE)
-    assert (status, lines[0]) == (0, "KNOWN HERE: 4")
-    assert all(PLATE in line for line in lines[1:5])
+    assert (status, lines[0]) == (0, "ON RECORD: 4 (intelligence report: 1, question: 1, alert: 1, seizure: 1)")
+    assert sum(PLATE in line for line in lines) == 4
 
 
 def test_who_writes_hears_what_is_known_and_to_whom(desk):
@@ -164,12 +164,12 @@ def test_change_is_told_as_a_person_says_it(look, desk):
 
 def test_news_is_shown_once_and_questions_until_they_are_answered(look, desk):
     status, lines = look("news")
-    assert (status, "alerts to you" in lines) == (0, True)
+    assert (status, "answers" in lines) == (0, True)
     status, lines = look("news")
-    assert (status, "alerts to you" in lines, "questions to you" in lines) == (0, False, True)
+    assert (status, "answers" in lines, "alerts to you" in lines, "questions to you" in lines) == (0, False, True, True)
     seen = desk.key.with_name("mine.key.seen")
     assert seen.stat().st_mode & 0o777 == 0o600
-    assert "alerts to you" in look("news", "--since", "2026")[1]
+    assert "answers" in look("news", "--since", "2026")[1]
 
 
 def test_word_one_letter_off_a_command_is_asked_about(look):

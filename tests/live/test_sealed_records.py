@@ -93,7 +93,7 @@ def test_others_see_that_it_is_there_and_no_content(office: Office, sealed: str)
     write(office, OPEN)
     for by in (1, 3, None):
         status, out, err = office.run(1, "find", WORD, by=by)
-        assert (status, out, "1 sealed entries are here" in err) == (1, "", True)
+        assert (status, out, "sealed for others, and not searched: 1" in err) == (1, "", True)
         shown = office.ok(1, "show", sealed[:12], by=by)
         assert ("by officer 0 (mia, unit-0)" in shown, WORD in shown) == (True, False)
         assert office.run(1, "history", sealed[:12], by=by)[0] == 3
@@ -128,7 +128,7 @@ def test_a_reader_node_reads_it_alone_wherever_it_was_written(office: Office) ->
         assert word in office.ok(0, *words)
     assert office.json(0, "find", word)["sealed_unread"] == 0
     status, out, err = office.run(1, "find", word)
-    assert (status, out, "sealed entries are here that this node cannot read" in err) == (1, "", True)
+    assert (status, out, "sealed for others, and not searched" in err) == (1, "", True)
     assert office.nodes[1].status()["sealed_unread"] >= 1
     assert files_with(office.nodes[1].home.path, word) == files_with(office.nodes[0].home.path, word) == []
 

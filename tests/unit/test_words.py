@@ -82,7 +82,7 @@ def test_messages_of_every_floor_are_extracted() -> None:
         "{path} is not a hamkor key file",  # keys
         "a frame of {count} bytes; from 2 to {frame_bytes_max} are accepted",  # protocol
         "entry {known} is not here",  # ledger
-        "none known here",  # node
+        "nothing on record here",  # node
     } <= found
 
 
@@ -104,7 +104,7 @@ raise AdmissionError("link", "one" if few else "many") from FormatError("{path} 
 def test_nothing_stays_nothing() -> None:
     use("ru")
     assert _("") == ""
-    assert _("none known here") == "здесь не известно"
+    assert _("nothing on record here") == "не значится"
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ from node.cli.arguments import Parser, runs
 from node.i18n import _
 from node.render import note, print_json, red, say, when
 from node.session import Session
-from node.session.answers import answer_map, answer_rows, open_reading
+from node.session.answers import answer_map, answer_rows, open_reading, tell_cut
 
 _RECORDS_SHOWN = 8  # of one consultation, in a line
 
@@ -36,6 +36,7 @@ def consultations(session: Session, *, about: str | None, since: str | None, unt
     for row in rows:
         state = "" if row["status"] == "ok" else red(f"  [{_(str(row['status']))}]")
         _say(row, _("through {node}").format(node=f"{row['node']['agency']}/{row['node']['name']}"), state)
+    tell_cut(len(rows), answer.get("total"))
     if not rows and not waiting:
         note(_("no consultation is known here"))
     return 0 if rows or waiting else 1

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from keys.errors import HamkorError, KeyFileError, UsageError
-from keys.keyfile import KeyOwner, load_key_file, read_owner
+from keys.keyfile import KeyOwner, read_owner
 from keys.locked_memory import close_to_others
 from keys.translatable import told
 from keys.unlocked_key import OpenedKey, opened
@@ -41,7 +41,7 @@ def unlock(session: Session, *, duration: str | None) -> int:
     for_s = _seconds(duration)
     path = session.own_key()
     if path is None:
-        raise UsageError(_("whose key? give your key file with --key, or in HAMKOR_KEY"))
+        raise UsageError(_("whose key? give it with --key or in HAMKOR_KEY; to make one: hamkor help writing"))
     path = path.resolve()
     owner = read_owner(path)
     if owner.rank != "officer":
@@ -51,7 +51,7 @@ def unlock(session: Session, *, duration: str | None) -> int:
         )  # fmt: skip
     _refuse_shared(session, path, owner)
     close_to_others()  # this process has the key for a moment
-    signer, _owner = load_key_file(path, session.passphrase(f"{owner.name} ({path})"))
+    signer, _owner = session.open_key(path, f"{owner.name} ({path})")
     before = opened()
     if before is not None:
         before.forget()

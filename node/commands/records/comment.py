@@ -8,6 +8,7 @@ from node.commands.records.write import Target, target_of, write_step
 from node.i18n import _
 from node.session import Session
 from node.session.editor import typed
+from node.session.typed_text import text_to_sign
 from protocol.codec import Value
 
 
@@ -27,7 +28,8 @@ def comment(session: Session, *, id_: str, text: list[str], edit: bool) -> int:
         refuse_editor(sealed=target.mine is not None)
         with typed(session, f"{target.record.hex()[:10]}-comment") as kept:
             return _comment(session, target, edited_fields({"text": " ".join(text)}, [], kept).get("text"))
-    return _comment(session, target, " ".join(text))
+    with text_to_sign(session, text, _("Comment?"), target.record.hex(), secret=target.is_secret) as words:
+        return _comment(session, target, words)
 
 
 def _comment(session: Session, target: Target, text: Value) -> int:

@@ -6,9 +6,10 @@ from keys.errors import UsageError
 from node.cli.arguments import Parser, add_key, add_why, runs
 from node.commands.records.write import target_of, write_changes
 from node.i18n import _
-from node.render import masked_text, note, print_json, say, say_row, when, who_of
+from node.render import masked_text, note, print_json, say, say_row, type_shown, when, who_of
+from node.requests.arguments import LIMIT_MAX
 from node.session import Session
-from node.session.answers import answer_rows, open_reading
+from node.session.answers import answer_map, answer_rows, open_reading, tell_cut
 from node.session.misuse import digits
 from node.session.purpose import tell_masked
 from node.values import in_words
@@ -36,14 +37,16 @@ def conflicts(session: Session, *, id_: str | None, take: list[str] | None) -> i
 
         return settle(session, id_=id_, take=take)
     with open_reading(session) as node:
-        rows = answer_rows(node.ask("conflicts", **session.purpose()))
+        rows = answer_rows(node.ask("conflicts", prefix=id_ and digits(id_), **session.purpose()))
+        if len(rows) >= LIMIT_MAX:
+            tell_cut(len(rows), answer_map(node.ask("status"))["conflicts"], more="")
     if id_ is not None:
         rows = [row for row in rows if str(row["id"]).startswith(digits(id_))]
     if session.json:
         print_json(rows)
         return 0 if rows else 1
     for row in rows:
-        say_row(f"{row['short']}  {row['type']}  {row['agency']}  {masked_text(row) or in_words(row['summary'])}")
+        say_row(f"{row['short']}  {type_shown(row)}  {row['agency']}  {masked_text(row) or in_words(row['summary'])}")
         for name, values in row["conflicts"].items():
             for number, said in enumerate(values, 1):
                 value = _("removed") if said.get("removed") else _text(said.get("value"))

@@ -15,12 +15,13 @@ from node.commands.records.fields import amended_fields
 from node.commands.records.fit_to_type import fit
 from node.commands.records.forms import Answers, questions_of
 from node.commands.records.questionnaire import ask_all
-from node.commands.records.write import shown_target, write_changes
+from node.commands.records.write import Target, shown_target, write_changes
 from node.i18n import _
 from node.render import note
 from node.session import Session
-from node.session.prompt import can_ask
-from node.values import value_text
+from node.session.prompt import agreed, can_ask
+from node.session.typed_text import keep_unsigned, kept_until_signed, unsigned
+from node.values import is_bookkeeping, value_text
 from protocol.codec import Value
 from protocol.schema import resolve, type_names, type_schema
 
@@ -46,13 +47,35 @@ def fix(session: Session, *, id_: str, fields: list[str], unset: list[str] | Non
     if fields or unset:
         changed = changes(target.type, fields, target.values) | dict.fromkeys(unset or [])
     elif can_ask() and target.type in type_names():
-        changed = _asked(session, target.type, target.values)
+        return _fix_by_questions(session, target)
     else:
         raise UsageError(_("no fields; give FIELD=VALUE, --unset FIELD, or --edit"))
+    return _write(session, target, changed)
+
+
+def _fix_by_questions(session: Session, target: Target) -> int:
+    """Ask for the changes, or go on with those that were not signed the last time."""
+    about = target.record.hex()
+    changed = unsigned(session, about)
+    if isinstance(changed, dict):
+        _tell(target, changed)
+    if not isinstance(changed, dict) or not agreed(_("This correction was not sent. Send it now?")):
+        keep_unsigned(session, about, None)
+        changed = _asked(session, target)
+    with kept_until_signed(session, about, changed, secret=target.is_secret or not changed):
+        return _write(session, target, changed)
+
+
+def _tell(target: Target, changed: Mapping[str, Value]) -> None:
+    shown = {name: value for name, value in changed.items() if not is_bookkeeping(name)} or changed
+    for text in change_lines({name: target.values.get(name) for name in shown}, shown):
+        note(text)
+
+
+def _write(session: Session, target: Target, changed: Mapping[str, Value]) -> int:
     if not changed:
         raise UsageError(_("nothing was changed; nothing was written"))
-    for text in change_lines({name: target.values.get(name) for name in changed}, changed):
-        note(text)
+    _tell(target, changed)
     return write_changes(session, target, "amend", changed)
 
 
@@ -122,8 +145,9 @@ def _at(fields: Mapping[str, Value], name: str) -> Value:
     return here
 
 
-def _asked(session: Session, type_name: str, now: Mapping[str, Value]) -> dict[str, Value]:
+def _asked(session: Session, target: Target) -> dict[str, Value]:
     """Let the user edit the current answers, and return the changed fields."""
+    type_name, now = target.type, target.values
     questions = [question for question in questions_of(type_name, wall_ms()) if question.name != "photos"]
     asked = {question.name.partition(".")[0] for question in questions}
     asked |= {"region"} if type_name == "seizure" else set()
@@ -135,7 +159,16 @@ def _asked(session: Session, type_name: str, now: Mapping[str, Value]) -> dict[s
         values = value if question.many and isinstance(value, list) else [value] if value else []
         answers.values[question.name] = list(values)
         answers.lines[question.name] = [question.show(one) for one in values]
-    ask_all(session, questions, answers, again=True)
-    after = answers.fields(questions)
+    try:
+        ask_all(session, questions, answers, again=True)
+    except (KeyboardInterrupt, EOFError):
+        so_far = _differences(now, answers.fields(questions))
+        with kept_until_signed(session, target.record.hex(), so_far, secret=target.is_secret or not so_far):
+            note("")
+            raise KeyboardInterrupt from None
+    return _differences(now, answers.fields(questions))
+
+
+def _differences(now: Mapping[str, Value], after: Mapping[str, Value]) -> dict[str, Value]:
     changed = {name: value for name, value in after.items() if now.get(name) != value}
     return changed | dict.fromkeys(name for name in now if name not in after)

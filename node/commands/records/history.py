@@ -2,7 +2,8 @@
 
 from node.cli.arguments import Parser, add_id, add_own_key, add_why, runs
 from node.clock import wall_ms
-from node.render import print_json, say
+from node.record_state import state_sentences
+from node.render import hanging, print_json, red, say, say_lines
 from node.session import Session
 from node.session.answers import answer_rows, open_reading, tell_nothing
 from node.session.misuse import digits
@@ -33,6 +34,8 @@ def history(session: Session, *, id_: str) -> int:
         return 0
     from node.commands.records.record_page import history_lines, starts
 
+    for sentence in state_sentences(found, wall_ms()):
+        say_lines(hanging("", sentence, 4, red))
     rows = answer_rows(found["history"])
     for row, start in zip(rows, starts(rows, wall_ms()), strict=True):
         for line in history_lines(row, start):

@@ -4,9 +4,9 @@ from typing import Any, cast
 
 from node.cli.arguments import Parser, add_passphrase, add_why, runs
 from node.i18n import _
-from node.render import entry_line, print_json
+from node.render import entry_line, note, print_json
 from node.session import Session
-from node.session.answers import answer_map, answer_rows, open_reading
+from node.session.answers import answer_map, answer_rows, open_reading, tell_cut
 from node.session.purpose import tell_masked
 from protocol.codec import Value
 
@@ -43,6 +43,10 @@ def log(session: Session, *, key: str | None, limit: int, since: int | None, fol
             for entry in entries:
                 _print_entry(session, entry)
             tell_masked(entries)
+            if len(entries) == limit and not follow and query.get("newest"):
+                tell_cut(limit, int(str(answer["cursor"])), counted=True)
+            elif len(entries) == limit and not follow:
+                note(_("there may be more; go on with: --since {cursor}").format(cursor=answer["cursor"]))
         if follow:
             query |= {"cursor": answer["cursor"], "newest": False}
             for item in node.follow("log", **query):

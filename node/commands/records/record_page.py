@@ -1,54 +1,56 @@
 """A record and its history as a person would say them."""
 
+import sys
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final
 
 from node.change_text import change_lines
-from node.i18n import _, noted
+from node.i18n import _
 from node.render import (
     bold,
     entry_faults,
     entry_head,
     entry_note,
     entry_ties,
+    field_shown,
     fit,
+    hanging,
     masked_text,
     moment,
     red,
     room,
-    say,
-    say_row,
+    say_lines,
+    shows_codes,
     who_of,
     wrapped,
 )
-from node.values import GIST, gist, label, value_text
+from node.values import GIST, code_label, gist, is_bookkeeping, label, step_sentence, tie_text, value_text
 from protocol.codec import Value
 
-_STEPS: Final = (  # any other step is shown by its code
-    noted("comment"), noted("tag"), noted("link"), noted("attach"), noted("retract"), noted("accept"),
-    noted("decline"), noted("ack"), noted("reply"), noted("refuse"), noted("delay"), noted("receipt"), noted("give"),
-    noted("take"), noted("move"), noted("service"), noted("grade"),
-    noted("review"),
-)  # fmt: skip
-_ID_DIGITS: Final = 7  # of another record's id
-# -- pages --------------------------------------------------------------------------------------------
+_BY_NODES: Final = ("receipt", "read")  # steps that `alert list` sums up
+_NAME_CHARS: Final = 24
 
 
 def record_page(record: Mapping[str, Any], now_ms: int) -> None:
-    """Print a record's current state, and a line for each step."""
+    """Print a record as it stands, and each thing that happened to it. A terminal is spared what no officer needs."""
     entry_head(record)
-    fields = record["fields"]
-    width = max((len(name) for name in fields), default=0) + 2
-    for name, value in fields.items():
-        if name == "counting_agency" and value == record["author"].get("agency"):
-            continue
-        listed = value if name == "items" and isinstance(value, list) else [value]
-        parts = [part for one in listed for part in wrapped(value_text(one), room() - width - 2)]
-        for at, part in enumerate(parts):
-            say("  " + f"{'' if at else name:<{width}}" + part)
+    brief = sys.stdout.isatty()
+    fields = {
+        name: value for name, value in record["fields"].items()
+        if not (brief and is_bookkeeping(name)) and (name, value) != ("counting_agency", record["author"].get("agency"))
+    }  # fmt: skip
+    width = min(_NAME_CHARS, max((len(field_shown(name)) for name in fields), default=0))
+    for name in sorted(fields, key=lambda name: brief and name not in GIST):
+        values = fields[name] if name == "items" and isinstance(fields[name], list) else [fields[name]]
+        text = "\n".join(value_text(one) if shows_codes() else code_label(name, one) for one in values)
+        for at, part in enumerate(text.split("\n")):
+            say_lines(hanging(f"  {'' if at else field_shown(name):<{width}}  ", part, width + 4))
     entry_ties(record)
-    for step, start in zip(record["steps"], starts(record["steps"], now_ms), strict=True):
-        say_row(_step_line(step, start))
+    steps = [step for step in record["steps"] if not (brief and step["type"] in _BY_NODES)]
+    for step, start in zip(steps, starts(steps, now_ms), strict=True):
+        state = "" if step["status"] == "ok" else f"[{_(str(step['status']))}] "
+        text = masked_text(step) or entry_note(step) or step_sentence(step["type"], step["fields"])
+        say_lines(hanging("  " + bold(step["short"]) + start + red(state), text, 6))
     entry_faults(record)
 
 
@@ -57,36 +59,6 @@ def starts(rows: Sequence[Mapping[str, Any]], now_ms: int) -> list[str]:
     told = [(moment(row["time_ms"], now_ms), fit(who_of(row), 24)) for row in rows]
     times, names = (max(map(len, column), default=0) for column in (zip(*told, strict=True) if told else ((), ())))
     return [f"  {time:<{times}}  {name:<{names}}  " for time, name in told]
-
-
-def _step_line(step: Mapping[str, Any], start: str) -> str:
-    """One thing that happened: when, by whom, what."""
-    state = "" if step["status"] == "ok" else f"[{_(str(step['status']))}] "
-    said = masked_text(step) or entry_note(step) or _said(step["type"], step["fields"])
-    left = room() - len(start) - len(step["short"]) - len(state) - 2
-    return "  " + bold(step["short"]) + start + red(state) + fit(said, max(20, left))
-
-
-def _said(step: str, fields: Mapping[str, Value]) -> str:
-    """A step's name and content, in a line."""
-    changed = fields.get("set")
-    if isinstance(changed, dict):
-        return _("corrected: {fields}").format(fields=", ".join(map(label, changed)))
-    if "chunks" in fields:
-        return f"{_(step)}: {fields.get('name')}"
-    if "relation" in fields and "to" in fields:
-        return _tie("link", f"{fields['relation']}:{fields['to']}", gone=bool(fields.get("remove")))
-    texts = [
-        value_text(value) if len(fields) == 1 else f"{label(name)} {value_text(value)}"
-        for name, value in fields.items()
-    ]  # fmt: skip
-    return f"{_(step)}: {', '.join(texts)}" if texts else _(step)
-
-
-def _tie(kind: str, name: str, *, gone: bool) -> str:
-    """A tag, or a link by its relation and the other record's id, that was added or taken away."""
-    relation, _colon, other = name.partition(":") if kind == "link" else (name, "", "")
-    return f"{_(kind)}: {'−' if gone else '+'} {relation.replace('_', ' ')} {other[:_ID_DIGITS]}".rstrip()
 
 
 def history_lines(row: Mapping[str, Any], start: str) -> Iterator[str]:
@@ -109,11 +81,11 @@ def _first(row: Mapping[str, Any]) -> str:
         name, value = change["field"], change.get("value")
         kind, blank, tied = name.partition(" ")
         if blank:
-            rest.append(_tie(kind, tied, gone=False))
+            rest.append(tie_text(kind, tied, gone=False))
         elif name in GIST:
             fields[name] = value
-        elif name not in ("region", "counting_agency", "position") and not name.endswith("_as_written"):
-            rest.append(f"{label(name)} {value_text(value)}")
+        elif name not in ("region", "counting_agency", "position") and not name.endswith(("_as_written", "import_id")):
+            rest.append(f"{label(name)} {code_label(name, value)}")
     return ": ".join(filter(None, (_("written"), "; ".join(filter(None, (gist(fields), *rest))))))
 
 
@@ -131,8 +103,8 @@ def _changed(row: Mapping[str, Any]) -> list[str]:
             return [f"{_('file')}: {value.get('name')}"]
         kind, blank, tied = name.partition(" ")
         if blank and kind in ("tag", "link"):
-            ties.append(_tie(kind, tied, gone=value is None))
+            ties.append(tie_text(kind, tied, gone=value is None))
             continue
         before[name] = stood[0] if len(stood) == 1 else " / ".join(map(value_text, stood)) or None
         after[name] = value
-    return [*ties, *change_lines(before, after)] or [_said(row["step"], row["fields"])]
+    return [*ties, *change_lines(before, after)] or [step_sentence(row["step"], row["fields"])]

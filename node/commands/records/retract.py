@@ -6,7 +6,8 @@ from node.cli.arguments import Parser, add_id, add_key, list_of, runs
 from node.commands.records.write import target_of, write_step
 from node.i18n import _
 from node.session import Session
-from protocol.codec import Value
+from node.session.prompt import can_ask
+from node.session.typed_text import text_to_sign
 
 
 def declare(parser: Parser) -> None:
@@ -21,8 +22,10 @@ def declare(parser: Parser) -> None:
 def retract(session: Session, *, id_: str, reason: list[str], undo: bool) -> int:
     """`retract`: the record stays and is shown as retracted."""
     target = target_of(session, id_)
-    text = " ".join(reason)
-    if not text and not undo:
+    refs = target.refs([RETRACTED])
+    if undo:
+        return write_step(session, target, "retract", {"undo": True}, refs)
+    if not any(reason) and (reason or not can_ask()):
         raise UsageError(_("give the reason, or --undo"))
-    fields: dict[str, Value] = {"undo": True} if undo else {"reason": text}
-    return write_step(session, target, "retract", fields, target.refs([RETRACTED]))
+    with text_to_sign(session, reason, _("Why?"), target.record.hex(), secret=target.is_secret) as text:
+        return write_step(session, target, "retract", {"reason": text}, refs)

@@ -17,7 +17,7 @@ _SELECTOR: Final = re.compile(r'(?<!\S)([^\W\d_]{2,}):("[^"]*"|[^\s"]+)')
 _WORDS: Final = ("name", "place", "text")  # what may stand before words
 _STATUSES: Final = (
     "open", "suspended", "closed", "undelivered", "acknowledged", "delayed", "replied", "refused", "overdue",
-    "answered", "unanswered", "pending", "disputed", "uncertified", "void",
+    "answered", "unanswered", "unacknowledged", "pending", "disputed", "uncertified", "void",
 )  # fmt: skip
 _ALIKE: Final = 0.6  # of letters, so that a web address is no selector
 _IDS_MAX: Final = 1000  # of the newest records

@@ -7,8 +7,9 @@ from node.cli.arguments import Parser, add_why, list_of, runs
 from node.client import Node
 from node.clock import wall_ms
 from node.commands.records.searches import with_saved
+from node.commands.teamwork.news_lines import news_line, news_lines
 from node.i18n import _
-from node.render import note, print_json, say_row
+from node.render import note, print_json, say_lines
 from node.requests.index_lag import told_behind
 from node.session import Session
 from node.session.answers import answer_rows, open_reading
@@ -40,10 +41,8 @@ def watch(session: Session, *, words: list[str]) -> int:
 
 def _say_new(session: Session, node: Node, hit: dict[str, Any]) -> None:
     """A line as in `news`: a new record, or what was added to one."""
-    from node.commands.teamwork.news import news_line  # not above: it builds on this
-
     if hit["matched"] and not hit.get("masked"):
         whole = node.ask("show", prefix=hit["id"], **session.purpose())
         steps = answer_rows(whole.get("steps")) if isinstance(whole, dict) else []
         hit["steps"] = [step for step in steps if step["id"] in hit["matched"]]
-    say_row(news_line(hit, wall_ms()))
+    say_lines(news_lines(hit, wall_ms()) if sys.stdout.isatty() else [news_line(hit, wall_ms())])

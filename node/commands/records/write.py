@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, cast
 
 from keys.errors import LocalError, UsageError
 from ledger.records.document import FIELD
+from ledger.records.workflow import names
 from node.client import Node
 from node.clock import wall_ms
 from node.commands.access.plain_text_rules import Readers, is_sealed, refuse_mark
@@ -17,6 +18,7 @@ from node.commands.records.record_ids import whole_ids
 from node.i18n import _, spoken
 from node.render import note, print_json, say
 from node.session import Session
+from node.session.answers import answer_map
 from node.session.misuse import digits, misuse
 from node.session.purpose import ask_to_write, asked
 from protocol.body import encode_record, encode_step
@@ -46,6 +48,13 @@ class Target:
     proposals: Mapping[str, Mapping[str, Value]]
     mine: "Mine | None" = None  # of a sealed record: what the officer's key opens
     readers: Definition | None = None  # its readers, for whom steps on it are sealed too
+    unit: str = ""  # of its author
+    to: Sequence[str] = ()  # the units that it is for
+
+    @property
+    def is_secret(self) -> bool:
+        """Whether it is sealed or marked: then nothing typed about it is kept on the disk."""
+        return self.mine is not None or bool(self.marked)
 
     def refs(self, slots: Sequence[str], *more: str) -> tuple[EntryId, ...]:
         """An operation's refs: the record, and the operations whose values it replaces."""
@@ -56,6 +65,7 @@ class Target:
 
 def tell_ids(session: Session, ids: Sequence[EntryId]) -> int:
     """Print the ids of the entries written."""
+    session.memory.written = ids[-1] if ids else session.memory.written
     if session.json:
         print_json({"ids": list(ids)})
     else:
@@ -82,6 +92,8 @@ def write_records(
     session: Session, type_name: str, records: Sequence[tuple[Mapping[str, Value], Draft]], *, readers: Readers = None
 ) -> list[EntryId]:
     """Write new records, (fields, draft), in plain or sealed as `--to` and their handling say; returns their ids."""
+    if type_name in ADDRESSED:
+        session.memory.addressees.update(unit for fields, _draft in records for unit in names(fields.get("to")))
     sealed = [is_sealed(fields, readers=readers) for fields, _draft in records]
     if not any(sealed):
         return session.write("record", [draft for _fields, draft in records])
@@ -97,6 +109,9 @@ def write_records(
 
 def write_steps(session: Session, target: Target, drafts: list[Draft]) -> list[EntryId]:
     """Write steps on a record: on a sealed one for its readers."""
+    if target.type in ADDRESSED:  # the sender's word is for the units, and theirs for the sender
+        units = target.to if session.key[1].unit == target.unit else [target.unit]
+        session.memory.addressees.update(filter(None, units))
     if target.mine is None or target.readers is None:
         return session.write("step", drafts)
     from node.session.sealed import seal
@@ -123,6 +138,8 @@ def write_step(
     session: Session, target: Target, step: str, fields: Mapping[str, Value], refs: tuple[EntryId, ...] = ()
 ) -> int:
     """Write one step on a record, and print its id."""
+    if step == "give":
+        session.memory.addressees.update(names(fields.get("to")))
     return tell_ids(session, write_steps(session, target, [step_draft(target, step, fields, refs)]))
 
 
@@ -191,6 +208,7 @@ def _target(found: Value, prefix: str) -> Target:
         cast("dict[str, list[str]]", found["live"]), cast("dict[str, Value]", found["values"]),
         cast("dict[str, list[list[Value]]]", found["conflicting"]),
         cast("dict[str, dict[str, Value]]", found["proposals"]),
+        unit=str(answer_map(found.get("author") or {}).get("unit", "")), to=names(found.get("to")),
     )  # fmt: skip
 
 

@@ -12,11 +12,12 @@ from node.cli.table import COMMANDS
 from node.clock import wall_ms
 from node.home import SETTINGS
 from node.i18n import _
-from node.render import bold, red, room, say, when
+from node.render import bold, hanging, height, red, room, say, say_lines, when
 from node.session import Session
 from node.session.officer_files import clean_mark, officer_of, own_file, read_own, write_own
 from node.session.prompt import can_ask, choose
 
+_LINES_MAX: Final = 60
 _ID: Final = re.compile(r"(?=.*\d)[0-9a-f]{7,64}")  # what may be an id, and is no name
 
 
@@ -24,11 +25,16 @@ def here(session: Session) -> int:
     """`hamkor` alone."""
     if not (session.home_path / SETTINGS).exists():
         return _nowhere(session)
+    from node.client.delivery import unsent_sentence
     from node.commands.running.status import links, needs_somebody, sentence, troubles
-    from node.commands.teamwork.news import Gathered, beside, gathered, say_gathered
+    from node.commands.teamwork.news_lines import beside, first_lines
+    from node.session.answers import open_reading
+    from node.session.inbox import Gathered, gathered
 
     officer = officer_of(session)
-    with session.node() as node:
+    session.memory.asks_to_open = False
+    with open_reading(session) as node:
+        unsent = unsent_sentence(node)
         answer = node.ask("status")
         clean_mark(session, node)
         assert isinstance(answer, dict)
@@ -37,39 +43,40 @@ def here(session: Session) -> int:
         except UsageError:
             found = None  # a node that was not started again since the upgrade does not know what is new
     me = answer["node"]
-    name = str(me["name"]) if isinstance(me, dict) and me["name"] else _("this node")
-    who = officer[1].name if officer else _("no officer's key: give it in HAMKOR_KEY")
+    name = str(me["name"]) if isinstance(me, dict) and me["name"] else _("node without a name")
+    who = officer[1].name if officer else _("no key yet: hamkor help writing")
     linked, others = links(answer)
     link = _("linked to {linked} of {all}").format(linked=linked, all=others) if answer["running"] else _("stopped")
     first, more = f"{who} · {link}", f" · {when(wall_ms())[11:]}"
-    if len(name) + len(first) + len(more) + 3 > room():
-        say(bold(name) + f" · {link}{more}")
-        say(who)
-    else:
-        say(bold(name) + f" · {first}{more}")
+    fits = len(name) + len(first) + len(more) + 3 <= room()
+    lines: list[str] = [bold(name) + f" · {first}{more}"] if fits else [bold(name) + f" · {link}{more}", who]
     if needs_somebody(answer):
-        say(red(f"{sentence(answer)}: {next(troubles(answer), ('', ''))[1]}"))
-        say("  hamkor status")
+        lines += hanging("", f"{sentence(answer)}: {next(troubles(answer), ('', ''))[1]}", 2, red)
+        lines.append("  hamkor status")
     elif not answer["running"] or not answer["certified"]:
-        say(red(sentence(answer)))
-    if found is not None:
-        say_gathered(found)
-        if answer.get("review_due"):
-            say("  " + beside(f"{_('to review')}: {answer['review_due']}", "hamkor review", 2))
-    else:
-        say(red(_("the running node is of an older program: start it again")))
-    say()
-    asked = next((unit for unit in (found.units if found is not None else ()) if unit), _("UNIT"))
-    for command, told in (
+        lines += hanging("", sentence(answer), 2, red)
+    elif others and not linked:
+        lines += hanging("", _("NO LINK: new alerts and answers do not reach you"), 2, red)
+    lines += hanging("", unsent, 2, red) if unsent else []
+    due = answer.get("review_due")
+    review = [beside(f"{_('to review')}: {due}", "hamkor review", 0)] if due else []
+    lines += first_lines(found, min(height(), _LINES_MAX) - len(lines) - len(review)) if found is not None else []
+    lines += review
+    commands = _commands(next(iter(found.units if found is not None else ()), _("UNIT")))
+    left = height() - len(lines) - 1  # news come before hints
+    say_lines([*lines, "", *commands[:-1][: left - 1], commands[-1]] if left > 0 else lines)
+    return 0
+
+
+def _commands(unit: str) -> list[str]:
+    return [f"hamkor {command:<23} {what}" for command, what in (
         (_("find PLATE or NAME"), _("does anybody know them?")),
         ("seizure", _("write a seizure, question by question")),
-        (_("ask {unit} TEXT").format(unit=asked), _("ask another unit")),
+        (f"ask {unit}", _("ask another unit")),
         (_("fix ID"), _("correct what you wrote")),
         ("handover", _("end of shift")),
-    ):
-        say("hamkor " + f"{command:<24}{told}")
-    say(f"{'hamkor help':<31}" + _("all commands"))
-    return 0
+        ("help", _("all commands")),
+    )]  # fmt: skip
 
 
 def _nowhere(session: Session) -> int:
@@ -93,7 +100,7 @@ def _nowhere(session: Session) -> int:
 
 def stray(session: Session, *, words: list[str]) -> int:
     """A word that is no command: asked about where it is one letter off one, else looked for."""
-    (word,) = words
+    word = " ".join(words)
     home = ["--home", str(session.home_option)] if session.home_option else []
     similar = near(word, COMMANDS)
     if similar:

@@ -1,6 +1,6 @@
 """`hamkor alert`: alerts to units, and who has received and read each."""
 
-from ledger.records.workflow import names
+from ledger.records.workflow import message_of, names
 from node.cli.arguments import (
     Each,
     Parser,
@@ -13,13 +13,25 @@ from node.cli.arguments import (
     list_of,
     subcommands,
 )
+from node.clock import wall_ms
 from node.commands.access.plain_text_rules import Readers
-from node.commands.records.write import target_of, write_record, write_step
-from node.commands.teamwork.boards import given_values, read_board, tell_others
+from node.commands.records.write import Target, target_of, write_record, write_step
+from node.commands.teamwork.boards import (
+    check_addressees,
+    given_values,
+    in_sight,
+    read_board,
+    tell_answered,
+    tell_others,
+)
+from node.commands.teamwork.news_lines import row_text
 from node.i18n import _
-from node.render import fit, masked_text, red, room, say_row, table, when, who_of
+from node.render import note, say_lines, table, when, who_of
+from node.row_lines import row_lines
 from node.session import Session
 from node.session.answers import tell_missing
+from node.session.prompt import can_ask
+from node.session.typed_text import text_of, text_to_sign
 
 
 def declare(parser: Parser) -> None:
@@ -30,7 +42,7 @@ def declare(parser: Parser) -> None:
         commands, "send", alert_send, _("alert units"),
         "hamkor alert send --to imt-1 --to imt-3 --target 01B204CA 'Stop and search; fuel tanks.'",
     )  # fmt: skip
-    list_of(sub, "instruction", str, "WORD")
+    list_of(sub, "instruction", str, "WORD", nargs="*", text=_("without it, it is asked for"))
     sub.add_argument("--to", action=Each, default=[], metavar="UNIT,...")
     sub.add_argument("--headline")
     sub.add_argument("--status", choices=("actual", "exercise", "test"))
@@ -57,28 +69,52 @@ def alert_send(
 ) -> int:  # fmt: skip
     """`alert send`: to units; with --update or --cancel, about an earlier one."""
     status = status or ("exercise" if session.home.exercise else "actual")
+    if not (to or update or cancel) and can_ask():
+        to = text_of([], _("To which units?")).replace(",", " ").casefold().split()
     values = given_values(
-        fields, to=list(to), instruction=" ".join(instruction), headline=headline, status=status,
+        fields, to=list(to), headline=headline, status=status,
         valid_until=until, targets=list(target), kind="alert",
     )  # fmt: skip
     readers: Readers = None
-    earlier = update or cancel
+    earlier, secret = update or cancel, sealed
     if earlier:
         before = target_of(session, earlier, "alert", content=not to)
         relation = "updates" if update else "cancels"
         values |= {"kind": "update" if update else "cancel"}
         values["links"] = [{"to": before.record.hex(), "relation": relation}]
         values.setdefault("to", before.values.get("to"))
+        secret = secret or before.is_secret
+        _tell_earlier(session, before, to)
         if before.mine is not None:  # it names a sealed one: for the same people, if for no others
             readers = list(to) or before.readers
     if sealed and readers is None:
         readers = names(values.get("to"))  # without any, nothing is written
-    return write_record(session, "alert", values, to_units=True, readers=readers)
+    if not instruction:
+        check_addressees(session, to)
+    question = _("Why is it cancelled?") if cancel else _("What are they to do?")
+    with text_to_sign(session, instruction, question, earlier or ",".join(to), secret=secret) as text:
+        values = given_values([], instruction=text) | values
+        return write_record(session, "alert", values, to_units=True, readers=readers)
+
+
+def _tell_earlier(session: Session, before: Target, to: list[str]) -> None:
+    """Say which alert is cancelled or replaced, and for whom it will not end."""
+    if session.json:
+        return
+    if not before.marked:
+        note(_("it had said: {text}").format(text=message_of("alert", before.values).replace("\n", " ")))
+    if session.key[1].agency != before.agency:
+        note(_("the alert is {agency}'s, and only they can end it; your word will stand above it").format(
+            agency=before.agency))  # fmt: skip
+    if to and (rest := [unit for unit in before.to if unit not in to]):
+        note(_("the alert also went to {units}, who are not in --to").format(units=", ".join(rest)))
 
 
 def alert_ack(session: Session, *, id_: str, fields: list[str]) -> int:
     """`alert ack`."""
-    return write_step(session, target_of(session, id_, "alert"), "ack", given_values(fields))
+    target = target_of(session, id_, "alert")
+    tell_answered(session, target)
+    return write_step(session, target, "ack", given_values(fields))
 
 
 def alert_list(session: Session) -> int:
@@ -86,11 +122,9 @@ def alert_list(session: Session) -> int:
     answer, rows = read_board(session, "alerts")
     if session.json:
         return 0 if answer["rows"] else 1
-    for row in rows:
-        state = red(f"  [{_('expired')}]") if row.get("ended_ms") else ""
-        kind = f"{_(row['kind'] or '')}, {_(row['status'] or '')}"
-        say_row(f"{row['short']}  {when(row['time_ms'])}  {who_of(row)}  {kind}" + state)
-        say_row(fit(f"    {masked_text(row) or row['headline'] or row['instruction'] or ''}", room()))
+    for row in in_sight(rows):
+        sealed = f"[{_('sealed')}] " if row.get("sealed") else ""
+        say_lines(row_lines(row, f"{when(row['time_ms'])}  {who_of(row)}\n{sealed}{row_text(row)}", wall_ms()))
         units = [
             (unit["unit"], *(_moment(unit[name]) for name in ("delivered_ms", "read_ms", "acknowledged_ms")))
             for unit in row["units"]

@@ -1,15 +1,27 @@
 """What the commands for requests, alerts, exhibits and operations share: their lists and their fields."""
 
+import sys
 from collections.abc import Sequence
 from typing import Any
 
+from ledger.records.workflow import message_of
+from node.commands.records.addressees import check_units
 from node.commands.records.fields import parse_fields
-from node.commands.records.write import write_record
+from node.commands.records.write import Target, write_record
 from node.i18n import _
-from node.render import masked_text, print_json, red, say_row, table
+from node.render import field_shown, height, masked_text, note, print_json, red, say_row, table
 from node.session import Session
-from node.session.answers import answer_map, answer_rows, open_reading, tell_missing, tell_nothing, tell_unread
+from node.session.answers import (
+    answer_map,
+    answer_rows,
+    cut_sentence,
+    open_reading,
+    tell_missing,
+    tell_nothing,
+    tell_unread,
+)
 from node.session.purpose import tell_masked
+from node.values import code_label, step_label
 from protocol.codec import Value
 
 
@@ -25,6 +37,8 @@ def read_board(session: Session, op: str, **query: Value) -> tuple[dict[str, Val
         if not rows:
             tell_nothing(node, missing=answer.get("not_heard"))
     tell_masked(rows)
+    if cut := cut_sentence(len(rows), answer.get("total"), counted=True):
+        session.memory.last_words.append(cut)  # below the list, where it is seen
     return answer, rows
 
 
@@ -39,7 +53,7 @@ def tell_others(row: dict[str, Any]) -> None:
         for said in unit["others"]:
             told = _("{id}  {step} on {record} does not speak for {unit}: it is by {who}")
             say_row("    " + red(told.format(
-                id=said["short"], step=_(said["step"]), record=row["short"], unit=unit["unit"],
+                id=said["short"], step=step_label(said["step"]), record=row["short"], unit=unit["unit"],
                 who=f"{said['author']['name']}, {said['author']['agency']}")))  # fmt: skip
 
 
@@ -51,21 +65,34 @@ def listing(session: Session, *, type_: str, columns: Sequence[str]) -> int:
     lines = []
     for row in rows:
         fields = row["fields"]
-        lines.append((row["short"], *(_cell(fields.get(name)) for name in columns), masked_text(row) or row["latest"]))
+        step, blank, by = row["latest"].partition(" ")
+        cells = ["" if fields.get(name) is None else code_label(name, fields[name]) for name in columns]
+        lines.append((row["short"], *cells, masked_text(row) or step_label(step) + blank + by))
     if lines:
-        table((_("id"), *(_(name) for name in columns), _("latest")), lines)
+        table((_("id"), *map(field_shown, columns), _("latest")), lines)
         tell_missing(answer.get("not_heard"))
     return 0 if rows else 1
-
-
-def _cell(value: object) -> str:
-    if isinstance(value, dict):
-        return ", ".join(f"{name} {_cell(item)}" for name, item in value.items())
-    if isinstance(value, list):
-        return ", ".join(map(_cell, value))
-    return "" if value is None else str(value)
 
 
 def add_typed(session: Session, *, fields: list[str], type_: str) -> int:
     """`asset add`, `roster add`, `sitrep add`: as `add`, with the type known."""
     return write_record(session, type_, given_values(fields))
+
+
+def tell_answered(session: Session, target: Target) -> None:
+    """Say which question or alert is being answered, before anything is signed."""
+    if not session.json:
+        marked = _("marked {mark}").format(mark=target.marked) if target.marked else ""
+        text = marked or message_of(target.type, target.values).replace("\n", " ")
+        note(_("To {unit}, on: {text}").format(unit=target.unit or target.agency, text=text))
+
+
+def check_addressees(session: Session, units: Sequence[str]) -> None:
+    """Refuse a mistyped unit before the text is asked for. Raises UsageError."""
+    with session.node() as node:
+        check_units(node, {"to": [*units]})
+
+
+def in_sight(rows: list[dict[str, Any]]) -> list[dict[str, Any]]:
+    """Rows of several lines each, turned round where the first would scroll off a terminal."""
+    return rows[::-1] if sys.stdout.isatty() and 4 * len(rows) > height() else rows

@@ -1,19 +1,24 @@
 """`hamkor handover`: a page for the next shift: open questions, operations now, exhibits in hand, what changed."""
 
 import sys
-from collections.abc import Iterable, Sequence
 from pathlib import Path
+from shlex import quote
 from typing import Final
 
 from node.cli.arguments import Parser, add_passphrase, add_why, runs
-from node.commands.teamwork.news import NewsRow, clock_of, news_line, start_of, unit_of
+from node.client.delivery import unsent_sentence
+from node.commands.teamwork.news import start_of
+from node.commands.teamwork.news_lines import news_lines, other_blocks, say_sections
+from node.commands.teamwork.op import operation_lines
 from node.i18n import _
-from node.render import bold, fit, masked_text, print_json, room, say, say_row, when
+from node.render import alarm, bold, hanging, height, masked_text, print_json, say, when
+from node.requests.waiting import holder, units_owing
+from node.row_lines import row_lines
 from node.session import Session
-from node.session.answers import answer_map, answer_rows, tell_missing
+from node.session.answers import answer_map, answer_rows, open_reading, tell_cut, tell_missing
+from node.session.inbox import NewsRow, owed_sentence, own_unit, unlisted, waiting_for
 from node.session.officer_files import officer_of
 from node.session.purpose import tell_masked
-from protocol.codec import Value
 
 _CHANGED_MAX: Final = 12  # of a shift, on a screen
 
@@ -29,69 +34,53 @@ def declare(parser: Parser) -> None:
 
 def handover(session: Session, *, since: str) -> int:
     """`handover`: one page for the next shift."""
-    with session.node() as node:
+    with open_reading(session) as node:
         status = answer_map(node.ask("status"))
-        said = session.purpose()
-        changed = answer_map(node.ask("news", since=since, **said))
-        asked = answer_map(node.ask("requests", due=True, **said))
-        operations = answer_map(node.ask("operations", all=False, **said))
-        exhibits = answer_map(node.ask("custody", **said))
-    officer = officer_of(session)
-    unit = (officer[1].unit if officer else "") or unit_of(status)
-    now_ms = int(str(changed["now_ms"]))
-    open_ones = [row for row in answer_rows(asked["rows"]) if unit in row["to"] or row["author"]["unit"] == unit]
-    held = [row for row in answer_rows(exhibits["rows"]) if holder(row) == unit]
+        purpose, unit = session.purpose(), own_unit(session, status)
+        changed = answer_map(node.ask("news", since=since, **purpose))
+        waiting = waiting_for(node, unit, {"exhibits": True, **purpose})
+        operations = answer_map(node.ask("operations", all=False, **purpose))
+        unsent = unsent_sentence(node)
+    officer, now_ms, rows = officer_of(session), int(str(changed["now_ms"])), answer_rows(waiting["rows"])
+    alerts, questions = ([row for row in rows if row["type"] == name and units_owing(row)] for name in ("alert", "rfi"))
+    held = [row for row in rows if row["type"] == "evidence" and holder(row) == unit]
     changes = [row for row in answer_rows(changed["rows"]) if row["ours"] or row["for_us"] or row["new"]]
     if session.json:
-        told: Value = {
-            "unit": unit, "questions": list(open_ones), "operations": operations["rows"], "exhibits": list(held),
-            "changed": list(changes), "now_ms": now_ms, "not_heard": changed.get("not_heard"),
-        }  # fmt: skip
-        print_json(told)
+        print_json({
+            "unit": unit, "alerts": alerts, "questions": questions, "operations": operations["rows"], "exhibits": held,
+            "changed": changes, "now_ms": now_ms, "not_heard": changed.get("not_heard"),
+        })  # fmt: skip
         return 0
     name = f", {officer[1].name}" if officer else ""
     say(bold(_("{unit}, end of shift, {time}").format(unit=unit or "-", time=when(now_ms)) + name))
-    _section(_("open questions"), (_question(row, unit, now_ms) for row in open_ones))
-    _section(_("operations now"), map(_operation, answer_rows(operations["rows"])))
-    _section(_("exhibits in hand"), map(_exhibit, held))
-    began = when(start_of(since, now_ms))
-    shown = changes[:_CHANGED_MAX] if sys.stdout.isatty() else changes  # on paper there is room for all
-    _section(_("what changed since {time}").format(time=began), (news_line(row, now_ms) for row in shown))
-    if len(shown) < len(changes):
-        more = f"hamkor news --since {since} --limit {len(changes)}"
-        say("  " + _("and {count} more: {command}").format(count=len(changes) - len(shown), command=more))
-    tell_masked([*open_ones, *held, *changes])
+    listed = {row["id"] for row in (*alerts, *questions)}
+    blocks = list(other_blocks([row for row in changes if row["steps"] or row["id"] not in listed], now_ms))
+    shown = blocks[:_CHANGED_MAX] if sys.stdout.isatty() else blocks  # on paper there is room for all
+    if rest := len(blocks) - len(shown) + unlisted(changed):
+        more = f"hamkor news --since {quote(since)} --limit {len(blocks)}"
+        shown = [*shown, ["  " + _("and {count} more: {command}").format(count=rest, command=more)]]
+    say_sections([
+        (_("open alerts"), [_open_lines(row, unit, now_ms) for row in alerts]),
+        (_("open questions"), [_open_lines(row, unit, now_ms) for row in questions]),
+        (_("operations now"), [operation_lines(row, 2) for row in answer_rows(operations["rows"])]),
+        (_("exhibits in hand"), [_exhibit_lines(row, now_ms) for row in held]),
+        (_("what changed since {time}").format(time=when(start_of(since, now_ms))), shown),
+    ], height() - 2)  # fmt: skip
+    for answer in (waiting, operations):
+        tell_cut(len(answer_rows(answer["rows"])), answer.get("total"), counted=True, more="")
+    tell_masked([*alerts, *questions, *held, *changes])
     tell_missing(status.get("not_heard"))
+    if unsent:
+        alarm(unsent)
     return 0
 
 
-def holder(row: NewsRow) -> str:
-    """The unit that has an exhibit, by both sides' word."""
-    taken = [move for move in row["moves"] or () if move["take"] is not None]
-    return str(taken[-1]["give"]["to"] if taken else row["author"]["unit"])
+def _open_lines(row: NewsRow, unit: str, now_ms: int) -> list[str]:
+    if unit in units_owing(row):
+        return news_lines(row | {"waits": True}, now_ms, named=False)
+    return news_lines(row, now_ms, named=False) + hanging(" " * 6, owed_sentence(row, now_ms), 6)
 
 
-def _section(title: str, lines: Iterable[str]) -> None:
-    say(bold(title))
-    shown = list(lines)
-    for line in shown or ["  -"]:
-        say_row(line)
-
-
-def _question(row: NewsRow, unit: str, now_ms: int) -> str:
-    to: Sequence[str] = row["to"]
-    where = _("to us") if unit in to else _("to {units}").format(units=", ".join(to))
-    said = masked_text(row) or row["question"] or ""
-    return fit(f"  {row['short']}  {where}  [{clock_of(row, now_ms)}]  {said}", room())
-
-
-def _exhibit(row: NewsRow) -> str:
-    sealed = _("seal {seal}, {grams} g").format(seal=row["seal_no"] or "-", grams=row["net_mass_g"] or "-")
-    return fit(f"  {row['short']}  " + (masked_text(row) or f"{row['exhibit_no']}  {row['object']}  {sealed}"), room())
-
-
-def _operation(row: NewsRow) -> str:
-    window = row["window"] or {}
-    what = masked_text(row) or f"{row['kind']}  {str(window.get('from'))[:16]} – {str(window.get('to'))[11:16]}"
-    met = "  " + _("MEETS ANOTHER") if row["meets"] else ""
-    return fit(f"  {row['short']}  {row['lead_unit']}  {what}" + met, room())
+def _exhibit_lines(row: NewsRow, now_ms: int) -> list[str]:
+    seal = _("seal {seal}, {grams} g").format(seal=row["seal_no"] or "-", grams=row["net_mass_g"] or "-")
+    return row_lines(row, masked_text(row) or f"{row['exhibit_no']}  {row['object']}  {seal}", now_ms, 2)

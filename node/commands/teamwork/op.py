@@ -1,6 +1,10 @@
 """`hamkor op`: operations, and whether two meet in place and time."""
 
+from collections.abc import Mapping
+from typing import Any
+
 from keys.errors import UsageError
+from ledger.records.view import plain_map
 from ledger.records.workflow import time_ms
 from node.cli.arguments import Each, Parser, add_more_fields, add_why, command, subcommands
 from node.clock import wall_ms
@@ -8,9 +12,12 @@ from node.commands.records.fit_to_type import local_time
 from node.commands.records.write import write_record
 from node.commands.teamwork.boards import given_values, read_board
 from node.i18n import _
-from node.render import masked_text, note, red, say_row
+from node.render import hanging, masked_text, note, red, say_lines
+from node.requests.index_lag import is_partial
+from node.row_lines import row_lines
 from node.session import Session
 from node.session.answers import tell_missing
+from node.values import code_label, time_text
 
 
 def declare(parser: Parser) -> None:
@@ -67,22 +74,30 @@ def op_list(session: Session, *, all_: bool) -> int:
     if session.json:
         return 0 if answer["rows"] else 1
     for row in rows:
-        window, area = row["window"] or {}, row["area"] or {}
-        point = area.get("point", {})
-        what = masked_text(row) or (
-            f"{row['kind']}  {window.get('from')} – {window.get('to')}  "
-            f"{point.get('latitude')},{point.get('longitude')} ± {area.get('radius_m')} m"
-        )
-        say_row(f"{row['short']}  {row['lead_unit']}  {what}")
-        for other in row["meets"]:
-            met = _("meets {id} of {unit} in place and time").format(id=other["short"], unit=other["lead_unit"])
-            say_row("    " + red(met))
+        say_lines(operation_lines(row))
     if rows:
         verdict = {
             "conflict": _("operations meet: talk to the other unit before you move"),
             "unknown": _("UNKNOWN whether others meet these: not heard from"),
             "none": _("no operation known here meets another; every node is heard"),
         }  # fmt: skip
-        note(verdict[str(answer["answer"])])
+        is_whole = not is_partial() and (answer["answer"] != "unknown" or answer["not_heard"])
+        partly = _("UNKNOWN whether others meet these: not all could be compared")
+        note(verdict[str(answer["answer"])] if is_whole or answer["answer"] == "conflict" else partly)
         tell_missing(answer.get("not_heard"))
     return 0 if rows else 1
+
+
+def operation_lines(row: Mapping[str, Any], indent: int = 0) -> list[str]:
+    """An operation, and those that meet it."""
+    window, area = plain_map(row["window"]), plain_map(row["area"])
+    point = plain_map(area.get("point"))
+    what = masked_text(row) or (
+        f"{code_label('kind', row['kind'])}  {time_text(window.get('from'))} – {time_text(window.get('to'))}  "
+        f"{point.get('latitude')},{point.get('longitude')} ± " + _("{metres} m").format(metres=area.get("radius_m"))
+    )
+    lines = row_lines(row, f"{row['lead_unit']}  {what}", wall_ms(), indent)
+    for other in row["meets"]:
+        met = _("meets {id} of {unit} in place and time").format(id=other["short"], unit=other["lead_unit"])
+        lines += hanging(" " * (indent + 4), met, indent + 4, red)
+    return lines

@@ -10,7 +10,7 @@ def declare(parser: Parser) -> None:
     """The arguments of `reply`."""
     runs(parser, reply, "hamkor reply 3fa9c1d 'A. Rahimov, Denov; crossed twice in January'")
     parser.add_argument("id", help=_("the first digits of its id"))
-    list_of(parser, "answer", str, "TEXT")
+    list_of(parser, "answer", str, "TEXT", nargs="*", text=_("without it, it is asked for"))
     add_key(parser)
 
 

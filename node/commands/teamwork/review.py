@@ -10,9 +10,9 @@ from node.cli.arguments import Parser, add_key, add_own_key, add_why, command, l
 from node.clock import wall_ms
 from node.commands.records.write import Target, check, target_of, tell_ids, write_record, write_steps
 from node.i18n import _
-from node.render import masked_text, note, print_json, table, when, who_of
+from node.render import masked_text, note, print_json, table, type_shown, when, who_of
 from node.session import Session
-from node.session.answers import answer_map, answer_rows, open_reading, tell_limit, tell_unread
+from node.session.answers import answer_map, answer_rows, open_reading, tell_cut, tell_unread
 from node.session.misuse import misuse
 from node.session.officer_files import clean_mark, officer_of
 from node.session.purpose import tell_masked
@@ -87,12 +87,12 @@ def due(session: Session, *, all_: bool, limit: int) -> int:
         return 1
     shown = rows[:limit]
     table((_("id"), _("due since"), _("type"), _("who"), _("what")), [
-        (row["short"], when(row["due_ms"])[:10] + (f" [{_('closed')}]" if row["closed"] else ""), row["type"],
+        (row["short"], when(row["due_ms"])[:10] + (f" [{_('closed')}]" if row["closed"] else ""), type_shown(row),
          who_of(row), masked_text(row) or in_words(row["summary"]))
         for row in shown
     ])  # fmt: skip
     tell_masked(shown)
-    tell_limit(len(shown), limit)
+    tell_cut(len(shown), answer["count"], counted=True)
     note(_("keep one: {command}").format(command="hamkor review keep ID --reason TEXT"))
     note(_("let it go: {command}").format(command="hamkor review erase ID --reason TEXT"))
     return 0

@@ -1,5 +1,6 @@
 """`hamkor rfi`: requests for information, with a clock from receipt: 8 h, 3 days, 7 days."""
 
+import sys
 from typing import cast
 
 from node.cli.arguments import (
@@ -15,11 +16,24 @@ from node.cli.arguments import (
     subcommands,
 )
 from node.commands.records.write import target_of, write_record, write_step
-from node.commands.teamwork.boards import given_values, read_board, tell_others
+from node.commands.teamwork.boards import (
+    check_addressees,
+    given_values,
+    in_sight,
+    read_board,
+    tell_answered,
+    tell_others,
+)
+from node.commands.teamwork.news_lines import row_text
 from node.i18n import _
-from node.render import masked_text, table, time_left
+from node.record_state import sender
+from node.render import moment, say_lines, time_left
+from node.row_lines import row_lines
 from node.session import Session
 from node.session.answers import tell_missing
+from node.session.prompt import can_ask
+from node.session.typed_text import text_of, text_to_sign
+from protocol.codec import Value
 
 
 def declare(parser: Parser) -> None:
@@ -30,7 +44,7 @@ def declare(parser: Parser) -> None:
         commands, "new", rfi_new, _("ask units"),
         "hamkor rfi new --to imt-1 --urgency urgent 'Owner and crossings of 01B204CA since January?'",
     )  # fmt: skip
-    list_of(sub, "question", str, "WORD")
+    list_of(sub, "question", str, "WORD", nargs="*")
     sub.add_argument("--to", action=Each, required=True, metavar="UNIT,...")
     sub.add_argument("--urgency", choices=("urgent", "normal", "routine"), default="normal")
     sub.add_argument("--purpose")
@@ -45,7 +59,7 @@ def declare(parser: Parser) -> None:
 
     sub = command(commands, "reply", rfi_reply, _("answer it"), "hamkor rfi reply 3fa9c1d ...")
     add_id(sub)
-    list_of(sub, "answer", str, "WORD")
+    list_of(sub, "answer", str, "WORD", nargs="*")
     sub.set_defaults(fields=[])
     add_key(sub)
 
@@ -53,7 +67,7 @@ def declare(parser: Parser) -> None:
         commands, "refuse", rfi_refuse, _("say that it will not be answered, and why"), "hamkor rfi refuse 3fa9c1d ..."
     )
     add_id(sub)
-    list_of(sub, "reason", str, "WORD")
+    list_of(sub, "reason", str, "WORD", nargs="*")
     sub.set_defaults(fields=[])
     add_key(sub)
 
@@ -62,7 +76,7 @@ def declare(parser: Parser) -> None:
         "hamkor rfi delay 3fa9c1d --until +2d 'the register is closed'",
     )  # fmt: skip
     add_id(sub)
-    list_of(sub, "reason", str, "WORD")
+    list_of(sub, "reason", str, "WORD", nargs="*")
     sub.add_argument("--until", required=True, metavar="TIME", help=_("a time, or +2d, +8h from now"))
     sub.set_defaults(fields=[])
     add_key(sub)
@@ -81,11 +95,11 @@ def rfi_new(
     sealed: bool, fields: list[str],
 ) -> int:  # fmt: skip
     """`rfi new`."""
-    values = given_values(
-        fields, to=list(to), question=" ".join(question), urgency=urgency, purpose=purpose,
-        due_at=due,
-    )  # fmt: skip
-    return write_record(session, "rfi", values, to_units=True, readers=to if sealed else None)
+    if not question:
+        check_addressees(session, to)
+    with text_to_sign(session, question, _("Question?"), ",".join(to), secret=sealed) as text:
+        values = given_values(fields, to=list(to), question=text, urgency=urgency, purpose=purpose, due_at=due)
+        return write_record(session, "rfi", values, to_units=True, readers=to if sealed else None)
 
 
 def rfi_ack(session: Session, *, id_: str, fields: list[str]) -> int:
@@ -95,18 +109,27 @@ def rfi_ack(session: Session, *, id_: str, fields: list[str]) -> int:
 
 def rfi_reply(session: Session, *, id_: str, answer: list[str], fields: list[str]) -> int:
     """`rfi reply`."""
-    return write_step(session, target_of(session, id_, "rfi"), "reply", given_values(fields, answer=" ".join(answer)))
+    return _answer(session, id_, "reply", answer, given_values(fields))
 
 
 def rfi_refuse(session: Session, *, id_: str, reason: list[str], fields: list[str]) -> int:
     """`rfi refuse`."""
-    return write_step(session, target_of(session, id_, "rfi"), "refuse", given_values(fields, reason=" ".join(reason)))
+    return _answer(session, id_, "refuse", reason, given_values(fields))
 
 
 def rfi_delay(session: Session, *, id_: str, reason: list[str], until: str, fields: list[str]) -> int:
     """`rfi delay`."""
-    values = given_values(fields, until=until, reason=" ".join(reason))
-    return write_step(session, target_of(session, id_, "rfi"), "delay", values)
+    return _answer(session, id_, "delay", reason, given_values(fields, until=until))
+
+
+def _answer(session: Session, id_: str, step: str, words: list[str], values: dict[str, Value]) -> int:
+    name, question = ("answer", _("Answer?")) if step == "reply" else ("reason", _("Why?"))
+    if not can_ask():
+        text_of(words, question)  # a missing text is misuse, whatever the id
+    target = target_of(session, id_, "rfi")
+    tell_answered(session, target)
+    with text_to_sign(session, words, question, target.record.hex(), secret=target.is_secret) as text:
+        return write_step(session, target, step, given_values([], **{name: text}) | values)
 
 
 def rfi_list(session: Session, *, due_only: bool) -> int:
@@ -115,18 +138,15 @@ def rfi_list(session: Session, *, due_only: bool) -> int:
     if session.json:
         return 0 if answer["rows"] else 1
     now_ms = int(cast("int", answer["now_ms"]))
-    lines: list[tuple[object, ...]] = []
-    for row in rows:
-        for unit in row["units"]:
-            if due_only and unit["state"] in ("replied", "refused"):
-                continue
-            lines.append((
-                row["short"], row["author"]["unit"] or row["author"]["agency"], unit["unit"], _(str(row["urgency"])),
-                _(unit["state"]), time_left(unit, now_ms), masked_text(row) or row["question"] or "",
-            ))  # fmt: skip
-    if lines:
-        table((_("id"), _("from"), _("to"), _("urgency"), _("state"), _("clock"), _("question")), lines)
-        for row in rows:
-            tell_others(row)
-        tell_missing(answer.get("not_heard"))
+    for row in in_sight(rows):
+        units = [unit for unit in row["units"] if not due_only or unit["state"] not in ("replied", "refused")]
+        start = f"{moment(row['time_ms'], now_ms)}  {sender(row)}  {_(str(row['urgency']))}"
+        states = [f"→ {unit['unit']}  {_(unit['state'])}  {time_left(unit, now_ms)}".rstrip() for unit in units]
+        text = (f"[{_('sealed')}] " if row.get("sealed") else "") + row_text(row)
+        if sys.stdout.isatty():
+            say_lines([*row_lines(row, f"{start}  {text}", now_ms), *(f"    {state}" for state in states)])
+        else:
+            say_lines(line for state in states for line in row_lines(row, f"{start}  {state}  {text}", now_ms))
+        tell_others(row)
+    tell_missing(answer.get("not_heard") if rows else None)
     return 0 if rows else 1

@@ -1,0 +1,151 @@
+"""How news look on a terminal: in `news`, `watch`, `handover` and on the first screen."""
+
+import sys
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from node.i18n import _
+from node.record_state import days_of, message, sender, state_word
+from node.render import bold, fit, hanging, masked_text, moment, red, room, say, say_lines, when
+from node.row_lines import row_lines, step_lines
+from node.session.inbox import Gathered, NewsRow, clock_of, owed_sentence
+from node.values import in_words, step_sentence, type_label
+
+_EDGE_CHARS: Final = 118  # of a line, where a command stands at its end
+_FIRST_LINES: Final = 20
+_IMPORTED_MIN: Final = 4  # rows of one file that are shown as one line
+
+
+def news_lines(row: NewsRow, now_ms: int, *, clock: bool = False, named: bool = True) -> list[str]:
+    """A record, what was added to it, and the command that deals with it. clock: with the time left to answer."""
+    marks = [clock_of(row, now_ms)] if clock or (row.get("waits") and row["type"] == "rfi") else []
+    marks += [_("sealed")] if row.get("sealed") else []
+    day, day_written = days_of(row)
+    kind = " ".join(filter(None, (type_label(row["type"]) if named else "", day_written and day)))
+    text = "".join(f"[{mark}] " for mark in marks) + (f"{kind}: " if kind else "") + row_text(row)
+    lines = row_lines(row, f"{moment(row['time_ms'], now_ms)}  {sender(row)}  {text}", now_ms, 2)
+    for earlier in row.get("follows") or ():
+        lines += hanging(" " * 6, _("it had said: {text}").format(text=earlier["text"]), 8)
+    for step in row.get("steps") or ():
+        if not (step["type"] == "retract" and step["fields"].get("reason") == row.get("retracted", "")):
+            lines += step_lines(step, now_ms, 6)
+    if row.get("waits"):
+        lines.append(" " * 6 + bold(f"hamkor {'alert ack' if row['type'] == 'alert' else 'reply'} {row['short']}"))
+    return lines
+
+
+def news_line(row: NewsRow, now_ms: int, *, clock: bool = False, named: bool = True) -> str:
+    """The same in one line, for a pipe."""
+    return "  " + "  ".join(line.strip() for line in news_lines(row, now_ms, clock=clock, named=named))
+
+
+def row_text(row: NewsRow) -> str:
+    """All of an alert or a question; the summary of any other record."""
+    return masked_text(row) or message(row) or in_words(row["summary"])
+
+
+def step_text(step: NewsRow) -> str:
+    """What a step says."""
+    return step_sentence(step["type"], step["fields"])
+
+
+def awaited_lines(row: NewsRow, now_ms: int) -> list[str]:
+    """Our own alert or question, and who owes a word on it."""
+    text = f"{type_label(row['type'])}: {row_text(row)}"
+    lines = row_lines(row, fit(text, room() - len(row["short"]) - 4), now_ms, 2)
+    return lines + hanging(" " * 6, owed_sentence(row, now_ms), 6, red if row["type"] == "alert" else str)
+
+
+def inject_lines(row: NewsRow, now_ms: int) -> list[str]:
+    """What the instructor of an exercise tells a team."""
+    return row_lines(row, f"{moment(row['time_ms'], now_ms)}  {row['fields'].get('synopsis', '')}", now_ms, 2)
+
+
+def other_blocks(rows: Sequence[NewsRow], now_ms: int) -> Iterator[list[str]]:
+    """The lines of each row. On a terminal an imported file is one line."""
+
+    def file_of(row: NewsRow) -> tuple[str, str, str] | None:
+        plain = all(step["type"] == "retract" for step in row["steps"] or ()) and sys.stdout.isatty()
+        return (sender(row), str(row["import_file"]), state_word(row)) if plain and row.get("import_file") else None
+
+    counts, shown = Counter(map(file_of, rows)), set()
+    for row in rows:
+        file = file_of(row)
+        if file is None or counts[file] < _IMPORTED_MIN:
+            yield news_lines(row, now_ms)
+        elif file not in shown:
+            shown.add(file)
+            text = _("{unit} imported {file}; records: {count}").format(unit=file[0], file=file[1], count=counts[file])
+            yield hanging("  " + red(f"{file[2]} " if file[2] else ""), text, 6)
+
+
+def pressing_sections(inbox: Gathered) -> list[tuple[str, list[list[str]]]]:
+    """(title, the lines of each row) of all that concerns this officer, the most pressing first."""
+    now_ms = inbox.now_ms
+    sections = [
+        (_("it happens"), [inject_lines(row, now_ms) for row in inbox.happens]),
+        (_("alerts to you"), [news_lines(row, now_ms, named=False) for row in inbox.alerts]),
+        (_("answers"), [news_lines(row, now_ms, named=False) for row in inbox.answers]),
+        (_("questions to you"), [news_lines(row, now_ms, named=False) for row in inbox.questions]),
+        (_("you wait for"), [awaited_lines(row, now_ms) for row in inbox.awaited]),
+        (_("sealed for you"), [news_lines(row, now_ms) for row in inbox.others if row.get("sealed")]),
+        (_("on what you wrote"), [news_lines(row, now_ms) for row in inbox.mine]),
+        (_("what you watch"), [news_lines(row, now_ms) for _name, row in inbox.watched]),
+    ]
+    return [(title, blocks) for title, blocks in sections if blocks]
+
+
+def closed_sentence(inbox: Gathered) -> str:
+    """That something is sealed for the officer alone, and how to read it."""
+    return _("sealed for you, to be opened with your key: {count}").format(count=inbox.closed)
+
+
+def first_lines(inbox: Gathered, height: int) -> list[str]:
+    """The news of the first screen, in about `height` lines. A row is shown whole, or counted; the first is shown."""
+    sections = [(title, blocks, list[list[str]]()) for title, blocks in pressing_sections(inbox)]
+    left = height - 2 - bool(inbox.closed)
+    for turn in range(height):  # the first row of each section, then the second
+        for _title, blocks, shown in sections:
+            if len(shown) == turn < len(blocks):
+                cost = len(blocks[turn]) + (turn == 0)
+                if cost <= left or (turn == 0 and shown is sections[0][2]):
+                    shown.append(blocks[turn])
+                    left -= cost
+    lines: list[str] = []
+    for title, blocks, shown in sections:
+        count = _("{count} of {all}").format(count=len(shown), all=len(blocks))
+        lines += [bold(title) + (red(f" ({count})") if len(shown) < len(blocks) else "")] if shown else []
+        lines += [line for block in shown for line in block]
+    rest = [f"{title}: {len(blocks) - len(shown)}" for title, blocks, shown in sections if len(shown) < len(blocks)]
+    kinds = Counter(
+        f"{type_label(row['type'])} {state_word(row).lower()}".strip() for row in inbox.others if not row.get("sealed")
+    )
+    rest += [f"{kind}: {count}" for kind, count in kinds.items()]
+    rest += [_("and {count} more").format(count=inbox.unlisted)] if inbox.unlisted else []
+    if inbox.closed:
+        lines += hanging("", f"{closed_sentence(inbox)} → hamkor news", 2, red)
+    if rest:
+        lines += hanging("", f"{_('also new') if lines else _('new')} — {', '.join(rest)} → hamkor news", 2)
+    if lines:
+        return lines
+    return [_("nothing new since {time}").format(time=when(inbox.since_ms)) if inbox.since_ms else _("nothing new")]
+
+
+def say_gathered(found: Gathered) -> None:
+    """Print the news of the first screen."""
+    say_lines(first_lines(found, _FIRST_LINES))
+
+
+def say_sections(sections: Sequence[tuple[str, list[list[str]]]], height: int) -> None:
+    """Print sections. Where they do not fit the screen the most pressing comes last, and so stays in sight."""
+    count = sum(1 + sum(map(len, blocks)) for _title, blocks in sections)
+    for title, blocks in reversed(sections) if count > height else sections:
+        say(bold(title))
+        say_lines([line for block in blocks for line in block] or ["  -"])
+
+
+def beside(text: str, command: str, used: int) -> str:
+    """Text on the left, cut where it has to be, and a command at the right edge, or where the eye still finds it."""
+    left = room() - used - len(command) - 2
+    return f"{fit(text, left):<{min(left, _EDGE_CHARS - used - len(command))}}  {command}"

@@ -1,0 +1,73 @@
+"""One record in a list on a terminal: its state first, and whatever a colleague wrote in it whole.
+
+    8293cc7  CANCELLED 13:23, mia-hq (76a1032): Child found. Let the Cobalt go
+        2026-12-23  mia/mia-hq  alert  Stop grey Cobalt 60 C 414 DA
+
+In a pipe a record is one line, for programs that count or search lines.
+"""
+
+import sys
+from collections.abc import Mapping
+from typing import Any, Final
+
+from node.clock import wall_ms
+from node.i18n import _
+from node.record_state import clock_time, days_of, message, sender, state_sentences
+from node.render import bold, fit, gist, hanging, masked_text, place_of, red, room, say_lines, type_shown, when
+from node.values import step_sentence
+
+_Row = Mapping[str, Any]
+_TEXT_CHARS_MIN: Final = 30  # with less room a summary is wrapped, not cut
+_PLACE_CHARS: Final = 24
+
+
+def row_lines(row: _Row, text: str, now_ms: int, indent: int = 0) -> list[str]:
+    """A row's id, its state in red if it has one, and the whole text."""
+    start, inner = " " * indent + bold(str(row["short"])) + "  ", indent + 4
+    states = state_sentences(row, now_ms)
+    if not sys.stdout.isatty():
+        return hanging(start, "".join(f"[{state}] " for state in states) + text, inner)
+    lines: list[str] = []
+    for state in states:
+        lines += hanging(" " * inner if lines else start, state, inner, red)
+    return lines + hanging(" " * inner if lines else start, text, inner)
+
+
+def step_lines(step: _Row, now_ms: int, indent: int) -> list[str]:
+    """What somebody added to a record: when, who, and all their words."""
+    state = "" if step["status"] == "ok" else f"[{_(str(step['status']))}] "
+    start = " " * indent + bold(f"{clock_time(step['time_ms'], now_ms)} {sender(step)}") + " "
+    return hanging(start, state + step_sentence(step["type"], step["fields"]), indent + 2)
+
+
+def hit_line(hit: _Row) -> None:
+    """Print a hit: id, the day when it happened, by whom, type, what it is about, what is unsettled."""
+    now_ms, terminal = wall_ms(), sys.stdout.isatty()
+    day, day_written = days_of(hit)
+    marks = _marks(hit)
+    if day_written:
+        marks.append(_("written {day}").format(day=day_written) if terminal else _("happened {day}").format(day=day))
+    region = str((hit.get("fields") or {}).get("region", ""))
+    start = "  ".join((
+        day if terminal else when(hit["time_ms"]), f"{fit(place_of(hit), _PLACE_CHARS):<13}",
+        f"{type_shown(hit):<7}", *([f"{region:<5}"] if region or not terminal else []), "",
+    ))  # fmt: skip
+    text, left = masked_text(hit) or message(hit) or gist(hit), room() - len(hit["short"]) - 2 - len(start)
+    if marks:
+        text += f"  [{', '.join(marks)}]"
+    elif not message(hit) and left >= _TEXT_CHARS_MIN:
+        text = fit(text, left)
+    say_lines(row_lines(hit, start + text, now_ms))
+    for step in hit.get("remarks") or () if terminal else ():
+        say_lines(step_lines(step, now_ms, 4))
+    if terminal and hit.get("remarks_more"):
+        more = _("and {count} more: {command}").format(count=hit["remarks_more"], command=f"hamkor show {hit['short']}")
+        say_lines([f"    {more}"])
+
+
+def _marks(hit: _Row) -> list[str]:
+    flags = {
+        "conflicts": _("conflict"), "proposals": _("proposed"), "sealed": _("sealed"), "alike": _("similar spelling"),
+    }  # fmt: skip
+    status = [] if hit.get("status") == "ok" else [_(str(hit.get("status")))]
+    return status + [word for flag, word in flags.items() if hit.get(flag)]

@@ -1,0 +1,182 @@
+"""What waits for an officer's unit, and what came since the officer last looked. Nothing here prints.
+
+Alerts and questions wait until the unit has acknowledged or answered them, however often they were listed.
+Everything else is news until `mark_read`.
+"""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any, Final, cast
+
+from keys.errors import UsageError
+from node.client import Node
+from node.i18n import _
+from node.record_state import has_ended
+from node.render import time_left
+from node.requests.arguments import LIMIT_MAX
+from node.requests.waiting import units_owing
+from node.session import Session
+from node.session.answers import answer_map, answer_rows
+from node.session.officer_files import last_look, looked, officer_of, saved_searches
+from protocol.codec import Value
+
+_SEARCHES_MAX: Final = 20
+_CLOSED_MAX: Final = 4000  # arrivals in one request
+_OWN: Final = " own"  # after a node's name in the file of last looks: for what only the officer's key opens
+_QUIET: Final = frozenset({"ack", "receipt", "read"})  # steps that need no reading, unless they have words
+_ANSWERS: Final = ("reply", "refuse", "delay")
+NewsRow = dict[str, Any]
+
+
+@dataclass(slots=True)
+class Gathered:
+    """The rows, in the groups in which they are shown."""
+
+    since_ms: int | None
+    now_ms: int
+    answer: dict[str, Value]
+    happens: list[NewsRow] = field(default_factory=list)  # in an exercise, what its instructor tells this team
+    alerts: list[NewsRow] = field(default_factory=list)  # to us: new, changed, or with "waits" not acknowledged
+    questions: list[NewsRow] = field(default_factory=list)  # open ones to us, new or not
+    answers: list[NewsRow] = field(default_factory=list)
+    mine: list[NewsRow] = field(default_factory=list)
+    watched: list[tuple[str, NewsRow]] = field(default_factory=list)
+    others: list[NewsRow] = field(default_factory=list)
+    units: list[str] = field(default_factory=list)  # that wrote, the latest first
+    awaited: list[NewsRow] = field(default_factory=list)  # our alerts and questions that some unit owes a word
+    unlisted: int = 0  # rows beyond what the node lists
+    closed: int = 0  # entries sealed for the officer, whose key is not open
+
+
+def gathered(session: Session, node: Node, status: Mapping[str, Value], *, since: str | None = None) -> Gathered:
+    """Ask the node for all of it: from `since` on, else since the officer's last look."""
+    officer, unit = officer_of(session), own_unit(session, status)
+    asker: dict[str, Value] = {"by": officer[1].public if officer else None, **session.purpose()}
+    after, since_ms = last_look(session, _key_of(status))
+    own_after = min(after, last_look(session, _key_of(status) + _OWN)[0])
+    personal = _personal(node, asker["by"], own_after) if officer and not since else []
+    answer = answer_map(node.ask("news", after=after, since=since, closed=[*personal], **asker))
+    inbox = Gathered(None if since else since_ms, int(str(answer["now_ms"])), answer)
+    rows = answer_rows(answer["rows"])
+    waiting = waiting_for(node, unit, asker)
+    inbox.unlisted = unlisted(answer) + unlisted(waiting)
+    if session.memory.opened.get(None) is None:
+        inbox.closed = cast("int", answer.get("closed", 0))
+    elif missed := {arrival for arrival in personal if arrival <= after}:  # the key was closed at the last look
+        earlier = answer_rows(answer_map(node.ask("news", after=own_after, **asker))["rows"])
+        rows += [row for row in earlier if row["arrival"] in missed]
+    if session.home.exercise:
+        inbox.happens = _injects(node, after, since)
+        rows = [row for row in rows if row["type"] != "inject"]
+    fresh = {row["id"]: row | {"steps": [step for step in row["steps"] or () if _has_words(step)]} for row in rows}
+    for row in answer_rows(waiting["rows"]):
+        if unit in units_owing(row):
+            ours = [one for one in row["units"] if one["unit"] == unit]
+            group = inbox.alerts if row["type"] == "alert" else inbox.questions
+            group.append(fresh.pop(row["id"], {}) | row | {"waits": True, "units": ours})
+        elif units_owing(row) and (row["author"]["unit"] == unit or unit not in row["to"]):
+            inbox.awaited.append(row)
+    inbox.questions.sort(key=lambda row: row["units"][0]["due_ms"] or 2**53)
+    watched = _watched(session, node, cast("int", answer.get("start", after)))
+    for row in fresh.values():
+        _sort_in(inbox, row, watched, unit)
+    writers = [str(row["author"]["unit"]) for row in [*inbox.questions, *rows]]
+    inbox.units = [name for name in dict.fromkeys(writers) if name and name != unit]
+    return inbox
+
+
+def waiting_for(node: Node, unit: str, fields: Mapping[str, Value]) -> dict[str, Value]:
+    """The node's answer to "waiting". A node that still runs the program before an upgrade has only its boards."""
+    try:
+        return answer_map(node.ask("waiting", unit=unit, **fields))
+    except UsageError:
+        boards = ("alerts", "requests", *(["custody"] if fields.get("exhibits") else []))
+        rows = [row for op in boards for row in answer_rows(answer_map(node.ask(op, **fields))["rows"])]
+        return {"rows": [row for row in rows if "moves" in row or unit in (*row["to"], row["author"]["unit"])]}
+
+
+def unlisted(answer: Mapping[str, Value]) -> int:
+    """How many rows an answer leaves out."""
+    return max(0, cast("int", answer.get("total", 0)) - len(answer_rows(answer["rows"])))
+
+
+def mark_read(session: Session, status: Mapping[str, Value], inbox: Gathered) -> None:
+    """Remember that all of this was shown. What only the officer's key opens stays while it is closed, or waits."""
+    cursor, mine = int(str(inbox.answer["cursor"])), session.memory.opened.get(None)
+    looked(session, _key_of(status), cursor, inbox.now_ms)
+    waiting = [bytes.fromhex(row["id"]) for row in (*inbox.alerts, *inbox.questions) if row.get("waits")]
+    if not inbox.closed and not (mine is not None and any(map(mine.opened.ledger.opened, waiting))):
+        looked(session, _key_of(status) + _OWN, cursor, inbox.now_ms)
+
+
+def own_unit(session: Session, status: Mapping[str, Value]) -> str:
+    """The officer's unit, else the node's."""
+    officer, me = officer_of(session), status.get("node")
+    return (officer[1].unit if officer else "") or (str(me["unit"] or me["name"]) if isinstance(me, dict) else "")
+
+
+def clock_of(row: NewsRow, now_ms: int) -> str:
+    """How long is left for the first answer that is missing."""
+    open_ones = [one for one in row["units"] if one["state"] not in ("replied", "refused")]
+    return time_left(min(open_ones, key=lambda one: one["due_ms"] or 2**53), now_ms) if open_ones else ""
+
+
+def owed_sentence(row: NewsRow, now_ms: int) -> str:
+    """For the sender of an alert or a question: which units have not acknowledged or answered it."""
+    owing = [unit for unit in row["units"] if unit["unit"] in units_owing(row)]
+    if row["type"] == "rfi":
+        units = [f"{unit['unit']} ({time_left(unit, now_ms)})" for unit in owing]
+        return _("no answer yet from {units}").format(units=", ".join(units))
+    units = [unit["unit"] + ("" if unit["delivered_ms"] else f" ({_('not received yet')})") for unit in owing]
+    return _("NOT ACKNOWLEDGED by {units}").format(units=", ".join(units))
+
+
+def _sort_in(inbox: Gathered, row: NewsRow, watched: Mapping[str, str], unit: str) -> None:
+    steps, ours = row["steps"], row["mine"] or row["ours"]
+    ends_ours = any(earlier["author"]["unit"] == unit or unit in earlier["to"] for earlier in row.get("follows") or ())
+    is_fresh = row["new"] and not has_ended(row)
+    if row["type"] == "alert" and (row["for_us"] or ends_ours) and (steps or is_fresh):
+        inbox.alerts.append(row)
+    elif row["type"] == "rfi" and ours and (any(step["type"] in _ANSWERS for step in steps) or row.get("masked")):
+        inbox.answers.append(row)
+    elif row["mine"] and (steps or row.get("masked")):
+        inbox.mine.append(row)
+    elif row["id"] in watched:
+        inbox.watched.append((watched[row["id"]], row))
+    elif name := next((watched[one["id"]] for one in row.get("follows") or () if one["id"] in watched), ""):
+        inbox.watched.append((name, row))
+    elif row["new"] or steps:
+        inbox.others.append(row)
+
+
+def _has_words(step: NewsRow) -> bool:
+    return step["type"] not in _QUIET or bool(step["fields"].get("text"))
+
+
+def _personal(node: Node, key: Value, after: int) -> list[int]:
+    """The arrivals of sealed entries that the officer's key may open, and the node's does not."""
+    arrivals = cast("list[int]", answer_map(node.ask("unread_for", key=key))["arrivals"])
+    return [arrival for arrival in arrivals if arrival > after][-_CLOSED_MAX:]
+
+
+def _injects(node: Node, after: int, since: str | None) -> list[NewsRow]:
+    """What has happened in an exercise, in order; it is sealed for each team."""
+    words = f"type:inject since:{since}" if since else "type:inject"
+    after = -1 if since else after
+    hits = answer_rows(answer_map(node.ask("find", words=words, limit=LIMIT_MAX, after=after))["hits"])
+    fresh = [hit for hit in reversed(hits) if hit["arrival"] > after]  # what was sealed is found again each time
+    return [hit for hit in fresh if "player" in hit["fields"]]
+
+
+def _watched(session: Session, node: Node, after: int) -> dict[str, str]:
+    """Records that came and fit a saved search -> its name."""
+    names: dict[str, str] = {}
+    for name, words in list(saved_searches(session.home).items())[:_SEARCHES_MAX]:
+        answer = answer_map(node.ask("find", words=words, limit=200, after=after))
+        names |= {str(hit["id"]): f"@{name}" for hit in answer_rows(answer["hits"])}
+    return names
+
+
+def _key_of(status: Mapping[str, Value]) -> str:
+    me = status.get("node")
+    return str(me["key"])[:16] if isinstance(me, dict) else ""
