@@ -113,7 +113,7 @@ async def _serve_client(stream: trio.SocketStream, answer: Answer, who: Caller) 
 
 def _refuse_others(who: Caller) -> None:
     if not who.own:
-        raise LocalError("only the account that runs the node does that: {account}", account=_ACCOUNT)
+        raise LocalError("only the account that runs the node can do that: {account}", account=_ACCOUNT)
 
 
 async def _while_there(stream: trio.SocketStream, answering: Awaitable["Value | Partial"]) -> "Value | Partial":

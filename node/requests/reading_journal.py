@@ -351,7 +351,7 @@ class ReadingJournal:
 
 
 def _wrongly_signed() -> UsageError:
-    return UsageError("the signature on this reading is not for it; nothing was shown")
+    return UsageError("the signature does not match this reading; nothing was shown")
 
 
 def _line(value: Mapping[str, Any]) -> bytes:

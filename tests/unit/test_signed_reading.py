@@ -90,13 +90,13 @@ def test_signed_reading_names_the_officer_and_another_names_the_account(office: 
 def test_signature_opens_what_it_is_for_and_once(office: Office) -> None:
     given = office.to_sign(office.ids[0])
     office.signed(given)
-    with pytest.raises(UsageError, match="not for it"):
+    with pytest.raises(UsageError, match="does not match this reading"):
         office.signed(given)
     for wrong in ({"by": OTHER}, {"why": "another case"}, {"command": "find"}):
-        with pytest.raises(UsageError, match="not for it"):
+        with pytest.raises(UsageError, match="does not match this reading"):
             office.signed(office.to_sign(office.ids[0]), **wrong)  # type: ignore[arg-type]
     one, other = office.to_sign(office.ids[0]), office.to_sign(office.ids[1])
-    with pytest.raises(UsageError, match="not for it"):
+    with pytest.raises(UsageError, match="does not match this reading"):
         office.signed(one | {"time_ms": other["time_ms"]})
     assert len(office.journal.pending()) == 1
 
@@ -140,7 +140,7 @@ def test_another_form_is_refused(office: Office) -> None:
     for wrong in ({"time_ms": "now", "signature": bytes(64)}, {"time_ms": 1}, {}):
         with pytest.raises(FormatError):
             office.ask("signed", **wrong)
-    with pytest.raises(UsageError, match="not for it"):
+    with pytest.raises(UsageError, match="does not match this reading"):
         office.ask("signed", time_ms=1, signature=bytes(64))
     with pytest.raises(FormatError):
         sign_reading(OFFICER, {"time_ms": 1}, "show", WHY)
