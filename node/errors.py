@@ -19,13 +19,13 @@ def error_value(error: HamkorError) -> dict[str, Value]:
 def raised(error: Mapping[str, Value]) -> HamkorError:
     """The error that the node reported, as an error of the same class. A node of 0.1 gives its text alone."""
     kind, message = str(error.get("kind")), joined(error.get("told")) or told(str(error.get("message")))
-    found = getattr(errors, kind, LocalError)
-    if found is AdmissionError:
+    error_class = getattr(errors, kind, LocalError)
+    if error_class is AdmissionError:
         return AdmissionError(str(error.get("reason", "")), message)
-    if found is errors.DamagedError:  # where in the store, is of use there only
+    if error_class is errors.DamagedError:  # where in the store, is of use there only
         return errors.StorageError(message)
-    if isinstance(found, type) and issubclass(found, HamkorError):
-        return found(message)
+    if isinstance(error_class, type) and issubclass(error_class, HamkorError):
+        return error_class(message)
     return LocalError(message)
 
 

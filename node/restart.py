@@ -55,10 +55,10 @@ def end_where_unreadable(store: Callable[[], Path | None]) -> None:
         if path is not None:
             with suppress(OSError):
                 mark_unreadable(path)
-        told = _(
+        message = _(
             "part of the store cannot be read from the disk: run this command again, or restart the node if it runs"
         )
-        os.write(2, f"hamkor: {told}\n".encode())
+        os.write(2, f"hamkor: {message}\n".encode())
         os._exit(StorageError.exit_code)
 
     _installed[:] = [end]

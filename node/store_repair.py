@@ -48,7 +48,7 @@ def mend(path: Path) -> Literal["", "mended", "lost"]:
         try:
             owned_folder(folder / "old")
             _copy_readable(path / "data.mdb", folder / "old" / "data.mdb")
-            whole = _rescued(folder / "old", folder / "new")
+            whole = _rescue(folder / "old", folder / "new")
             (path / "lock.mdb").unlink(missing_ok=True)  # it says how far its data file has come
             if whole:
                 (folder / "new" / "data.mdb").replace(path / "data.mdb")
@@ -100,7 +100,7 @@ def _size_bytes(path: Path) -> int:
     return max(sizes)
 
 
-def _rescued(old: Path, new: Path) -> bool:
+def _rescue(old: Path, new: Path) -> bool:
     """Write what can be read into a new store. Each step is a process: LMDB ends one that meets a page of zeros."""
     for name in KEPT_NAMES:
         if not _in_a_child(partial(_take, old, new, name, _AT_ONCE)):

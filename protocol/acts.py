@@ -228,16 +228,16 @@ def _last(fields: dict[str, Value]) -> tuple[int, EntryId | None]:
 
 
 def _cutoffs(rows: Value) -> tuple[Cutoff, ...]:
-    found: list[Cutoff] = []
+    cutoffs: list[Cutoff] = []
     for row in rows if isinstance(rows, list) else [rows]:
         if not isinstance(row, list) or len(row) != 3:
             raise FormatError("the cutoffs of an agency are [key, seq, id] each")
         fields: dict[str, Value] = {"key": row[0], "seq": row[1], "id": row[2]}
         cutoff = Cutoff(public_key(fields, "key"), *_last(fields))
-        if found and cutoff.key <= found[-1].key:
+        if cutoffs and cutoff.key <= cutoffs[-1].key:
             raise FormatError("the cutoffs of an agency are in ascending order of key, each key once")
-        found.append(cutoff)
-    return tuple(found)
+        cutoffs.append(cutoff)
+    return tuple(cutoffs)
 
 
 def _unit(fields: dict[str, Value]) -> Unit:

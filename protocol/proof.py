@@ -125,10 +125,10 @@ def read_proof(raw: bytes) -> tuple[Proof, bytes]:
     content, end, after = rest.partition(END)
     if not begin or not end or raw.count(BEGIN) != 1:
         raise FormatError(_NOT_ONE)
-    return parse_payload(_unwrapped(content)), before + begin + end + after
+    return parse_payload(_unwrap(content)), before + begin + end + after
 
 
-def _unwrapped(content: bytes) -> bytes:
+def _unwrap(content: bytes) -> bytes:
     """Decode the lines of base64."""
     *lines, last = content.split(b"\n")
     text = b"".join(lines)
@@ -205,7 +205,7 @@ def _item(value: Value) -> Item:
     pairs = [_array(pair, 2, 2, "a signed header") for pair in _array(rest, 0, ANCHOR - 1, "what follows an entry")]
     if not isinstance(body, bytes | None):
         raise FormatError("a body is bytes or nil")
-    return Item(*_signed(header, signature), body, tuple(_signed(*pair) for pair in pairs))
+    return Item(*_parse_signed(header, signature), body, tuple(_parse_signed(*pair) for pair in pairs))
 
 
 def _shown_item(value: Value) -> Item:
@@ -220,7 +220,7 @@ def _shown_item(value: Value) -> Item:
     return replace(item, seal=Seal(fixed_bytes({"a key": key}, "a key", 32), definition))
 
 
-def _signed(header: Value, signature: Value) -> tuple[bytes, Signature]:
+def _parse_signed(header: Value, signature: Value) -> tuple[bytes, Signature]:
     if not isinstance(header, bytes) or not isinstance(signature, bytes) or len(signature) != 64:
         raise FormatError("a header is bytes, a signature is 64 bytes")
     return header, Signature(signature)

@@ -42,16 +42,16 @@ def from_text(raw: bytes, kind: str) -> list[bytes]:
 
     Raises FormatError if every block of that kind is cut short or damaged.
     """
-    found: dict[bytes, None] = {}
+    files: dict[bytes, None] = {}
     problem: FormatError | None = None
     for letters in _blocks(_decoded(raw), kind):
         try:
-            found[_file(letters, kind)] = None
+            files[_file(letters, kind)] = None
         except FormatError as error:
             problem = problem or error
-    if problem is not None and not found:  # else it was quoted badly after it had come well
+    if problem is not None and not files:  # else it was quoted badly after it had come well
         raise problem
-    return list(found)
+    return list(files)
 
 
 def is_over(raw: bytes) -> bool:

@@ -89,11 +89,11 @@ class Judge:
             self._stage.faults["crossed changes"] = len(crossed[0])
         for number, where in enumerate(self._sealing.definitions):
             scope = compartment(held, where)
-            told = f"invariant 9: machine {machine.number} finds other"
+            message = f"invariant 9: machine {machine.number} finds other"
             if scope.people != self._now(where):
-                yield f"{told} readers of compartment {number} than were named"
+                yield f"{message} readers of compartment {number} than were named"
             elif good(held, scope) != good(first, compartment(first, where)):
-                yield f"{told} keys of compartment {number} good"
+                yield f"{message} keys of compartment {number} good"
 
     def _now(self, where: Definition) -> set[PublicKey]:
         """Who reads a compartment in the end."""
@@ -103,11 +103,11 @@ class Judge:
             if key not in judged.cutoffs and key not in self._found.forks
         }  # fmt: skip
         return {
-            key for reader in self._named(where) for key, standing in writing.items()
+            key for reader in self._listed_readers(where) for key, standing in writing.items()
             if is_(standing, reader, self._staff[reader.agency])
         }  # fmt: skip
 
-    def _named(self, where: Definition) -> set[Grantee]:
+    def _listed_readers(self, where: Definition) -> set[Grantee]:
         """The readers, by 13.2."""
         standing, space = self._found.judgement.standing, where.space(self._sealing.network_id)
         said = [
@@ -133,7 +133,7 @@ class Judge:
 
     # -- who may have become a reader ---------------------------------------------------------------
 
-    def _may(self, note: SealedNote) -> set[PublicKey]:
+    def _allowed_readers(self, note: SealedNote) -> set[PublicKey]:
         """Who may read something: whom its writer had for a reader, and whom others brought in of whom the writer had
         not heard, unless it was known to the writer that those cannot bring in anybody. Of a circle that is added later
         nobody asked the writer who had left it.
@@ -195,15 +195,15 @@ class Judge:
         problems: list[str] = []
         alive = set[EntryId]()
         for row, note in notes:
-            able = self._able(everything, rings, row, note.content, problems)
-            if (others := able - self._may(note)) and not others <= self._came_back(note):
+            able = self._openers(everything, rings, row, note.content, problems)
+            if (others := able - self._allowed_readers(note)) and not others <= self._came_back(note):
                 problems.append(f"invariant 9: somebody reads entry {row.id.hex()[:12]} who was none of its readers")
         if problems:
             return problems
         left = self._left(held)
         rings = {key.public: Ring(key) for key in keys}
         for row, note in notes:
-            able = self._able(left, rings, row, note.content, problems)
+            able = self._openers(left, rings, row, note.content, problems)
             if able & compartment(held, note.definition).people and row.id in self._counted:
                 alive.add(row.id)
         helped = self._help(held, left, keys)
@@ -212,13 +212,13 @@ class Judge:
         rings = {key.public: Ring(key) for key in keys}
         for row, note in notes:
             if row.id in alive:
-                able = self._able(helped, rings, row, note.content, problems)
+                able = self._openers(helped, rings, row, note.content, problems)
                 if not able >= compartment(helped, note.definition).people & rings.keys():
                     problems.append(f"invariant 9: somebody should read entry {row.id.hex()[:12]} and cannot")
         return problems
 
     @staticmethod
-    def _able(
+    def _openers(
         held: Catalogue, rings: Mapping[PublicKey, Ring], row: Kept, content: Content, problems: list[str]
     ) -> set[PublicKey]:  # fmt: skip
         """The keys that can open an entry. All must get the same content."""

@@ -161,7 +161,7 @@ class Agencies:
         if not staff or signer is None or not where.alive or where.outbox:
             return
         cutoff = self._cutoff(where, rng.choice(twice or staff))
-        self._stage.count("revoke", f"revokes {cutoff.key.hex()[:12]} at {_told(cutoff)}", where)
+        self._stage.count("revoke", f"revokes {cutoff.key.hex()[:12]} at {_cutoff_text(cutoff)}", where)
         self._ask(where, signer, Revoke(cutoff.key, cutoff.seq, cutoff.id, "left"))
 
     def _cutoff(self, machine: Machine, key: PublicKey, floor: int = 0) -> Cutoff:
@@ -307,5 +307,5 @@ class Agencies:
         self._writers.hand_in_signed(where, run)
 
 
-def _told(cutoff: Cutoff) -> str:
+def _cutoff_text(cutoff: Cutoff) -> str:
     return "none" if cutoff.id is None else f"{cutoff.seq} {cutoff.id.hex()[:12]}"

@@ -95,7 +95,7 @@ class Hostile:
 
     def _give(self, machine: Machine, logs: Sequence[_Log]) -> None:
         self._stage.count("hostile", f"gets acts of {len(logs)} hostile keys", machine)
-        machine.outbox.extend(partial(self._lacking, machine, log) for log in logs)
+        machine.outbox.extend(partial(self._missing_run, machine, log) for log in logs)
         self._writers.hand_in(machine)
 
     def _write(self, log: _Log) -> None:
@@ -123,7 +123,7 @@ class Hostile:
         log.ids.append(after.prev)
         log.rows.append((row, without_body(row)))
 
-    def _lacking(self, machine: Machine, log: _Log) -> Run | None:
+    def _missing_run(self, machine: Machine, log: _Log) -> Run | None:
         """The run of a log that a machine lacks, sometimes with entries that it has."""
         key, start = log.signer.public, len(log.ids)
         while start and machine.ledger.ids_at(key, [start - 1]) != [(start - 1, log.ids[start - 1])]:

@@ -73,13 +73,13 @@ def check(world: World, *, converged: bool) -> list[str]:
         problems.append("invariant 2: the nodes do not hold the same in time after the faults have stopped")
     writers = world.writers
     honest = {entry.key for entry in writers.signed.values()} - writers.dishonest
-    found = judge_world(world.founding.charter, writers.signed, honest, world.machines)
-    problems += found.problems
+    model = judge_world(world.founding.charter, writers.signed, honest, world.machines)
+    problems += model.problems
     for machine in world.machines:
-        problems += _model(machine, found)
-        problems += _authority(machine, found)
+        problems += _model(machine, model)
+        problems += _authority(machine, model)
         problems += _alarms(world, machine)
-    problems += _acknowledged(world, found)
+    problems += _check_acknowledged(world, model)
     problems += _dates(world)
     problems += check_attested(world, writers)
     problems += _memory(world)
@@ -93,7 +93,7 @@ def check(world: World, *, converged: bool) -> list[str]:
                 problems.append(f"invariant 1: machine {machine.number} finds another ledger on its disk")
         problems += _any_order(world, world.seed)
         if world.sealing is not None and not problems:
-            problems += Judge(world, world.writers, world.sealing, world.agencies.staff, found).problems()
+            problems += Judge(world, world.writers, world.sealing, world.agencies.staff, model).problems()
     return list(dict.fromkeys(problems))
 
 
@@ -163,7 +163,7 @@ def _alike(one: Ledger, other: Ledger) -> bool:
     )  # fmt: skip
 
 
-def _acknowledged(world: World, found: Found) -> list[str]:
+def _check_acknowledged(world: World, found: Found) -> list[str]:
     """Check acknowledged entries: those that count are everywhere, the others at least where they were written."""
     problems = []
     counted = {known for ids in found.counted.values() for known in ids}

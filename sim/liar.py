@@ -67,15 +67,15 @@ class Liar:
         number = rng.randrange(9)
         match kind:
             case "forge":
-                return kind, [encode_message(Frame(number, encode_frame([self._forged(machine)])))]
+                return kind, [encode_message(Frame(number, encode_frame([self._forge(machine)])))]
             case "corrupt":
-                return kind, [encode_message(Frame(number, self._altered(machine)))]
+                return kind, [encode_message(Frame(number, self._alter(machine)))]
             case "garble":
                 raw = bytearray(encode_message(self._claim(machine)))
                 raw[rng.randrange(len(raw))] ^= 1 << rng.randrange(8)
                 return kind, [bytes(raw[: rng.randrange(len(raw))] if rng.randrange(2) else raw)]
             case "replay" | "reorder":  # true entries, again and again, or those that come later first
-                frames = self._true(source, late=kind == "reorder")
+                frames = self._real_frames(source, late=kind == "reorder")
                 return kind, [encode_message(Frame(number, frame)) for frame in frames]
             case "withhold":  # announces real entries, and never sends them
                 return kind, [encode_message(Have(tuple(islice(source.ledger.heads, 16))))]
@@ -99,7 +99,7 @@ class Liar:
         )
         return rng.choice(claims)
 
-    def _true(self, source: Machine, *, late: bool) -> list[bytes]:
+    def _real_frames(self, source: Machine, *, late: bool) -> list[bytes]:
         """Frames of what another machine holds: two logs from the start, or the end of each before its beginning."""
         frames = []
         for _ in range(2):
@@ -117,7 +117,7 @@ class Liar:
     def _id(self) -> EntryId:
         return EntryId(self._stage.rng.randbytes(32))
 
-    def _forged(self, machine: Machine) -> Run:
+    def _forge(self, machine: Machine) -> Run:
         """Entries that follow somebody's last one exactly, signed by the liar."""
         head = machine.ledger.heads.get(self._victim(machine))
         drafts = [("record", encode_record("sitrep", {"text": "forged"})) for _ in range(2)]
@@ -125,11 +125,11 @@ class Liar:
         run = sign_run(machine.ledger.charter, self.key, mine, drafts, self._stage.now().wall_ms)
         return Run(head.key, run.seq, run.prev, run.rows)
 
-    def _altered(self, machine: Machine) -> bytes:
+    def _alter(self, machine: Machine) -> bytes:
         """Entries that are held, with one byte changed."""
         head = machine.ledger.heads.get(self._victim(machine))
         run = machine.ledger.run(head.key, 0, head.size, entries_max=8)
-        raw = bytearray(encode_frame([run or self._forged(machine)], compress=False))
+        raw = bytearray(encode_frame([run or self._forge(machine)], compress=False))
         raw[self._stage.rng.randrange(len(raw))] ^= 1 << self._stage.rng.randrange(8)
         return bytes(raw)
 

@@ -185,8 +185,8 @@ class SimulatedLinks:
                 for seq, row in enumerate(run.rows, run.seq):
                     prev = read_row(row, run.key, seq, prev).id
                 if prev is None or view.get("ids", prev) is None:
-                    told = f"invariant 2: machine {machine.number} sends what is not on its disk"
-                    self._stage.problems.append(told)
+                    text = f"invariant 2: machine {machine.number} sends what is not on its disk"
+                    self._stage.problems.append(text)
 
 
 def _topology(shape: str, size: int) -> tuple[list[tuple[int, ...]], list[tuple[int, ...]]]:

@@ -57,14 +57,14 @@ def judge_world(
         if key in forks
     ]
     judgement, endorsed = _judge(charter, logs, forks)
-    found = Found(judgement, {}, forks, set(), problems)
+    model = Found(judgement, {}, forks, set(), problems)
     for key, log in logs.items():
-        found.counted[key] = [entry.id for entry in _counts(key, log, forks, judgement, endorsed)]
+        model.counted[key] = [entry.id for entry in _counts(key, log, forks, judgement, endorsed)]
         cutoff = judgement.cutoffs.get(key)
         end = len(log) if cutoff is None else 0 if cutoff.id is None else cutoff.seq + 1
         if key in judgement.standing and key in forks and forks[key] < end:
-            found.must_know.add(key)
-    return found
+            model.must_know.add(key)
+    return model
 
 
 def naive_root(leaves: list[bytes]) -> bytes:
@@ -88,20 +88,20 @@ def _forks(
     logs: _Logs, signed: Mapping[EntryId, Written], machines: list[Machine], problems: list[str]
 ) -> dict[PublicKey, int]:
     """The lowest forked seq of each log, from the surviving entries and from any machine's fork proofs."""
-    found: dict[PublicKey, int] = {}
+    forks: dict[PublicKey, int] = {}
     for key, log in logs.items():
         seqs = [entry.seq for entry in log.values()]
         for seq in seqs:
             if seqs.count(seq) > 1:
-                found[key] = min(seq, found.get(key, seq))
+                forks[key] = min(seq, forks.get(key, seq))
     for machine in machines:
         for key, seq, proof in machine.ledger.forks():
             sides = [signed.get(entry_id(*side[0])) for side in proof.sides]
             if any(side is None or (side.key, side.seq) != (key, seq) for side in sides) or sides[0] == sides[1]:
                 problems.append(f"invariant 4: machine {machine.number} holds a proof of a fork that is none")
                 continue
-            found[key] = min(seq, found.get(key, seq))
-    return found
+            forks[key] = min(seq, forks.get(key, seq))
+    return forks
 
 
 def _chain(log: dict[EntryId, Written], last: EntryId | None) -> list[Written]:

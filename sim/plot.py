@@ -63,7 +63,7 @@ class Plot:
             for entry in machine.acknowledged[self._seen[machine.number] :]:
                 self._waiting.setdefault(entry.key, {}).setdefault(entry.seq, now_s)
             self._seen[machine.number] = len(machine.acknowledged)
-        behind = self._lacking(world, now_s)
+        behind = self._missing_counts(world, now_s)
         seen.at_s.append(now_s)
         seen.behind.append(max(behind))
         seen.complete.append(100 * behind.count(0) / len(behind))
@@ -75,7 +75,7 @@ class Plot:
             seen.faults.append((now_s, name, count))
         self._faults, self._sent_bytes, self._last_s = Counter(world.faults), world.sent_bytes, now_s
 
-    def _lacking(self, world: World, now_s: float) -> list[int]:
+    def _missing_counts(self, world: World, now_s: float) -> list[int]:
         """How many entries each machine lacks; those that no machine lacks any more are counted into the lag."""
         lacking = [0] * len(world.machines)
         for key, seqs in list(self._waiting.items()):

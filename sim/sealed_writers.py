@@ -184,8 +184,8 @@ class SealedWriters:
         machine, ring = person.home, Ring(person.key)
         held = self.view(machine)
         if self._rng.randrange(3) == 0:
-            return self._given(machine, held, help_out(held, ring, lacks_now(held, ring), self._rng.randbytes))
-        mine = self._mine(person, held)
+            return self._note_giver(machine, held, help_out(held, ring, lacks_now(held, ring), self._rng.randbytes))
+        mine = self._readable(person, held)
         if not mine:
             return []
         where = self._rng.choice(mine)
@@ -193,22 +193,22 @@ class SealedWriters:
         text = f"{person.name} at {self._stage.now_ns}, {len(self.notes)}"
         content = contents("record", (), text.encode())
         sealed = pen.seal(content)
-        self.notes[sealed.body] = SealedNote(content, where, self._heard(machine, held))
+        self.notes[sealed.body] = SealedNote(content, where, self._knowledge(machine, held))
         self._stage.faults["sealed"] += 1
-        return [*self._given(machine, held, pen.drafts), *_spaced([sealed])]
+        return [*self._note_giver(machine, held, pen.drafts), *_spaced([sealed])]
 
-    def _given(self, machine: Machine, held: Catalogue, drafts: Sequence[Sealed]) -> list[Spaced]:
+    def _note_giver(self, machine: Machine, held: Catalogue, drafts: Sequence[Sealed]) -> list[Spaced]:
         """Return the drafts for signing. If they give keys, record the machine's knowledge for the judge."""
         if any(draft.kind == "keys" for draft in drafts):
-            self.givers.append(self._heard(machine, held))
+            self.givers.append(self._knowledge(machine, held))
         return _spaced(drafts)
 
-    def _heard(self, machine: Machine, held: Catalogue) -> Heard:
+    def _knowledge(self, machine: Machine, held: Catalogue) -> Heard:
         readers = {one.space(self.network_id): frozenset(readers_of(held, one)[0]) for one in self.definitions}
         sizes = {key: log.held for key in held.people.last if (log := machine.ledger.log(key)) is not None}
         return Heard(readers, held.people.authority, sizes, held.people.forks)
 
-    def _mine(self, person: Person, held: Catalogue) -> list[Definition]:
+    def _readable(self, person: Person, held: Catalogue) -> list[Definition]:
         """The compartments that a person reads."""
         return [one for one in self.definitions if person.key.public in compartment(held, one).people]
 
@@ -262,7 +262,7 @@ class SealedWriters:
             since = self._since.setdefault((machine.number, one.scope.space, one.asked), self._stage.now_ns)
             due += [one] if self._stage.now_ns - since >= one.wait_ms * MS else []
         if due:
-            drafts = self._given(machine, held, help_out(held, ring, due, self._rng.randbytes))
+            drafts = self._note_giver(machine, held, help_out(held, ring, due, self._rng.randbytes))
             self._stage.faults["helped"] += 1
             self._writers.ask(machine, machine.key, lambda: drafts)
 
@@ -277,7 +277,7 @@ class SealedWriters:
     def _offer(self, person: Person, where: Definition) -> Sequence[Spaced]:
         """A key that is well made, but for who made it and for one box; of a reader it is a good one."""
         held, giver = self.view(person.home), person.key.public
-        if mine := self._mine(person, held):
+        if mine := self._readable(person, held):
             where = self._rng.choice((where, self._rng.choice(mine)))
         scope = compartment(held, where)
         secret = Secret(self._rng.randbytes(32))

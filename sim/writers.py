@@ -120,7 +120,7 @@ class Writers:
             return None
         mark = machine.marks.get(signer.public) or self._begin_mark(machine, signer.public)
         if self._may_sign(machine, mark) != "ok":
-            return self._unstored(machine, mark)
+            return self._pending_run(machine, mark)
         run = self.sign(machine, signer, Place(signer.public, head.size, head.id), drafts)
         mark.seq, mark.id = run.end - 1, next(reversed(self.signed))
         mark.first_seq, mark.pending, mark.lost = run.seq, run.rows, False
@@ -148,7 +148,7 @@ class Writers:
             return "ok"
         return state
 
-    def _unstored(self, machine: Machine, mark: Mark) -> Run | None:
+    def _pending_run(self, machine: Machine, mark: Mark) -> Run | None:
         """The run that was signed here and never stored, if the log lacks nothing else."""
         if self._may_sign(machine, mark) != "resubmit" or not machine.ledger.authority.may_write(mark.public):
             return None
@@ -241,7 +241,7 @@ class Writers:
         """After a restart, resubmit the rows that were signed and never stored, without signing again."""
         machine.pending = None
         for mark in machine.marks.values():
-            machine.outbox.append(partial(self._unstored, machine, mark))
+            machine.outbox.append(partial(self._pending_run, machine, mark))
         self.hand_in(machine)
 
     def _submit(self, machine: Machine) -> None:
@@ -280,8 +280,8 @@ class Writers:
             if log is None or seq >= log.size or (log.forked_at is not None and log.forked_at <= seq) or not held:
                 return
             if held[0][1] != place.prev:
-                told = f"invariant 4: machine {machine.number} saw log {_short(run.key)} written twice and hides it"
-                self._stage.problems.append(told)
+                message = f"invariant 4: machine {machine.number} saw log {_short(run.key)} written twice and hides it"
+                self._stage.problems.append(message)
                 return
 
     @staticmethod

@@ -63,11 +63,11 @@ def compare(sources: Sequence[Compared]) -> Comparison:
     partings: list[_Parting] = []
     for longest, others in _by_longest(sources).values():
         partings += _compare_with(longest, others, findings)
-    for parting in _narrowed(partings):
+    for parting in _bisect(partings):
         cutoff = _cutoff(parting)
         if cutoff is not None:
             _say_settled(parting, cutoff, findings)
-        elif not _known(parting.key, parting.low, parting.one, parting.other):
+        elif not _is_reported(parting.key, parting.low, parting.one, parting.other):
             _say_parting(parting, findings)
 
     def owners(key: bytes | None) -> tuple[str | None, str | None]:
@@ -132,13 +132,13 @@ def _say_lacking(key: PublicKey, longest: Compared, other: Compared, findings: F
         findings.note("held-back", key, held.size, None, found, means, source=other.name)
 
 
-def _known(key: PublicKey, seq: int, *sources: Compared) -> bool:
+def _is_reported(key: PublicKey, seq: int, *sources: Compared) -> bool:
     """Whether a source proves a fork at or below `seq`; if so, it is already reported."""
     forks = (_held(source, key).forked_at for source in sources)
     return any(fork is not None and fork <= seq for fork in forks)
 
 
-def _narrowed(partings: list[_Parting]) -> list[_Parting]:
+def _bisect(partings: list[_Parting]) -> list[_Parting]:
     """Look for the first entry that differs, in all logs at once, by halves."""
     while any(parting.low < parting.high for parting in partings):
         asked: dict[int, tuple[Compared, Places]] = {}
@@ -167,7 +167,7 @@ def _cutoff(parting: _Parting) -> Cutoff | None:
 
 def _say_settled(parting: _Parting, cutoff: Cutoff, findings: Findings) -> None:
     key, seq = parting.key, parting.low
-    if not _known(key, seq, parting.one, parting.other):
+    if not _is_reported(key, seq, parting.one, parting.other):
         found = told(
             "{source} and {other} hold two versions of this entry", source=parting.one.name, other=parting.other.name
         )

@@ -82,7 +82,7 @@ class Opener:
         findings: Findings,
     ) -> None:  # fmt: skip
         row, keys = given
-        wrong = [*_wrong(secret, row.author, keys)]
+        wrong = [*_bad_boxes(secret, row.author, keys)]
         wrong += [
             name for name, hidden in keys.carries.items()
             if not self._is_open(space, name, carry(Secret(hidden), secret, row.author, name))
@@ -167,7 +167,7 @@ def _wrong_grant(findings: Findings, row: Hidden) -> None:
     _fault(findings, "boxes", row, found, told("keys that all open"), means)
 
 
-def _wrong(secret: Secret, giver: PublicKey, keys: Keys) -> Iterator[bytes]:
+def _bad_boxes(secret: Secret, giver: PublicKey, keys: Keys) -> Iterator[bytes]:
     """Yield the recipients whose box differs from the one that this giver should have made."""
     for key, box in keys.people.items():
         public = sealing_public(key)

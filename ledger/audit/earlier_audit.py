@@ -41,7 +41,7 @@ def find_mark(
         raise UsageError(
             "give at least {id_digits_min} digits of the checkpoint's id after --since", id_digits_min=ID_DIGITS_MIN
         )
-    found: list[AuditedBefore] = []
+    matches: list[AuditedBefore] = []
     for key, group in groupby(entries, key=lambda entry: entry[0]):
         last: tuple[EntryId, bytes] | None = None
 
@@ -55,12 +55,12 @@ def find_mark(
             if isinstance(mark, Note) and mark.log is not None and mark.log[0] != seq + 1:
                 continue
             if whole is not None and last is not None and _is_meant(mark, key, *last):
-                found.append(AuditedBefore(key, seq, last[0], whole.root, dict(chain.state)))
-    if not found:
+                matches.append(AuditedBefore(key, seq, last[0], whole.root, dict(chain.state)))
+    if not matches:
         raise UsageError("there is no checkpoint here such as --since names; audit without it")
-    if isinstance(mark, str) and len(found) > 1:
+    if isinstance(mark, str) and len(matches) > 1:
         raise UsageError("several checkpoints have an id that begins like this; give more digits after --since")
-    return found[-1]
+    return matches[-1]
 
 
 def _is_meant(mark: CheckpointName, key: PublicKey, entry_id: EntryId, body: bytes) -> bool:

@@ -54,7 +54,7 @@ def judge_holes(
             for known in erasure.entries:
                 said.setdefault(known, {})[key] = erasure
     owns = cache(is_owner or (lambda key, author: standing[key].agency == standing[author].agency))
-    erased = {hole.id: found for hole in holes if (found := _agreed(hole, said.get(hole.id, {}), standing, owns))}
+    erased = {hole.id: found for hole in holes if (found := _erasure_note(hole, said.get(hole.id, {}), standing, owns))}
     records = {hole.id for hole in holes if hole.kind == "record" and hole.id in erased}
     for hole in holes:
         why = erased.get(hole.id)
@@ -70,7 +70,7 @@ def judge_holes(
         findings.fault("missing", hole.key, hole.seq, hole.id, hole.found, expected, means)
 
 
-def _agreed(
+def _erasure_note(
     hole: Hole, said: Mapping[PublicKey, Erasure], standing: Mapping[PublicKey, AuditedStanding],
     is_owner: Callable[[PublicKey, PublicKey], bool],
 ) -> Told | None:  # fmt: skip

@@ -147,34 +147,34 @@ def read_sealing(
         if fact.body is None:
             continue  # noted as erased
         try:
-            said = _said(row)
+            content = _parse(row)
         except FormatError as error:
             findings.note("malformed", row.author, row.seq, fact.id, error.told, told("it says nothing"))
             continue
-        if isinstance(said, Definition):
-            place = said.space(network_id)
-            definitions[place] = said
+        if isinstance(content, Definition):
+            place = content.space(network_id)
+            definitions[place] = content
             if row.counts and (place not in stated or fact.time_ms < stated[place].fact.time_ms):
                 stated[place] = row
-        elif isinstance(said, Keys):
-            given[space].append(Given(row, said))
+        elif isinstance(content, Keys):
+            given[space].append(Given(row, content))
         elif not row.counts:
             continue
-        elif isinstance(said, Grant):
-            grants.append((row, said))
-        elif isinstance(said, bytes):
+        elif isinstance(content, Grant):
+            grants.append((row, content))
+        elif isinstance(content, bytes):
             one = used[space]
             one.first_ms = min(one.first_ms, fact.time_ms) if one.entries else fact.time_ms
             one.entries += 1
-            one.epochs.add(said)
+            one.epochs.add(content)
         else:
-            changes[said.space].append(Changed(fact.id, row.author, said))
+            changes[content.space].append(Changed(fact.id, row.author, content))
     here = {act.id for act in people.acts} | {one.id for listed in changes.values() for one in listed}
     ahead = frozenset(key for key, acts in named.items() if not acts <= here)
     return SealedInventory(network_id, people, definitions, stated, changes, given, used, ahead, grants)
 
 
-def _said(row: Hidden) -> Definition | Change | Keys | Grant | bytes:
+def _parse(row: Hidden) -> Definition | Change | Keys | Grant | bytes:
     """Parse the body, or the key name of a sealed one. Raises FormatError if it is malformed."""
     fact = row.fact
     if (fact.space is None) != (fact.kind == "readers"):

@@ -145,21 +145,21 @@ class Catalogue:
                     grants.append(GrantEntry(row.id, row.key, counts, space, grant, row.time_ms, row.arrival))
                     used[space].update([epoch_of(grant.keys)] if counts else [])
                 elif row.kind == "readers":
-                    said = parse_readers(row.body)
-                    if isinstance(said, Definition):
-                        definitions[said.space(self.network_id)] = said
-                        stated.update([said.space(self.network_id)] if counts else [])
+                    body = parse_readers(row.body)
+                    if isinstance(body, Definition):
+                        definitions[body.space(self.network_id)] = body
+                        stated.update([body.space(self.network_id)] if counts else [])
                     elif counts:
                         last[row.key] = max(row.seq, last.get(row.key, 0))
-                        changes[said.space].append(ReadersChange(row.id, row.key, row.seq, said, row.refs, row.arrival))
+                        changes[body.space].append(ReadersChange(row.id, row.key, row.seq, body, row.refs, row.arrival))
             except FormatError:
                 continue  # it stays in its log, and is shown there as malformed
         more_used = {space: self.used.get(space, frozenset()) | names for space, names in used.items()}
         return replace(
             self._with_grants(grants), last=last, definitions={**self.definitions, **definitions},
             stated=self.stated | stated,
-            changes=_joined(self.changes, changes), circles=_joined(self.circles, circles),
-            epochs=_joined(self.epochs, epochs), used={**self.used, **more_used},
+            changes=_merge(self.changes, changes), circles=_merge(self.circles, circles),
+            epochs=_merge(self.epochs, epochs), used={**self.used, **more_used},
         )  # fmt: skip
 
     def _with_grants(self, entries: Sequence[GrantEntry]) -> "Catalogue":
@@ -171,14 +171,14 @@ class Catalogue:
             by_record[one.grant.record].append(one)
             for entry in one.grant.entries:
                 by_entry[entry].append(one)
-        return replace(self, grants=_joined(self.grants, by_record), handed=_joined(self.handed, by_entry))
+        return replace(self, grants=_merge(self.grants, by_record), handed=_merge(self.handed, by_entry))
 
     def with_keys(self, author: PublicKey, space: Space, said: Iterable[Keys]) -> "Catalogue":
         """The same with keys that `author` is about to sign."""
         more = [KeyOffer(EntryId(b""), author, SEQ_MAX, counts=True, keys=keys) for keys in said]
         circles = {space: [one for one in more if len(one.keys.key) != EPOCH_BYTES]}
         epochs = {space: [one for one in more if len(one.keys.key) == EPOCH_BYTES]}
-        return replace(self, circles=_joined(self.circles, circles), epochs=_joined(self.epochs, epochs))
+        return replace(self, circles=_merge(self.circles, circles), epochs=_merge(self.epochs, epochs))
 
 
 def hold(network_id: NetworkId, people: People) -> Catalogue:
@@ -186,5 +186,5 @@ def hold(network_id: NetworkId, people: People) -> Catalogue:
     return Catalogue(network_id, people, people.last, {}, frozenset(), {}, {}, {}, {})
 
 
-def _joined(known: Mapping[_K, Sequence[_T]], more: Mapping[_K, Sequence[_T]]) -> dict[_K, Sequence[_T]]:
+def _merge(known: Mapping[_K, Sequence[_T]], more: Mapping[_K, Sequence[_T]]) -> dict[_K, Sequence[_T]]:
     return {**known, **{space: (*known.get(space, ()), *found) for space, found in more.items() if found}}

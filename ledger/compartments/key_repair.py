@@ -102,7 +102,7 @@ def lacks(held: Catalogue, ring: Ring) -> list[Lack]:
     names needs no key. Cost: O(boxes held).
     """
     lacking = []
-    for scope, asked in _lacking(held, ring):
+    for scope, asked in _missing_keys(held, ring):
         order = _helpers(held, scope, asked)
         if ring.public in order:
             rounds = 1 if scope.circles is None and awaits(held, ring, scope) else 0  # all others have their turn first
@@ -113,21 +113,21 @@ def lacks(held: Catalogue, ring: Ring) -> list[Lack]:
 def lacks_now(held: Catalogue, ring: Ring) -> list[Lack]:
     """The missing keys that a person can give at once, without waiting for nodes."""
     return [
-        Lack(scope, asked, 0) for scope, asked in _lacking(held, ring)
+        Lack(scope, asked, 0) for scope, asked in _missing_keys(held, ring)
         if scope.circles is not None or not awaits(held, ring, scope)
     ]  # fmt: skip
 
 
 def wanting(held: Catalogue, ring: Ring) -> list[tuple[PublicKey, list[PublicKey]]]:
     """The members of this ring's circles who lack a key, itself included, each with its helper nodes in order."""
-    found = {asked: scope for scope, asked in _lacking(held, ring) if asked != scope.space}
+    found = {asked: scope for scope, asked in _missing_keys(held, ring) if asked != scope.space}
     named = {reader for definition in held.definitions.values() for reader in readers_of(held, definition)[0]}
     for scope in [circle(held, one) for one in held.people.circles(ring.public) if one in named]:
         found |= {ring.public: scope} if awaits(held, ring, scope) else {}
     return [(PublicKey(asked), _helpers(held, scope, asked)) for asked, scope in sorted(found.items())]
 
 
-def _lacking(held: Catalogue, ring: Ring) -> list[tuple[Scope, bytes]]:
+def _missing_keys(held: Catalogue, ring: Ring) -> list[tuple[Scope, bytes]]:
     """The scopes in which a reader lacks a key, each with who is affected: see `Lack`."""
     found: list[tuple[Scope, bytes]] = []
     named = {reader for definition in held.definitions.values() for reader in readers_of(held, definition)[0]}

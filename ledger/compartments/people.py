@@ -82,10 +82,10 @@ def people(authority: Authority, acts: Iterable[ActEntry], forks: Mapping[Public
     """
     roots, forked, held = authority.council.first_roots, forks or {}, list(acts)
     leaving = Leaving(authority, ((entry, read(entry)) for entry in held), forked)
-    found = People(authority, roots, {}, {}, {}, leaving, {}, forked)
+    members = People(authority, roots, {}, {}, {}, leaving, {}, forked)
     readers: dict[Grantee, set[PublicKey]] = defaultdict(set)
     for key, standing in authority.standings.items():
-        agency = found.agency(key)
+        agency = members.agency(key)
         if agency is not None and standing.ended is None and key not in forked:
             for reader in _readers(agency, standing):
                 readers[reader].add(key)
@@ -98,7 +98,7 @@ def people(authority: Authority, acts: Iterable[ActEntry], forks: Mapping[Public
     for key in authority.council.roots:
         stopped[roots[key]].update(leaving.why(key))
     for signer, act in leaving.certified():
-        agency = found.agency(signer)
+        agency = members.agency(signer)
         if agency is None:
             continue
         said = Standing(act.subject, act.rank, act.name, act.agency, act.unit, act.roles)
@@ -112,7 +112,7 @@ def people(authority: Authority, acts: Iterable[ActEntry], forks: Mapping[Public
         ):
             stopped[agency].update(leaving.why(act.subject))
     return replace(
-        found, readers={reader: frozenset(keys) for reader, keys in readers.items()},
+        members, readers={reader: frozenset(keys) for reader, keys in readers.items()},
         left={reader: frozenset(places) for reader, places in left.items()},
         stopped={agency: frozenset(places) for agency, places in stopped.items()}, last=last,
         ever={reader: frozenset(keys) for reader, keys in ever.items()},
@@ -123,9 +123,9 @@ def _readers(agency: PublicKey, standing: Standing) -> list[Grantee]:
     """The circles and the person that a key with this standing is."""
     if standing.rank == "agency":
         return []  # a root key is kept away from daily work
-    found = [Grantee(agency, standing.unit)] if standing.unit else []
+    grantees = [Grantee(agency, standing.unit)] if standing.unit else []
     if standing.rank != "node":
-        return [*found, Grantee(agency), Grantee(agency, name=standing.name)]
+        return [*grantees, Grantee(agency), Grantee(agency, name=standing.name)]
     where = standing.unit or standing.name
     own = where == standing.agency or where.startswith(f"{standing.agency}-")
-    return [*found, Grantee(agency)] if own else found
+    return [*grantees, Grantee(agency)] if own else grantees

@@ -56,16 +56,16 @@ class Ring:
 
     def add(self, space: Space, name: bytes, secret: Secret | None) -> None:
         """Keep a secret, if it is that of the name."""
-        known = self._secrets.setdefault(space, {})
-        if secret is None or name in known:
+        secrets = self._secrets.setdefault(space, {})
+        if secret is None or name in secrets:
             return
         if len(name) == EPOCH_BYTES:
             if epoch_name(secret, space) == name:
-                known[name] = secret
+                secrets[name] = secret
             return
         pair = circle_pair(secret, space)
         if pair.public == name:
-            known[name] = secret
+            secrets[name] = secret
             self._pairs[pair.public] = pair
 
     def take(self, held: Catalogue, other: "Ring") -> None:
@@ -84,13 +84,13 @@ class Ring:
 
     def carried(self, space: Space, said: Iterable[KeyOffer]) -> dict[bytes, set[bytes]]:
         """For each open key, the keys that these offers correctly carry under it."""
-        known = self._secrets.get(space, {})
-        found: dict[bytes, set[bytes]] = {name: set() for name in known}
+        secrets = self._secrets.get(space, {})
+        found: dict[bytes, set[bytes]] = {name: set() for name in secrets}
         for one in said:
-            under = known[one.keys.key]
+            under = secrets[one.keys.key]
             found[one.keys.key].update(
-                name for name in one.keys.carries.keys() & known.keys()
-                if carry(known[name], under, one.author, name) == one.keys.carries[name]
+                name for name in one.keys.carries.keys() & secrets.keys()
+                if carry(secrets[name], under, one.author, name) == one.keys.carries[name]
             )  # fmt: skip
         return found
 
@@ -110,24 +110,24 @@ class Ring:
 
     def _open(self, space: Space, said: Sequence[KeyOffer]) -> None:
         """Open the boxes, then the keys that they carry. Nothing is tried twice."""
-        known = self._secrets.setdefault(space, {})
+        secrets = self._secrets.setdefault(space, {})
         under: dict[bytes, list[KeyOffer]] = defaultdict(list)
         for one in said:
             if one.keys.carries:
                 under[one.keys.key].append(one)
-            for pair, box in self._boxes(one.keys) if one.keys.key not in known else ():
+            for pair, box in self._boxes(one.keys) if one.keys.key not in secrets else ():
                 if (one.id, pair.public) not in self._tried:
                     self._tried.add((one.id, pair.public))
                     self.add(space, one.keys.key, pair.open(box, one.author))
-        rest = list(known)
+        rest = list(secrets)
         while rest:
             name = rest.pop()
             for one in self.true(space, under.pop(name, ())):
-                for older in one.keys.carries.keys() - known.keys():
+                for older in one.keys.carries.keys() - secrets.keys():
                     if (one.id, older) not in self._tried:
                         self._tried.add((one.id, older))
-                        self.add(space, older, carry(Secret(one.keys.carries[older]), known[name], one.author, older))
-                        rest += [older] if older in known else []
+                        self.add(space, older, carry(Secret(one.keys.carries[older]), secrets[name], one.author, older))
+                        rest += [older] if older in secrets else []
 
     def _boxes(self, keys: Keys) -> Iterable[tuple[SealingPair, bytes]]:
         """The boxes that may be for this key or its circles."""

@@ -27,7 +27,7 @@ def versions(ledger: Ledger) -> dict[PublicKey, Version]:
     authority = ledger.authority
     with ledger.storage.read() as view:
         return {
-            key: _said(view, key, ledger.heads.get(key).size) or RELEASED
+            key: _last_version(view, key, ledger.heads.get(key).size) or RELEASED
             for key in sorted(authority.standings)
             if authority.is_node(key)
         }
@@ -54,7 +54,7 @@ def _place(standing: Standing) -> str:
     return standing.unit or standing.agency
 
 
-def _said(view: Reader, key: PublicKey, size: int) -> Version | None:
+def _last_version(view: Reader, key: PublicKey, size: int) -> Version | None:
     """The last `version` entry that counts and can be read."""
     log = log_of(view, key)
     if log is None:

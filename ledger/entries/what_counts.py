@@ -43,7 +43,7 @@ def _is_branch(log: LogState, cutoff: Cutoff | None) -> bool:
 
 def ceiling(log: LogState, authority: Authority) -> tuple[int, str]:
     """How many entries of a log may count, and what becomes of the rest: "forked" or "void"."""
-    end = _most(log, authority)
+    end = _size_limit(log, authority)
     if log.forked_at is None or end <= log.forked_at:
         return end, "void"
     return max(log.size, log.forked_at) if endorsed(log, authority) else log.forked_at, "forked"
@@ -56,7 +56,7 @@ def may_count(key: PublicKey, log: LogState | None, authority: Authority) -> int
     return end_of(authority.cutoff(key)) if log is None else ceiling(log, authority)[0]
 
 
-def _most(log: LogState, authority: Authority) -> int:
+def _size_limit(log: LogState, authority: Authority) -> int:
     """How many entries may count, whatever is held and forked."""
     end = end_of(authority.cutoff(log.key))
     return min(end, ROOT_ENTRIES_MAX) if authority.speaks(log.key) else end
@@ -105,7 +105,7 @@ class Measure:
 
     def counting(self, log: LogState, authority: Authority) -> LogState:
         """The log with its size as `authority` and its fork allow. Cost: O(size) hashes where that changes it."""
-        size = 0 if authority.of(log.key) is None else min(log.held, _most(log, authority))
+        size = 0 if authority.of(log.key) is None else min(log.held, _size_limit(log, authority))
         if log.forked_at is not None and size > log.forked_at:
             size = size if log.key in authority.endorsed else log.forked_at
         size = self._sendable(log, size, 0)

@@ -92,7 +92,7 @@ class ProofActs:
         if agency is None or not isinstance(act, Propose | Approve):
             return False
         item = _Open(act.change) if isinstance(act, Propose) else self._proposals.get(act.proposal)
-        return item is not None and self._agreed(item, {*item.yes, agency})
+        return item is not None and self._can_pass(item, {*item.yes, agency})
 
     def agency_of(self, key: PublicKey) -> str | None:
         """The agency of a key that is or was a root key or was certified; None of any other."""
@@ -173,12 +173,12 @@ class ProofActs:
 
     def _say_yes(self, key: PublicKey, item: _Open) -> None:
         item.yes.add(self.roots[key].name)
-        if self._agreed(item, item.yes):
+        if self._can_pass(item, item.yes):
             item.passed = True
             self.changes.append((item.change, tuple(sorted(item.yes))))
             self._change(item.change)
 
-    def _agreed(self, item: _Open, yes: Iterable[str]) -> bool:
+    def _can_pass(self, item: _Open, yes: Iterable[str]) -> bool:
         concerned = item.change.name if isinstance(item.change, Rekey | Remove) else None
         voices = sum(name in self.members and name != concerned for name in yes)
         return not item.passed and voices >= self.threshold and self._possible(item.change)

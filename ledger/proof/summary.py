@@ -20,8 +20,8 @@ from protocol.sentences import change_sentence
 
 def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
     """The record, its steps, its authors with their certificates, who attests it. The verdict is not a refusal."""
-    known = verdict.acts
-    if known is None or not verdict.entries:
+    acts = verdict.acts
+    if acts is None or not verdict.entries:
         raise ValueError("a proof that was refused says nothing")
     first = verdict.entries[0]
     record = Record("", {}) if verdict.erased else parse_record(first.entry.body or b"")
@@ -31,25 +31,25 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
     agencies = {one.entry.id: one.agencies for one in verdict.entries}
     signed = [one.entry for one in verdict.entries] + [one.entry for one in verdict.witnesses]
     council: list[Value] = [
-        {"change": change_sentence(change), "agencies": list(agreed)} for change, agreed in known.changes
+        {"change": change_sentence(change), "agencies": list(agreed)} for change, agreed in acts.changes
     ]
     told: list[Value] = [
-        _step(known, document, op, replaced, list(agencies[op.id])) for op, replaced in replacing(creation, steps)
+        _step(acts, document, op, replaced, list(agencies[op.id])) for op, replaced in replacing(creation, steps)
     ]
-    told += [_who(known, one.entry) | {"state": state, "agencies": list(one.agencies)} for one, state in unread]
+    told += [_who(acts, one.entry) | {"state": state, "agencies": list(one.agencies)} for one, state in unread]
     return {
         "verdict": verdict.verdict, "reason": verdict.reason, "network": charter.network,
         "network_id": charter.network_id.hex(), "record": first.entry.id.hex(), "type": record.type,
-        "threshold": known.threshold, "members": _members(known),
+        "threshold": acts.threshold, "members": _members(acts),
         "summary": summary(document.fields()), "retracted": document.retracted,
-        "created": _who(known, first.entry) | {"agencies": list(first.agencies)}, "sealed": _sealed(known, verdict),
-        "fields": _fields(known, document), "proposals": len(document.proposals),
+        "created": _who(acts, first.entry) | {"agencies": list(first.agencies)}, "sealed": _reader_rows(acts, verdict),
+        "fields": _fields(acts, document), "proposals": len(document.proposals),
         "tags": list(document.members(TAG)), "links": list(document.members(LINK)),
         "files": [plain_map(said.value) for values in document.members(FILE).values() for said in described(values)],
-        "steps": told, "erased": _erased(known, verdict),
+        "steps": told, "erased": _erasure_rows(acts, verdict),
         "text": {"bytes": first.entry.body_size, "sha256": first.entry.body_hash.hex()},
-        "people": [_person(known, key, charter) for key in dict.fromkeys(entry.key for entry in signed)],
-        "attested": [_attested(known, one, len(verdict.entries)) for one in sorted(verdict.witnesses, key=_moment)],
+        "people": [_person(acts, key, charter) for key in dict.fromkeys(entry.key for entry in signed)],
+        "attested": [_witness_row(acts, one, len(verdict.entries)) for one in sorted(verdict.witnesses, key=_moment)],
         "council": council,
     }  # fmt: skip
 
@@ -78,7 +78,7 @@ def _steps(verdict: Verdict) -> tuple[list[Operation], list[tuple[Proved, str]]]
     return steps, unread
 
 
-def _erased(known: ProofActs, verdict: Verdict) -> list[Value]:
+def _erasure_rows(known: ProofActs, verdict: Verdict) -> list[Value]:
     """Who erased the proof's text and why; empty if it is not erased."""
     found = [(one, one.erasure) for one in verdict.entries if one.erasure is not None]
     return [
@@ -87,7 +87,7 @@ def _erased(known: ProofActs, verdict: Verdict) -> list[Value]:
     ]
 
 
-def _sealed(known: ProofActs, verdict: Verdict) -> list[Value]:
+def _reader_rows(known: ProofActs, verdict: Verdict) -> list[Value]:
     """The lists of readers that the shown entries were sealed for, each with its count of entries."""
     counts = Counter(one.sealed for one in verdict.entries if one.sealed is not None)
     return [
@@ -161,7 +161,7 @@ def _person(known: ProofActs, key: PublicKey, charter: Charter) -> dict[str, Val
     return _by(known, key) | {"rank": rank, "chain": steps, "ended": ended}
 
 
-def _attested(known: ProofActs, witness: Witness, entries: int) -> dict[str, Value]:
+def _witness_row(known: ProofActs, witness: Witness, entries: int) -> dict[str, Value]:
     checkpoint = witness.checkpoint
     return _who(known, witness.entry) | {
         "root": checkpoint.root.hex(), "logs": checkpoint.logs, "entries": checkpoint.entries,

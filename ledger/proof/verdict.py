@@ -120,12 +120,12 @@ def verify_file(raw: bytes, charter: Charter) -> Verdict:
 def verify_proof(proof: Proof, charter: Charter) -> Verdict:
     """The same from check 3 on: of a proof that has no page yet."""
     try:
-        return _checked(proof, charter)
+        return _check_all(proof, charter)
     except _Refused as refused:
         return Verdict(REFUSED, refused.reason, refused.detail)
 
 
-def _checked(proof: Proof, charter: Charter) -> Verdict:
+def _check_all(proof: Proof, charter: Charter) -> Verdict:
     if proof.network != charter.network_id:
         raise _Refused(
             "network",
@@ -136,20 +136,20 @@ def _checked(proof: Proof, charter: Charter) -> Verdict:
             ),
         )
     items = [*proof.acts, *proof.entries, *(one.item for one in proof.attestations)]
-    opened = [_opened(item) for item in items]
+    opened = [_open_item(item) for item in items]
     for item, chain in zip(items, opened, strict=True):
         _check_signature(item, chain, proof.network)
     every = [chain[0] for chain in opened]
     acts, entries = every[: len(proof.acts)], every[len(proof.acts) : len(proof.acts) + len(proof.entries)]
     attesting = every[len(acts) + len(entries) :]
-    known = ProofActs(charter)
+    authority = ProofActs(charter)
     for act in acts:
-        why = known.take(act)
+        why = authority.take(act)
         if why:
             raise _Refused("act", told("act {id} has no effect where it stands: {why}", id=_short(act), why=why))
-    _check_standing(known, acts, entries, attesting)
+    _check_standing(authority, acts, entries, attesting)
     shown = [_in_plain(entry, item, proof.network) for entry, item in zip(entries, proof.entries, strict=True)]
-    erasures = _erasures(proof, known, shown) if proof.erased else {}
+    erasures = _erasures(proof, authority, shown) if proof.erased else {}
     _check_record(proof, [entry for entry in shown if entry.id not in erasures])
     witnesses = tuple(
         Witness(entry, _checkpoint(entry, proof.network), one.paths)
@@ -157,13 +157,13 @@ def _checked(proof: Proof, charter: Charter) -> Verdict:
     )
     for witness, attestation in zip(witnesses, proof.attestations, strict=True):
         _check_paths(witness, attestation, entries)
-    return _counted(proof, known, shown, witnesses, erasures)
+    return _verdict(proof, authority, shown, witnesses, erasures)
 
 
 # -- entries (checks 4 and 5) ---------------------------------------------------------------------
 
 
-def _opened(item: Item) -> list[Entry]:
+def _open_item(item: Item) -> list[Entry]:
     """The entry, and those after it that are there to prove it."""
     try:
         chain = [open_header(item.header, item.signature, item.body)]
@@ -244,15 +244,15 @@ def _body(parse: Callable[[bytes], T], body: bytes | None, what: str) -> T:
 
 
 def _checkpoint(entry: Entry, network: NetworkId) -> Checkpoint:
-    known = _short(entry)
+    short = _short(entry)
     try:
         checkpoint = parse_checkpoint(entry.plain or b"")
     except FormatError as error:
-        raise _Refused("checkpoint", told("{id} is no checkpoint: {error}", id=known, error=error)) from None
+        raise _Refused("checkpoint", told("{id} is no checkpoint: {error}", id=short, error=error)) from None
     if entry.kind != "checkpoint" or checkpoint.rest:
-        raise _Refused("checkpoint", told("{id} is no checkpoint, or not the last entry of one", id=known))
+        raise _Refused("checkpoint", told("{id} is no checkpoint, or not the last entry of one", id=short))
     if not note_holds(entry.key, network, checkpoint):
-        raise _Refused("checkpoint", told("the note of checkpoint {id} is not signed by its node", id=known))
+        raise _Refused("checkpoint", told("the note of checkpoint {id} is not signed by its node", id=short))
     return checkpoint
 
 
@@ -276,7 +276,7 @@ def _short(entry: Entry) -> str:
     return entry.id.hex()[:12]
 
 
-def _counted(
+def _verdict(
     proof: Proof, known: ProofActs, entries: list[Entry], witnesses: tuple[Witness, ...],
     erasures: Mapping[EntryId, Erasure],
 ) -> Verdict:  # fmt: skip

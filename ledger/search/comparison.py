@@ -186,7 +186,7 @@ class CheckpointComparison:
         """Judge again the checkpoints whose missing entries have arrived; returns how many."""
         ready: dict[PublicKey, list[int]] = {}
         count = 0
-        for node, seq in _ready(db, view):
+        for node, seq in _ready_to_judge(db, view):
             if count < most:
                 ready.setdefault(node, []).append(seq)
                 count += 1
@@ -236,17 +236,17 @@ class _Taking:
             part = _parsed(read.body)
             if whole is not None and part is not None:
                 if wrong:
-                    self._malformed(self._open[-1], wrong)
+                    self._add_malformed(self._open[-1], wrong)
                 self._open = []
                 self._whole(read, whole, part, before)
             elif part is not None and part.rest:
                 if wrong:
-                    self._malformed(self._open[-1], wrong)
+                    self._add_malformed(self._open[-1], wrong)
                     self._open = []
                 self._open.append(read)
             else:
                 self._open = []
-                self._malformed(read, wrong)
+                self._add_malformed(read, wrong)
 
     def _whole(self, read: _Read, whole: Whole, part: Checkpoint, before: State) -> None:
         changed: list[Attested] = list(whole.heads)
@@ -268,7 +268,7 @@ class _Taking:
         self._insert(read, (whole.entries, whole.logs, whole.root), "" if holds else "its note is not signed by it")
         _write_verdict(self._db, self._node, read.seq, judged)
 
-    def _malformed(self, read: _Read, why: str) -> None:
+    def _add_malformed(self, read: _Read, why: str) -> None:
         self._insert(read, (0, 0, b""), why)
         _write_verdict(self._db, self._node, read.seq, _Judged("malformed"))
 
@@ -301,7 +301,7 @@ def _parsed(body: bytes | None) -> Checkpoint | None:
     return None
 
 
-def _ready(db: Connection, view: Reader) -> Iterator[tuple[PublicKey, int]]:
+def _ready_to_judge(db: Connection, view: Reader) -> Iterator[tuple[PublicKey, int]]:
     """Yield (node, seq) of the checkpoints whose missing entries or branch have arrived."""
     for (key,) in db.execute("SELECT DISTINCT log FROM checkpoints WHERE log IS NOT NULL").fetchall():
         log = log_of(view, key)

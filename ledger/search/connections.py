@@ -42,7 +42,7 @@ class IndexFile:
         """
         try:
             file = self._file()
-            db = self._opened(file)
+            db = self._take_connection(file)
             try:
                 yield db
             except BaseException:
@@ -55,7 +55,7 @@ class IndexFile:
         except sqlite3.Error as error:
             raise problem(self._path, error) from None
 
-    def _opened(self, file: "_File") -> sqlite3.Connection:
+    def _take_connection(self, file: "_File") -> sqlite3.Connection:
         while True:
             try:
                 known, db = self._idle.pop()

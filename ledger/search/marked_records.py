@@ -49,12 +49,12 @@ def late_marks(ledger: Ledger, search: Index, records: Collection[bytes]) -> dic
         cursor = after
         for row in rows:
             if row.kind == "step" and row.body is not None and b"handling" in row.body:
-                record, mark = _said(row)
+                record, mark = _step_mark(row)
                 found |= {record: mark} if mark and record in wanted else {}
     return found
 
 
-def _said(row: Kept) -> tuple[bytes, str]:
+def _step_mark(row: Kept) -> tuple[bytes, str]:
     """The record that a step is on, and the mark that it gives."""
     try:
         step = parse_step(row.body or b"")

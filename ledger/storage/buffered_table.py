@@ -31,7 +31,7 @@ class GatheredReader:
         """The value under `key`, or None."""
         kept = self._plain.get(self._gathered, key)
         if kept is not None:
-            return self._checked(key, kept)
+            return self._check_value(key, kept)
         try:
             return self._packed.get(key)
         except DamagedError as error:
@@ -67,7 +67,7 @@ class GatheredReader:
         return over(chain((first,), newer), older)
 
     def _newer(self, start: bytes, stop: bytes | None) -> Iterator[Pair]:
-        return ((key, self._checked(key, kept)) for key, kept in self._plain.scan(self._gathered, start, stop))
+        return ((key, self._check_value(key, kept)) for key, kept in self._plain.scan(self._gathered, start, stop))
 
     def last(self) -> Pair | None:
         """The pair with the greatest key, or None in an empty table."""
@@ -83,12 +83,12 @@ class GatheredReader:
         except DamagedError as error:
             raise self._exact(error) from None
         if newer is not None and (older is None or newer[0] >= older[0]):
-            return newer[0], self._checked(*newer)
+            return newer[0], self._check_value(*newer)
         return older
 
     # -- damage -----------------------------------------------------------------------------------
 
-    def _checked(self, key: bytes, kept: bytes) -> bytes:
+    def _check_value(self, key: bytes, kept: bytes) -> bytes:
         value = kept[_SUM_BYTES:]
         if kept[:_SUM_BYTES] == _sum_of(key, value):
             return value

@@ -46,8 +46,8 @@ class Parser(argparse.ArgumentParser):
             message += "".join(f" ({', '.join(names)})" for names in groups)
         from node.render import flowing  # not above: few commands are misused
 
-        told = _("{fault}; see: {command} --help").format(fault=message, command=f"{self.prog} {typed}".strip())
-        self.exit(2, flowing(f"hamkor: {told}", sys.stderr) + "\n")
+        text = _("{fault}; see: {command} --help").format(fault=message, command=f"{self.prog} {typed}".strip())
+        self.exit(2, flowing(f"hamkor: {text}", sys.stderr) + "\n")
 
 
 def add_parser(commands: Commands, name: str, summary: str) -> Parser:

@@ -139,7 +139,7 @@ def fetch(home: Home, node: Node, only: Sequence[int] | None = None) -> Sealed:
         standing = authority.of(entry.key)
         counts = not disputed and standing is not None and standing.counts(entry.seq)
         rows.append(Arrived(arrival, entry, disputed=not counts))
-    held = hold(charter.network_id, people(authority, counting, forks)).with_rows(map(_kept, rows))
+    held = hold(charter.network_id, people(authority, counting, forks)).with_rows(map(_as_row, rows))
     ids_given = {item.entry.id for item in rows if item.entry.body is not None and not item.disputed}
     places = [
         Known(entry.key, entry.seq) for entry in named
@@ -216,7 +216,7 @@ def _entry(row: list[Value]) -> Entry:
             raise not_understood()
 
 
-def _kept(item: Arrived) -> Kept:
+def _as_row(item: Arrived) -> Kept:
     entry = item.entry
     return Kept(
         item.arrival, EntryId(entry.id), entry.key, entry.seq, entry.kind, entry.time_ms, entry.refs, entry.space,

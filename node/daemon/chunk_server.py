@@ -85,20 +85,20 @@ class ChunkServer:
         """Send a peer the next piece that it asked for, or say that the chunk is not here."""
         if peer not in self._owed:
             return  # its link was lost while another was served
-        known = next(iter(self._owed[peer]))
-        if self._read[0] != known:
-            self._read = known, await trio.to_thread.run_sync(self._store.read, known)
+        chunk_hash = next(iter(self._owed[peer]))
+        if self._read[0] != chunk_hash:
+            self._read = chunk_hash, await trio.to_thread.run_sync(self._store.read, chunk_hash)
         content = self._read[1]
         owed = self._owed.get(peer)
-        if owed is None or known not in owed:
+        if owed is None or chunk_hash not in owed:
             return  # the link was lost meanwhile
-        start = owed.pop(known)
-        answer: Chunk | Piece = Chunk(known, content)
+        start = owed.pop(chunk_hash)
+        answer: Chunk | Piece = Chunk(chunk_hash, content)
         if content is not None and self._pieces(peer) is not None and 0 <= start < len(content):
             part = content[start : start + size_bytes]
             if len(part) < len(content):
-                answer = Piece(known, start, len(content), part)
+                answer = Piece(chunk_hash, start, len(content), part)
             if start + len(part) < len(content):
-                self._owed[peer] = owed = {known: start + len(part), **owed}
+                self._owed[peer] = owed = {chunk_hash: start + len(part), **owed}
         if not self._links.send(peer, encode_message(answer)) or not owed:
             del self._owed[peer]

@@ -36,13 +36,13 @@ class Strangers:
             key = OTHERS
         if host not in self._hosts and len(self._hosts) >= _KEPT_MAX:
             host = OTHERS
-        known = self._keys.setdefault(key, _Knocks())
-        known.times += 1
+        knocks = self._keys.setdefault(key, _Knocks())
+        knocks.times += 1
         self._hosts[host] += 1
-        if len(known.hosts) < _HOSTS_MAX:
-            known.hosts[host] = None
-        if _is_told(known.times) and (key != OTHERS or _is_told(self._hosts[host])):
-            times = {"times": known.times, "from_there": self._hosts[host]}
+        if len(knocks.hosts) < _HOSTS_MAX:
+            knocks.hosts[host] = None
+        if _is_told(knocks.times) and (key != OTHERS or _is_told(self._hosts[host])):
+            times = {"times": knocks.times, "from_there": self._hosts[host]}
             log.warning("refused", extra={"peer": key[:12], "address": host, "reason": reason, **times})
 
     def view(self) -> list[Value]:

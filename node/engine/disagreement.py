@@ -51,18 +51,18 @@ class Disagreements:
 
     def compared(self, peer: PublicKey, ours: bytes, theirs: bytes, now: Now) -> Disagreement | None:
         """Note that two digests differ. Returns the disagreement if this comparison newly confirms it."""
-        known = self._open.get(peer)
+        state = self._open.get(peer)
         pair = ours[:PRINT_BYTES], theirs[:PRINT_BYTES]
-        if known is None or (known.ours, known.theirs) != pair:
+        if state is None or (state.ours, state.theirs) != pair:
             self._open[peer] = Disagreement(*pair, now.mono_ns, now.wall_ms, now.mono_ns)
             return None
-        if now.mono_ns - known.last_ns < self._wait_ns // PARTS:
+        if now.mono_ns - state.last_ns < self._wait_ns // PARTS:
             return None
-        known.times, known.last_ns = known.times + 1, now.mono_ns
-        if peer in self.found or known.times < TIMES_MIN or now.mono_ns - known.since_ns < self._wait_ns:
+        state.times, state.last_ns = state.times + 1, now.mono_ns
+        if peer in self.found or state.times < TIMES_MIN or now.mono_ns - state.since_ns < self._wait_ns:
             return None
-        self.found[peer] = known
-        return known
+        self.found[peer] = state
+        return state
 
     def differ(self, peer: PublicKey, logs: Iterable[PublicKey]) -> None:
         """These logs are not the same at that peer."""

@@ -76,20 +76,20 @@ def names_here(files: Sequence[Named]) -> list[str]:
         name = safe_name(file.name)
         wanted.setdefault((_folded(name), file.digits), (name, file.own))
     sharing = Counter(folded for folded, _ in wanted)
-    found: dict[tuple[str, str], str] = {}
+    names: dict[tuple[str, str], str] = {}
     taken: set[str] = set()
     for (folded, digits), (name, own) in wanted.items():
         if folded not in taken and (own or sharing[folded] == 1):
-            found[folded, digits] = name
+            names[folded, digits] = name
             taken.add(folded)
     for key, (name, _) in wanted.items():
-        if key not in found:
-            found[key] = next(marked for marked in _marked(name, key[1]) if _folded(marked) not in taken)
-            taken.add(_folded(found[key]))
-    return [found[_folded(safe_name(file.name)), file.digits] for file in files]
+        if key not in names:
+            names[key] = next(marked for marked in _alternatives(name, key[1]) if _folded(marked) not in taken)
+            taken.add(_folded(names[key]))
+    return [names[_folded(safe_name(file.name)), file.digits] for file in files]
 
 
-def _marked(name: str, digits: str) -> Iterator[str]:
+def _alternatives(name: str, digits: str) -> Iterator[str]:
     for size in (8, 16, 64):
         yield _with(name, f"-{digits[:size]}")
     for number in itertools.count(2):

@@ -72,15 +72,15 @@ def main(path: Path, *, steps_back: bool = True, asked: int | None = None) -> in
 
 def _is_told(sealed: Answering | None) -> bool:
     """Wait for the daemon's signal of new entries, answering its questions meanwhile; False if it has gone."""
-    told = sys.stdin.fileno()
+    signals = sys.stdin.fileno()
     while sealed is not None:
-        ready, _, _ = select([told, sealed], [], [], 0 if sealed.more else None)
-        if told in ready:
+        ready, _, _ = select([signals, sealed], [], [], 0 if sealed.more else None)
+        if signals in ready:
             break
         if not ready:
             return True
         sealed.answer_waiting()
-    return bool(os.read(told, 1 << 16))
+    return bool(os.read(signals, 1 << 16))
 
 
 def _open(sealed: Answering) -> bool:

@@ -88,7 +88,7 @@ def print_audit(found: Mapping[str, Any], network: str) -> None:
                 say("  " + spoken(part.report["damaged"]))
                 say()
                 continue
-            rows = _sealed(part.report)
+            rows = _compartment_lines(part.report)
             for line in rows[:_LISTED]:
                 say(f"    {safe(line)}")
             if len(rows) > _LISTED:
@@ -102,8 +102,8 @@ def print_audit(found: Mapping[str, Any], network: str) -> None:
                 for item in group[:_LISTED]:
                     say(f"    {_where(item)}{spoken(item['detail'])}")
                 if len(group) > _LISTED:
-                    told = _("and {count} more: --json, --csv and --html list them")
-                    say("    " + told.format(count=len(group) - _LISTED))
+                    message = _("and {count} more: --json, --csv and --html list them")
+                    say("    " + message.format(count=len(group) - _LISTED))
         say()
     if "sources" in found:
         say(f"{_('all together')}: {_verdict(found)}")
@@ -193,26 +193,26 @@ def _facts(report: Mapping[str, Any], network: str) -> Iterator[tuple[str, str]]
     yield _("root"), str(report["root"])
     if "sealed" in report:
         sealed = report["sealed"]
-        told = _("{entries} entries that only their readers can open, in {count} compartments")
-        yield _("sealed"), told.format(entries=sealed["entries"], count=len(sealed["compartments"]))
+        message = _("{entries} entries that only their readers can open, in {count} compartments")
+        yield _("sealed"), message.format(entries=sealed["entries"], count=len(sealed["compartments"]))
 
 
-def _sealed(report: Mapping[str, Any]) -> list[str]:
+def _compartment_lines(report: Mapping[str, Any]) -> list[str]:
     """A line for each compartment: its entries, readers and former readers, and who defined it when."""
     lines = []
     for item in report.get("sealed", {}).get("compartments", ()):
         if "readers" not in item:
             lines.append(_("{entries} whose list of readers is not here").format(entries=item["entries"]))
             continue
-        told = _("{entries} for {readers}").format(entries=item["entries"], readers=", ".join(item["readers"]))
+        message = _("{entries} for {readers}").format(entries=item["entries"], readers=", ".join(item["readers"]))
         if item["by"] is not None:
-            told += "; " + _("since {date}, as set by {who}").format(date=when(item["since_ms"]), who=item["by"])
+            message += "; " + _("since {date}, as set by {who}").format(date=when(item["since_ms"]), who=item["by"])
         if "opened" in item:
-            told += "; " + _("opened: {count}").format(count=item["opened"])
+            message += "; " + _("opened: {count}").format(count=item["opened"])
         for name, text in (("once", _("could read it once: {names}")), ("without_key", _("lack a key: {names}"))):
             if item[name]:
-                told += "; " + text.format(names=", ".join(item[name]))
-        lines.append(told)
+                message += "; " + text.format(names=", ".join(item[name]))
+        lines.append(message)
     handed = _("{who} handed {id} on to {readers}, {date}")
     return lines + [
         handed.format(
@@ -272,7 +272,7 @@ def _section(part: _Part, network: str) -> str:
             f"<dt>{_text(name)}</dt><dd>{_text(value)}</dd>" for name, value in _facts(part.report, network)
         )
         rows.append(f"<dl>{facts}</dl>")
-        sealed = "".join(f"<li>{_text(line)}</li>" for line in _sealed(part.report))
+        sealed = "".join(f"<li>{_text(line)}</li>" for line in _compartment_lines(part.report))
         rows.append(f"<ul>{sealed}</ul>" if sealed else "")
         if "damaged" in part.report:
             return "\n".join([*rows, f"<p>{_text(spoken(part.report['damaged']))}</p>", "</section>"])

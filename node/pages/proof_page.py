@@ -48,7 +48,7 @@ def render_proof(view: Mapping[str, Any], file: str, translate: Translate, lang:
         else section(_("What the record says"), _says(view, _)),
         section(_("What happened to it"), _steps(view, _)),
         section(_("Who signed, and under what authority"), _people(view, _)),
-        section(_("Who attests it"), _attested(view, _)),
+        section(_("Who attests it"), _attestations(view, _)),
         section(_("What remains unproven"), _unproven(view, _)),
         section(_("What was signed"), _ids(view, _)),
         (BEGIN + END).decode(),
@@ -107,9 +107,9 @@ def sealed_lines(view: Mapping[str, Any], _: Translate) -> list[str]:
     lines, total = [], 1 + len(view["steps"])
     for item in view["sealed"]:
         readers, count = "; ".join(_reader(one, _) for one in item["readers"]), item["count"]
-        told = _("What was written here was sealed for these readers alone: {readers}.") if count == total else _(
+        message = _("What was written here was sealed for these readers alone: {readers}.") if count == total else _(
             "{count} of the {total} texts here were sealed for these readers alone: {readers}.")  # fmt: skip
-        lines.append(told.format(readers=readers, count=count, total=total))
+        lines.append(message.format(readers=readers, count=count, total=total))
         if item["owner"] is not None:
             lines.append(_("{agency} can add readers and remove them; this is the list that it began with.").format(
                 agency=item["owner"]))  # fmt: skip
@@ -125,22 +125,22 @@ def sealed_lines(view: Mapping[str, Any], _: Translate) -> list[str]:
 def _reader(reader: Mapping[str, Any], _: Translate) -> str:
     if reader["name"]:
         return f"{reader['name']} ({reader['agency']})"
-    told = _("the people of {agency} in {unit}") if reader["unit"] else _("all people of {agency}")
-    return told.format(agency=reader["agency"], unit=reader["unit"])
+    message = _("the people of {agency} in {unit}") if reader["unit"] else _("all people of {agency}")
+    return message.format(agency=reader["agency"], unit=reader["unit"])
 
 
 def shortfall(view: Mapping[str, Any], _: Translate) -> str:
     """A sentence on why the record is not proven."""
     agencies = view["created"]["agencies"]
-    told = _("Not proven: its creation is attested by nodes of {count} agencies ({names}); {threshold} are needed.")
-    return told.format(count=len(agencies), names=", ".join(agencies) or "–", threshold=view["threshold"])
+    message = _("Not proven: its creation is attested by nodes of {count} agencies ({names}); {threshold} are needed.")
+    return message.format(count=len(agencies), names=", ".join(agencies) or "–", threshold=view["threshold"])
 
 
 def attested_by(view: Mapping[str, Any], _: Translate) -> str:
     """A sentence on which agencies attest a proven record."""
-    told = _("Its creation is attested by nodes of {count} agencies ({names}); {threshold} are needed.")
+    message = _("Its creation is attested by nodes of {count} agencies ({names}); {threshold} are needed.")
     agencies = view["created"]["agencies"]
-    return told.format(count=len(agencies), names=", ".join(agencies), threshold=view["threshold"])
+    return message.format(count=len(agencies), names=", ".join(agencies), threshold=view["threshold"])
 
 
 def who(item: Mapping[str, Any], _: Translate) -> str:
@@ -155,12 +155,12 @@ def _how(file: str, _: Translate, *, sealed: bool, erased: bool) -> str:
     quoted = _quoted(file)
     typed = (f"hamkor verify {quoted} --charter CHARTER", f"python verify_proof.py {quoted} CHARTER")
     commands = "".join(f"<li><code>{escaped(command)}</code></li>" for command in typed)
-    told = _("Either prints proven, or why not. What this page says counts only when the program has said so.")
+    message = _("Either prints proven, or why not. What this page says counts only when the program has said so.")
     if sealed:
-        told += " " + _("hamkor 0.1 refuses proofs of sealed texts: use a newer version.")
+        message += " " + _("hamkor 0.1 refuses proofs of sealed texts: use a newer version.")
     if erased:
-        told += " " + _("hamkor 0.1 refuses proofs of erased texts: use a newer version.")
-    return f"<p>{escaped(given)}</p><ul>{commands}</ul><p>{escaped(told)}</p>"
+        message += " " + _("hamkor 0.1 refuses proofs of erased texts: use a newer version.")
+    return f"<p>{escaped(given)}</p><ul>{commands}</ul><p>{escaped(message)}</p>"
 
 
 def _quoted(file: str) -> str:
@@ -178,8 +178,8 @@ def _says(view: Mapping[str, Any], _: Translate) -> str:
     notes = [_("The field {field} is in conflict: it has several values.").format(field=label(item["field"]))
              for item in view["fields"] if len(item["values"]) > 1]  # fmt: skip
     if view["proposals"]:
-        told = _("changes that another agency proposed and nobody answered: {count}")
-        notes.append(told.format(count=view["proposals"]))
+        message = _("changes that another agency proposed and nobody answered: {count}")
+        notes.append(message.format(count=view["proposals"]))
     if view["tags"]:
         notes.append(_("tags: {tags}").format(tags=", ".join(view["tags"])))
     notes += [_("file: {name} ({size} B), SHA-256 {hash}").format(
@@ -201,8 +201,8 @@ def _gone(view: Mapping[str, Any], _: Translate) -> str:
 
 def text_line(view: Mapping[str, Any], _: Translate) -> str:
     """A sentence with the size and hash of an erased text."""
-    told = _("The text had {count} bytes; their SHA-256 is {hash}.")
-    return told.format(count=view["text"]["bytes"], hash=view["text"]["sha256"])
+    message = _("The text had {count} bytes; their SHA-256 is {hash}.")
+    return message.format(count=view["text"]["bytes"], hash=view["text"]["sha256"])
 
 
 def _as_asked(type_name: str) -> Callable[[Mapping[str, Any]], tuple[int, str]]:
@@ -269,16 +269,16 @@ def _people(view: Mapping[str, Any], _: Translate) -> str:
             lines.append(" – ".join(text for text in (last, ended["reason"]) if text))
         rows.append((escaped(who(person, _)), f"<code>{person['key']}</code>", escaped("\n".join(lines))))
     decided = _("The council decided: {change} ({names})")
-    told = "".join(
+    message = "".join(
         f'<p class="note">{escaped(decided.format(change=item["change"], names=", ".join(item["agencies"])))}</p>'
         for item in view["council"]
     )
     certified = _("Nodes that {agency} has certified: {names}")
-    told += "".join(
+    message += "".join(
         f'<p class="note">{escaped(certified.format(agency=agency, names=", ".join(names)))}</p>'
         for agency, names in sorted(nodes.items())
     )
-    return table((_("who"), _("key"), _("authority, up to the charter")), rows, ("", "", "w")) + told
+    return table((_("who"), _("key"), _("authority, up to the charter")), rows, ("", "", "w")) + message
 
 
 def chain_lines(person: Mapping[str, Any], _: Translate) -> list[str]:
@@ -287,14 +287,14 @@ def chain_lines(person: Mapping[str, Any], _: Translate) -> list[str]:
     for step in person["chain"]:
         line = _(_RANKS[step["rank"]]).format(name=step["name"], agency=step["agency"])
         if step["rank"] == "agency":
-            told = _("named in the charter") if step["founding"] else _("named by the council")
-            lines.append(f"{line}, {step['name']}: {told}")
+            message = _("named in the charter") if step["founding"] else _("named by the council")
+            lines.append(f"{line}, {step['name']}: {message}")
         else:
             lines.append(_("{who}: certified on {date}").format(who=line, date=when_of(step["time_ms"])[:10]))
     return lines
 
 
-def _attested(view: Mapping[str, Any], _: Translate) -> str:
+def _attestations(view: Mapping[str, Any], _: Translate) -> str:
     alike: dict[str, list[Mapping[str, Any]]] = {}  # nodes that say the same are one line
     for item in view["attested"]:
         alike.setdefault(f"{item['covers']} / {item['of']}", []).append(item)
@@ -317,8 +317,8 @@ def _unproven(view: Mapping[str, Any], _: Translate) -> str:
         lines.insert(0, _("What {count} steps say: their content is withheld.").format(count=withheld))
     late = [step for step in (view["created"], *view["steps"]) if len(step["agencies"]) < view["threshold"]]
     if late:
-        told = _("That others had them: {count} of {total} entries are attested by fewer than {threshold} agencies.")
-        lines.insert(0, told.format(count=len(late), total=1 + len(view["steps"]), threshold=view["threshold"]))
+        message = _("That others had them: {count} of {total} entries are attested by fewer than {threshold} agencies.")
+        lines.insert(0, message.format(count=len(late), total=1 + len(view["steps"]), threshold=view["threshold"]))
     if view["sealed"]:
         lines.append(
             _("That its other readers could open it: an audit with a reader's key shows that.")
@@ -340,5 +340,5 @@ def _ids(view: Mapping[str, Any], _: Translate) -> str:
         (escaped(_("checkpoint of {node}").format(node=who(item, _))), f"<code>{item['id']}</code>")
         for item in view["attested"]
     ]
-    told = _("Each id is the SHA-256 of an entry with its signature; the network id that of the charter.")
-    return table((_("what"), "id"), rows, ("", "w")) + f'<p class="note">{escaped(told)}</p>'
+    message = _("Each id is the SHA-256 of an entry with its signature; the network id that of the charter.")
+    return table((_("what"), "id"), rows, ("", "w")) + f'<p class="note">{escaped(message)}</p>'

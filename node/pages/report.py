@@ -72,24 +72,24 @@ def _last_heard(item: Mapping[str, Any], _: Translate) -> str:
 def _not_searched(report: Mapping[str, Any], _: Translate) -> str:
     if not report.get("not_searched"):
         return ""
-    told = _("not all searched: the search index lacks {count} of the entries held here")
-    said = escape(told.format(count=report["not_searched"]))
+    message = _("not all searched: the search index lacks {count} of the entries held here")
+    said = escape(message.format(count=report["not_searched"]))
     return f'<div class="warning" role="note"><strong>{said}</strong></div>'
 
 
 def _left_out(report: Mapping[str, Any], _: Translate) -> str:
     if not report.get("marked_left_out"):
         return ""
-    told = _("Marked records left out of this page: {count}. Give a purpose (--why) to include them.")
-    return f'<p class="note">{escape(told.format(count=report["marked_left_out"]))}</p>'
+    message = _("Marked records left out of this page: {count}. Give a purpose (--why) to include them.")
+    return f'<p class="note">{escape(message.format(count=report["marked_left_out"]))}</p>'
 
 
 def _warning(missing: Sequence[str], _: Translate) -> str:
     if not missing:
         return ""
-    told = _("These nodes are not heard from now. What they have written since is not here:")
+    message = _("These nodes are not heard from now. What they have written since is not here:")
     rows = "".join(f"<li>{escaped(line)}</li>" for line in missing)
-    return f'<div class="warning" role="note"><strong>{escape(told)}</strong><ul>{rows}</ul></div>'
+    return f'<div class="warning" role="note"><strong>{escape(message)}</strong><ul>{rows}</ul></div>'
 
 
 def _figures(report: Mapping[str, Any], _: Translate) -> str:
@@ -120,8 +120,8 @@ def _foot(report: Mapping[str, Any], _: Translate) -> str:
 def _none(missing: Sequence[str], _: Translate) -> str:
     """Said of an absence: never of the world, only of here, and who may know more."""
     more = ["…"] if len(missing) > _ABSENT_MAX else []
-    told = "; ".join([_("none known here"), *missing[:_ABSENT_MAX], *more])
-    return f"<p>{escaped(told)}</p>"
+    message = "; ".join([_("none known here"), *missing[:_ABSENT_MAX], *more])
+    return f"<p>{escaped(message)}</p>"
 
 
 # -- pictures -----------------------------------------------------------------------------------------
@@ -141,8 +141,8 @@ def _map(report: Mapping[str, Any], _: Translate) -> str:
 
 def _region(code: str, row: Mapping[str, Any], _: Translate) -> Region:
     name, count, mass = cleaned(row.get("name") or code), _count(row), _grams(row.get("mass_g"))
-    told = _("{count} seizures").format(count=count)
-    return Region(name, count, mass, f"{name}: {told}, {_mass(mass, _)} ({_exact(mass, _)})")
+    message = _("{count} seizures").format(count=count)
+    return Region(name, count, mass, f"{name}: {message}, {_mass(mass, _)} ({_exact(mass, _)})")
 
 
 def _timeline(rows: Sequence[Mapping[str, Any]], _: Translate) -> str:
@@ -253,8 +253,8 @@ def _agencies(rows: Sequence[Mapping[str, Any]], double: Mapping[str, Any], _: T
         notes.append(_("{count} reports left out: the same event is counted once").format(count=double["same"]))
     if double.get("possibly"):
         notes.append(_("{count} pairs are possibly the same, and counted twice").format(count=double["possibly"]))
-    told = "".join(f'<p class="note">{escaped(text)}</p>' for text in notes)
-    return _amounts(_("agency"), [(str(row.get("agency") or "?"), row) for row in rows], _) + told
+    message = "".join(f'<p class="note">{escaped(text)}</p>' for text in notes)
+    return _amounts(_("agency"), [(str(row.get("agency") or "?"), row) for row in rows], _) + message
 
 
 def _amounts(title: str, rows: Sequence[tuple[str, Mapping[str, Any]]], _: Translate) -> str:

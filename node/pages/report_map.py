@@ -81,7 +81,7 @@ _AROUND: Final[dict[str, str]] = {  # the lines around each region, clockwise
 }
 
 
-def _joined(names: str) -> tuple[Point, ...]:
+def _outline(names: str) -> tuple[Point, ...]:
     """One closed outline from its lines, each turned as it fits; the first point is not repeated."""
     lines = [_LINES[name] for name in names.split()]
     first = lines[0] if lines[0][-1] in (lines[1][0], lines[1][-1]) else lines[0][::-1]
@@ -94,7 +94,7 @@ def _joined(names: str) -> tuple[Point, ...]:
     return tuple(points[:-1])
 
 
-_OUTLINES: Final[dict[str, tuple[Point, ...]]] = {code: _joined(names) for code, names in _AROUND.items()}
+_OUTLINES: Final[dict[str, tuple[Point, ...]]] = {code: _outline(names) for code, names in _AROUND.items()}
 _CITY: Final = ("UZ-TK", (69.27, 41.28))  # a circle: too small for an outline
 MAP_REGIONS: Final = (*_OUTLINES, _CITY[0])  # the city last: it lies upon the region around it
 
@@ -255,15 +255,15 @@ def _legend(bounds: tuple[Decimal, ...], tell_mass: Callable[[Decimal], str], _:
     rows = [(0, _("no mass known here"))]
     for step, bound in enumerate(bounds, start=1):
         most = tell_mass(bound)
-        told = _("up to {mass}").format(mass=most) if step == 1 else f"{tell_mass(bounds[step - 2])} – {most}"
-        rows.append((step, told))
+        message = _("up to {mass}").format(mass=most) if step == 1 else f"{tell_mass(bounds[step - 2])} – {most}"
+        rows.append((step, message))
     title, counted = escape(_("Mass by region")), escape(_("seizures"))
     lines = [f'<text x="{x}" y="{y - 10}" font-size="12" font-weight="600">{title}</text>']
-    for at, (step, told) in enumerate(rows):
+    for at, (step, message) in enumerate(rows):
         top = y + 24 * at
         lines.append(
             f'<rect x="{x}" y="{top}" width="30" height="18" fill="{_FILLS[step]}" stroke="{_LINE}"/>'
-            f'<text x="{x + 40}" y="{top + 13}" font-size="12">{escape(told)}</text>'
+            f'<text x="{x + 40}" y="{top + 13}" font-size="12">{escape(message)}</text>'
         )
     top = y + 24 * len(rows)
     lines.append(

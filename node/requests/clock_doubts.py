@@ -57,20 +57,20 @@ def _refusal(why: str) -> ClockError:
 
 def clock_rows(answer: Mapping[str, Value]) -> Iterator[tuple[str, str]]:
     """The lines of `status` about clocks: none where all is well, or the node is of an older program."""
-    found = answer.get("clock")
-    if not isinstance(found, dict):
+    clock = answer.get("clock")
+    if not isinstance(clock, dict):
         return
-    now_ms = int(str(found["now_ms"]))
-    against, ahead_ms, nodes = found["doubt"], found["alone"], found["nodes"]
+    now_ms = int(str(clock["now_ms"]))
+    against, ahead_ms, nodes = clock["doubt"], clock["alone"], clock["nodes"]
     if isinstance(against, dict):
         why = told(against, now_ms)
-        if found["waits"]:
+        if clock["waits"]:
             why += "; " + _("this node signs nothing until it is set, or run with --clock-is-right")
         yield _("CLOCK"), why
     elif isinstance(ahead_ms, int):
         yield _("CLOCK"), _apart(ahead_ms, _("this machine's clock is {span} ahead of those of the linked nodes"),
                                  _("this machine's clock is {span} behind those of the linked nodes"))  # fmt: skip
-    own = found["waits"] or isinstance(ahead_ms, int)  # then it is no wonder that others differ
+    own = clock["waits"] or isinstance(ahead_ms, int)  # then it is no wonder that others differ
     for node in nodes if isinstance(nodes, list) else []:
         if not isinstance(node, dict):
             continue

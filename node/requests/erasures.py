@@ -29,7 +29,7 @@ def erasure_view(ledger: Ledger, search: Index, entry: Entry, me: PublicKey | No
     key: the caller's; "may" says whether that key may erase the text.
     """
     agencies = agencies_of(ledger.authority, entry.key, ledger.acts)
-    state, theirs, words = _said_on(ledger, entry)
+    state, theirs, words = _erasure_state(ledger, entry)
     links: list[Value] = [
         {"id": source.hex(), "short": short_id(ledger, source), "relation": relation}
         for source, relation in search.links_to(entry.id)[:_SHOWN]
@@ -51,13 +51,13 @@ def gone_view(ledger: Ledger, entry: Entry) -> Value:
     """Whether a text is erased or closed, and on whose order; None if it is neither."""
     if entry.body is not None:
         return None
-    state, agencies, words = _said_on(ledger, entry)
+    state, agencies, words = _erasure_state(ledger, entry)
     return None if state == "kept" else {"state": state, "words": [_word(ledger, agencies, *word) for word in words]}
 
 
 def check_there(ledger: Ledger, entry: Entry) -> None:
     """Raises UsageError where a text was erased, or is closed until it is."""
-    state, known = "kept" if entry.body is not None else _said_on(ledger, entry)[0], short_id(ledger, entry.id)
+    state, known = "kept" if entry.body is not None else _erasure_state(ledger, entry)[0], short_id(ledger, entry.id)
     if state == "erased":
         raise UsageError("the text of {id} was erased; see who ordered that, and why: hamkor erased {id}", id=known)
     if state == "closed":
@@ -67,7 +67,7 @@ def check_there(ledger: Ledger, entry: Entry) -> None:
         )
 
 
-def _said_on(ledger: Ledger, entry: Entry) -> tuple[str, frozenset[str], list[tuple[PublicKey, int, EntryId]]]:
+def _erasure_state(ledger: Ledger, entry: Entry) -> tuple[str, frozenset[str], list[tuple[PublicKey, int, EntryId]]]:
     """A text's state, the agencies responsible for it, and its erasures as (log, seq, id).
 
     For a step that was erased with its record, these are the record's.
@@ -137,13 +137,13 @@ def _ended_key(ledger: Ledger, name: str) -> PublicKey:
     with ledger.storage.read() as view:
         logs = [PublicKey(key) for key, _ in view.scan("logs") if key.hex().startswith(name.lower())]
     people = [one for one in ledger.authority.standings.values() if name.casefold() in one.name.casefold()]
-    found = list(dict.fromkeys([*logs, *sorted(meant(people, name))]))
-    ended = [key for key in found if not ledger.authority.may_write(key)]
+    keys = list(dict.fromkeys([*logs, *sorted(meant(people, name))]))
+    ended = [key for key in keys if not ledger.authority.may_write(key)]
     if len(ended) == 1:
         return ended[0]
-    if found and not ended:
+    if keys and not ended:
         raise UsageError("{name} is not revoked; only a revoked key has void entries", name=repr(name))
-    raise refusal(name, several=bool(found))
+    raise refusal(name, several=bool(keys))
 
 
 def _word(ledger: Ledger, agencies: Collection[str], key: PublicKey, seq: int, known: EntryId) -> Value:
@@ -189,11 +189,11 @@ def _nodes(ledger: Ledger, search: Index, said: _Said, me: PublicKey | None, *, 
     for key, version in versions(ledger).items():
         log = ledger.log(key)
         if key != me and version.program == RELEASED.program and log is not None and log.size:
-            told = "keeps"  # what never ran has nothing
+            text = "keeps"  # what never ran has nothing
         else:
-            told = "gone" if erased and (key == me or _has_attested(ledger, search, key, said)) else "unheard"
+            text = "gone" if erased and (key == me or _has_attested(ledger, search, key, said)) else "unheard"
         wrote = log.time_ms if log is not None and log.size else None
-        yield {"node": author_view(ledger.authority, key), "program": version.program, "state": told, "last_ms": wrote}
+        yield {"node": author_view(ledger.authority, key), "program": version.program, "state": text, "last_ms": wrote}
 
 
 def _lost_nodes(ledger: Ledger, search: Index, said: _Said, entry: Entry) -> Iterator[Value]:

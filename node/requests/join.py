@@ -54,7 +54,7 @@ def joined(request: Mapping[str, Value], plain: Value, read: Mapping[str, Value]
     join = _join_of(request)
     followers = _map(_map(read.get("answer")).get("followers"))
     for row in _alerts(request, plain) if followers else ():  # a sealed alert may cancel a plain one
-        if sealed := [later for one in _chain(row) for later in _sealed(followers.get(one))]:
+        if sealed := [later for one in _chain(row) for later in _flag_sealed(followers.get(one))]:
             row["followed_by"] = last_word_first([*row.get("followed_by", ()), *sealed])
     return join.merge(request, plain, read) if join else plain
 
@@ -103,7 +103,7 @@ def _merge_show(_: _Map, plain: Value, read: _Map) -> Value:
         return plain
     answer["tags"] = sorted({*answer.get("tags", ()), *opened["tags"]})
     for name in ("steps", "links", "files", "linked_from"):
-        answer[name] = [*_rows(answer.get(name)), *_sealed(opened[name])]
+        answer[name] = [*_rows(answer.get(name)), *_flag_sealed(opened[name])]
     return answer
 
 
@@ -121,7 +121,7 @@ def _merge_history(_: _Map, plain: Value, read: _Map) -> Value:
         return {**opened, "sealed": True}
     rows = [
         {**step, "step": step["type"], "changes": [], "state": "" if step["status"] == "ok" else step["status"]}
-        for step in _sealed(opened["steps"])
+        for step in _flag_sealed(opened["steps"])
     ]
     answer["history"] = list(merge(_rows(answer["history"]), rows, key=lambda row: int(row["time_ms"])))
     return answer
@@ -147,7 +147,7 @@ def _both(plain: Value, read: _Map) -> tuple[_Row, _Row]:
         answer["keys_awaited"] = read["awaited"]
     if "searched" in answer:
         answer["searched_sealed"] = opened.get("searched", 0)
-    return answer | _added(answer, opened, "total"), opened
+    return answer | _sums(answer, opened, "total"), opened
 
 
 def _ask_log(_: _Map, plain: _Map) -> _Row | None:
@@ -172,11 +172,11 @@ def _ask_hits(request: _Map, _: _Map) -> _Row:
 
 def _merge_hits(request: _Map, plain: Value, read: _Map) -> _Row:
     answer, opened = _both(plain, read)
-    answer["hits"] = _hits(_rows(answer["hits"]), _sealed(opened.get("hits")))[: _limit(request)]
+    answer["hits"] = _hits(_rows(answer["hits"]), _flag_sealed(opened.get("hits")))[: _limit(request)]
     answer["sealed"] = answer["sealed_unread"] > 0
     if "sealed_after" in request and opened:
         answer["sealed_cursor"] = opened["cursor"]
-    return answer | _added(answer, opened, "unreadable", "marked_left_out", "closed")
+    return answer | _sums(answer, opened, "unreadable", "marked_left_out", "closed")
 
 
 def _merge_totals(request: _Map, plain: Value, read: _Map) -> _Row:
@@ -185,12 +185,12 @@ def _merge_totals(request: _Map, plain: Value, read: _Map) -> _Row:
 
 
 def _merge_list(_: _Map, plain: Value, read: _Map) -> Value:
-    return [*_by_time(_rows(plain), _sealed(read.get("answer")))]
+    return [*_by_time(_rows(plain), _flag_sealed(read.get("answer")))]
 
 
 def _merge_rows(request: _Map, plain: Value, read: _Map) -> _Row:
     answer, opened = _both(plain, read)
-    answer["rows"] = _by_time(_rows(answer["rows"]), _sealed(opened.get("rows")))
+    answer["rows"] = _by_time(_rows(answer["rows"]), _flag_sealed(opened.get("rows")))
     if request.get("due") is True:
         answer["rows"].sort(key=lambda row: int(row["due_ms"]))
     return answer
@@ -202,18 +202,18 @@ def _ask_news(request: _Map, plain: _Map) -> _Row:
 
 def _merge_news(_: _Map, plain: Value, read: _Map) -> _Row:
     answer, opened = _both(plain, read)
-    rows = sorted([*_rows(answer["rows"]), *_sealed(opened.get("rows"))], key=lambda row: -int(row["arrival"]))
+    rows = sorted([*_rows(answer["rows"]), *_flag_sealed(opened.get("rows"))], key=lambda row: -int(row["arrival"]))
     return answer | {"rows": rows, "more": bool(answer["more"] or opened.get("more"))}
 
 
 def _merge_reviews(request: _Map, plain: Value, read: _Map) -> _Row:
     answer = _merge_rows({**request, "due": True}, plain, read)
-    return answer | _added(answer, _map(read.get("answer")), "count")
+    return answer | _sums(answer, _map(read.get("answer")), "count")
 
 
 def _merge_operations(_: _Map, plain: Value, read: _Map) -> _Row:
     answer, opened = _both(plain, read)
-    rows, more = _rows(answer["rows"]), _sealed(opened.get("rows"))
+    rows, more = _rows(answer["rows"]), _flag_sealed(opened.get("rows"))
     _meet(rows, more)
     if any(row["meets"] for row in (*rows, *more)):
         answer["answer"] = "conflict"
@@ -263,11 +263,11 @@ def _totals(request: Mapping[str, Value], plain: _Map, opened: _Map) -> _Row:
     order: Callable[[_Row], Any] = lambda row: (-Decimal(row["mass_g"]), -row["count"], row["key"])  # noqa: E731
     if request.get("by") == "month":
         order = lambda row: row["key"]  # noqa: E731
-    counted = _added(plain, opened, "same", "possibly", "counted", "marked_left_out")
+    counted = _sums(plain, opened, "same", "possibly", "counted", "marked_left_out")
     return counted | {"rows": sorted(rows.values(), key=order)}
 
 
-def _added(plain: _Map, opened: _Map, *names: str) -> _Row:
+def _sums(plain: _Map, opened: _Map, *names: str) -> _Row:
     """Numbers and lists that both answers may have."""
     return {name: plain[name] + opened[name] for name in names if name in plain and name in opened}
 
@@ -289,7 +289,7 @@ def _rows(value: Value) -> list[_Row]:
     return [row for row in value if isinstance(row, dict)] if isinstance(value, list) else []
 
 
-def _sealed(value: Value) -> list[_Row]:
+def _flag_sealed(value: Value) -> list[_Row]:
     return [{**row, "sealed": True} for row in _rows(value)]
 
 

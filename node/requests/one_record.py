@@ -141,15 +141,15 @@ def erasure(sources: Sources, request: Request) -> Value:
 
 def entry_at(sources: Sources, prefix: str) -> Entry | None:
     """The entry whose id begins so. Raises UsageError where several do."""
-    found = sources.ledger.ids_with(prefix)
-    if len(found) > 1:
-        candidates = ", ".join(known.hex()[: len(prefix) + 6] for known in found)
+    ids = sources.ledger.ids_with(prefix)
+    if len(ids) > 1:
+        candidates = ", ".join(known.hex()[: len(prefix) + 6] for known in ids)
         raise UsageError(
             "{prefix} is the beginning of several ids: {candidates}; give more digits",
             prefix=prefix,
             candidates=candidates,
         )
-    return sources.ledger.entry(found[0]) if found else None
+    return sources.ledger.entry(ids[0]) if ids else None
 
 
 def marked_views(sources: Sources, entries: Iterable[Entry]) -> list[dict[str, Value]]:

@@ -140,13 +140,13 @@ class Opened:
         """
         if self.in_plain is None:
             return frozenset()
-        said = self._index.said_same()
-        plain = self.in_plain({record for pair in said for record in pair}, marked)
+        links = self._index.said_same()
+        plain = self.in_plain({record for pair in links for record in pair}, marked)
         for pair, agencies in plain.said.items():
-            said.setdefault(pair, set()).update(agencies)
-        mine, others = self._index.seizures({one for pair in said for one in pair}, marked=marked), plain.seizures
+            links.setdefault(pair, set()).update(agencies)
+        mine, others = self._index.seizures({one for pair in links for one in pair}, marked=marked), plain.seizures
         found = {
-            here for pair, agencies in said.items() for here, there in (pair, pair[::-1])
+            here for pair, agencies in links.items() for here, there in (pair, pair[::-1])
             if here in mine and there in others and {mine[here], others[there]} <= agencies
         }  # fmt: skip
         groups, _ = self._index.same_events(marked=marked)

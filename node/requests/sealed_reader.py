@@ -125,12 +125,12 @@ class SealedReader:
     def _next(self, ledger: Ledger) -> list[Kept]:
         """The next rows that were not looked at, and then those whose bodies have come since."""
         while arrivals := self._search.sealed(self._cursor, _PAGE):
-            rows = _kept(ledger, arrivals)
+            rows = _rows_at(ledger, arrivals)
             self._cursor = arrivals[-1] + 1
             if rows:  # else all of them made way for another branch
                 return rows
         some, rest = self._withheld[:_PAGE], self._withheld[_PAGE:]
-        again = [row for row in _kept(ledger, sorted(some)) if row.body is not None]
+        again = [row for row in _rows_at(ledger, sorted(some)) if row.body is not None]
         self._withheld = rest + sorted(set(some) - {row.arrival for row in again})
         self._sealed -= sum(row.kind == "sealed" for row in again)
         return again
@@ -170,11 +170,11 @@ class SealedReader:
         while rows := self._next(ledger):
             held = self._take(held, rows)
             disputed |= {row.id: row.disputed for row in rows if row.kind == "sealed"}
-        self._held, self._opened = held, self._counted_anew(ledger, disputed, other_users(who, self._me) | {self._me})
+        self._held, self._opened = held, self._recount(ledger, disputed, other_users(who, self._me) | {self._me})
         self._basis = ledger.authority, ledger.cuts
         return held, self._opened
 
-    def _counted_anew(self, ledger: Ledger, disputed: Mapping[EntryId, bool], viewers: frozenset[PublicKey]) -> Opened:
+    def _recount(self, ledger: Ledger, disputed: Mapping[EntryId, bool], viewers: frozenset[PublicKey]) -> Opened:
         """The opened entries, updated for which of them count now."""
         found = self._opened.records.items.values() if self._opened is not None else ()
         if self._opened is not None and all(disputed.get(item.entry.id) == item.disputed for item in found):
@@ -202,14 +202,14 @@ class SealedReader:
         """
         assert self._opened is not None, "it follows before it answers"
         missing = len(self._due) + len(self._search.sealed(self._cursor, _PAGE))
-        found: dict[str, Value] = {"answer": None, "unread": self.unread - len(self._due), "missing": missing}
+        result: dict[str, Value] = {"answer": None, "unread": self.unread - len(self._due), "missing": missing}
         if question is None:
-            return found
+            return result
         if question.get("op") == "show" and self._held is not None:
-            found["readers"] = self._access(EntryId(bytes.fromhex(str(question["prefix"]))))
+            result["readers"] = self._access(EntryId(bytes.fromhex(str(question["prefix"]))))
         if question.get("op") == "find" and self._held is not None:
-            found["awaited"] = awaited_view(self._holders, self._closed_for(self._me), self._me)
-        return found | {"answer": self._opened.answer(question)}
+            result["awaited"] = awaited_view(self._holders, self._closed_for(self._me), self._me)
+        return result | {"answer": self._opened.answer(question)}
 
     def _access(self, known: EntryId) -> Value:
         """Who reads a sealed entry, and who keeps it."""
@@ -345,14 +345,14 @@ class SealedReader:
 
 
 def _are_same(who: People, before: People) -> bool:
-    return _said(who) == _said(before)
+    return _membership(who) == _membership(before)
 
 
-def _said(who: People) -> tuple[object, ...]:
+def _membership(who: People) -> tuple[object, ...]:
     return who.roots, who.readers, who.left, who.stopped, who.last, who.forks
 
 
-def _kept(ledger: Ledger, arrivals: Sequence[int]) -> list[Kept]:
+def _rows_at(ledger: Ledger, arrivals: Sequence[int]) -> list[Kept]:
     """The entries about compartments among these arrivals, ascending."""
     return [
         row for first, count in stretches(arrivals) for row in ledger.kept(first, count)[0]

@@ -33,7 +33,7 @@ def ask(session: Session, node: Node, op: str, fields: Mapping[str, Value]) -> V
     signer = reader(session) if fields.get("why") else None
     if signer is None:
         return node.ask(op, **fields)
-    return _answered(node, signer, op, fields, node.ask(op, **fields, officer=signer.public, sign=True))
+    return _sign_for_answer(node, signer, op, fields, node.ask(op, **fields, officer=signer.public, sign=True))
 
 
 def follow(session: Session, node: Node, op: str, fields: Mapping[str, Value]) -> Iterator[Value]:
@@ -44,7 +44,7 @@ def follow(session: Session, node: Node, op: str, fields: Mapping[str, Value]) -
         return
     asked = RUNNING.get(op) or op
     for item in node.follow(op, **fields, officer=signer.public, sign=True):
-        answer = _answered(node, signer, asked, fields, item)
+        answer = _sign_for_answer(node, signer, asked, fields, item)
         if answer is item:
             yield item
         elif isinstance(answer, dict):
@@ -52,7 +52,7 @@ def follow(session: Session, node: Node, op: str, fields: Mapping[str, Value]) -
             yield from reversed(rows) if op == "watch" and isinstance(rows, list) else rows  # type: ignore[misc]
 
 
-def _answered(node: Node, signer: SigningKey, op: str, fields: Mapping[str, Value], answer: Value) -> Value:
+def _sign_for_answer(node: Node, signer: SigningKey, op: str, fields: Mapping[str, Value], answer: Value) -> Value:
     """The answer that the node keeps until the reading is signed; or the one that needs no signature."""
     given = answer.get("to_sign") if isinstance(answer, dict) else None
     if given is None or not isinstance(answer, dict):
@@ -87,13 +87,13 @@ def consult(session: Session, records: Iterable[bytes], mark: str = "") -> bool:
 
     False, with nothing written, where no purpose was given; with `mark` it is asked for then. Durable when it returns.
     """
-    said = session.purpose(asked(mark) if mark and not session.purpose() else None)
+    purpose = session.purpose(asked(mark) if mark and not session.purpose() else None)
     ids = sorted(set(records))
-    if said and ids:
+    if purpose and ids:
         with session.node() as node:
             for start in range(0, len(ids), _ASK_AT_ONCE):
-                ask(session, node, "consult", {"records": [*ids[start : start + _ASK_AT_ONCE]], **said})
-    return bool(said)
+                ask(session, node, "consult", {"records": [*ids[start : start + _ASK_AT_ONCE]], **purpose})
+    return bool(purpose)
 
 
 def reader(session: Session) -> SigningKey | None:

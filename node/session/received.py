@@ -26,14 +26,14 @@ _PASTED_S: Final = 0.2  # without a further line: the paste is over
 
 def handed(path: Path, kind: str) -> bytes:
     """The file of that kind which a person named or pastes. Raises LocalError, FormatError."""
-    found = all_handed(path, kind)
-    if len(found) > 1:
+    files = all_handed(path, kind)
+    if len(files) > 1:
         raise UsageError(
             "there are {count} texts of this kind in {path}, and only one is needed: remove the others",
-            count=len(found),
+            count=len(files),
             path=path,
         )
-    return found[0]
+    return files[0]
 
 
 def all_handed(path: Path, kind: str) -> Sequence[bytes]:

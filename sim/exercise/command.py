@@ -95,12 +95,12 @@ def case_of(name: str) -> "tuple[Case, bytes]":
     """The case of that name or in that file, and the file. Raises LocalError and FormatError."""
     from sim.exercise.file import parse_case, read_raw
 
-    known = shipped()
-    if name in known and not Path(name).exists():
-        return parse_case(known[name], f"{name}.toml"), known[name]
+    cases = shipped()
+    if name in cases and not Path(name).exists():
+        return parse_case(cases[name], f"{name}.toml"), cases[name]
     if "." not in name and "/" not in name and not Path(name).exists():
         raise UsageError("there is no case {name}; those that come with the program are {known}, others are files",
-                         name=repr(name), known=", ".join(known))  # fmt: skip
+                         name=repr(name), known=", ".join(cases))  # fmt: skip
     raw = read_raw(Path(name))
     return parse_case(raw, Path(name).name), raw
 
@@ -336,8 +336,8 @@ def tell_scores(found: "Debrief", spoken: str) -> None:
     (scored, most, states), sound = judged(found), found.audit.get("verdict") == "sound"
     say()
     say(bold(found.network))
-    told = [(one, state) for one, state in zip(found.came, states, strict=True) if one.told_ms is not None]
-    for one, state in told:
+    results = [(one, state) for one, state in zip(found.came, states, strict=True) if one.told_ms is not None]
+    for one, state in results:
         points = f"{one.points:>3} / {one.expected.points:<3}" if one.is_judged else ""
         start = f"  {points:<9} {one.expected.by:<10} "
         for part in wrapped(one.expected.say.in_(spoken), room() - len(start)):
@@ -345,8 +345,8 @@ def tell_scores(found: "Debrief", spoken: str) -> None:
             start = " " * len(start)
         for part in wrapped(f"{state}: {sentence(one)}", room() - len(start)):
             say(start + part)
-    if len(told) < len(found.came):
-        say("  " + _("expectations whose inject was never sent: {count}").format(count=len(found.came) - len(told)))
+    if len(results) < len(found.came):
+        say("  " + _("expectations whose inject was never sent: {count}").format(count=len(found.came) - len(results)))
     for word in found.words:
         for knew in word.teams:
             if why := stopped(word, knew):

@@ -93,7 +93,7 @@ class _Reader:
         self._read_teams()
         known = tuple(self._move(part, f"known-{at}", known=True) for at, part in enumerate(top.parts("known"), 1))
         injects = tuple(self._inject(part) for part in top.parts("inject"))
-        expected = tuple(self._expected(part) for part in top.parts("expect"))
+        expected = tuple(self._expectation(part) for part in top.parts("expect"))
         facts = tuple(self._fact(part) for part in top.parts("fact"))
         moves = tuple(self._move(part, f"move-{at}", known=False) for at, part in enumerate(top.parts("move"), 1))
         top.done()
@@ -195,7 +195,7 @@ class _Reader:
         part.done()
         return found
 
-    def _expected(self, part: Part) -> Expected:
+    def _expectation(self, part: Part) -> Expected:
         of, by = part.word("of"), part.word("by")
         if self._names.get(of, ("",))[0] != "inject":
             self._unknown(part, "of", of, [name for name, (what, _) in self._names.items() if what == "inject"])
@@ -261,15 +261,15 @@ class _Reader:
                 self._unknown(part, key, given, self._types)
         if (do not in ("add", *ACTS) and not on) or (do == "same" and not other):
             part.refuse("", told("{key} is missing", key="other" if on else "on"))
-        found = Move(
+        move = Move(
             name, when, officer, do, part.word("type", "") if do == "add" else "",
             part.code("step") if do == "step" else "", on, other, part.take("fields", {}), self._key(part, do),
         )  # fmt: skip
         part.done()
-        self._check_fields(part, found)
+        self._check_fields(part, move)
         if do == "add":
-            self._types[name] = found.type
-        return found
+            self._types[name] = move.type
+        return move
 
     def _check_fields(self, part: Part, move: Move) -> None:
         """Refuse a record or step that could not be written: it would be found out in the middle of the exercise."""

@@ -46,9 +46,9 @@ class Lead:
         try:
             self.tick()
         except HamkorError as error:
-            told = spoken(error.told)
-            if not self.log or not self.log[-1].endswith(told):
-                self._note(told)
+            message = spoken(error.told)
+            if not self.log or not self.log[-1].endswith(message):
+                self._note(message)
 
     def tick(self) -> None:
         """Update the teams' results, and carry out the events that are due."""

@@ -119,13 +119,13 @@ class Part:
 
     def text(self, key: str, default: str | None = None) -> Text:
         """A text, or one for each language."""
-        found = self.take(key, default)
-        if isinstance(found, str) and (found.strip() or found == default):
-            return Text({"": found.strip()} if found.strip() else {})
-        texts = isinstance(found, dict) and all(isinstance(item, str) and item.strip() for item in found.values())
-        if not texts or not found or not found.keys() <= set(LANGUAGES):
+        value = self.take(key, default)
+        if isinstance(value, str) and (value.strip() or value == default):
+            return Text({"": value.strip()} if value.strip() else {})
+        texts = isinstance(value, dict) and all(isinstance(item, str) and item.strip() for item in value.values())
+        if not texts or not value or not value.keys() <= set(LANGUAGES):
             self.refuse(key, told('this is a text, or one for each language: { en = "...", uz = "...", ru = "..." }'))
-        return Text({name: item.strip() for name, item in found.items()})
+        return Text({name: item.strip() for name, item in value.items()})
 
     def span_ms(self, key: str, default: str | None = None) -> int:
         """A length of time."""

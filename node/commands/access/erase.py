@@ -75,8 +75,8 @@ def _erase_these(
         names = ", ".join(known[:7] for known in mine)
         say(_("your agency's sealed steps are erased with it: {names}").format(names=names))
     if theirs:
-        told = _("sealed steps by others stay until they erase them: {agencies}")
-        note(told.format(agencies=", ".join(theirs)))
+        message = _("sealed steps by others stay until they erase them: {agencies}")
+        note(message.format(agencies=", ".join(theirs)))
     known = _sign(
         session,
         path,
@@ -100,23 +100,23 @@ def _erase_void(
     session: Session, path: Path, owner: KeyOwner, *, void: str | None, reason: str, ground: str, undo: bool
 ) -> int:
     """Erase all of a revoked key's void texts that are held here."""
-    found = _void(session, owner, void=void)
-    author, kinds = found["author"], ", ".join(f"{count} {_(kind)}" for kind, count in found["kinds"].items())
-    if not found["ids"]:
+    texts = _void(session, owner, void=void)
+    author, kinds = texts["author"], ", ".join(f"{count} {_(kind)}" for kind, count in texts["kinds"].items())
+    if not texts["ids"]:
         note(_("that key has no void entries with a text here"))
         return 1
-    if not found["may"]:
+    if not texts["may"]:
         whose = _("only coordinators and admins of {agency}, or its root key, can erase what {name} wrote")
-        agencies = ", ".join(found["agencies"]) or "–"
+        agencies = ", ".join(texts["agencies"]) or "–"
         raise UsageError(whose.format(name=author["name"] or author["key"][:12], agency=agencies))
     if not session.json:
-        say(_("void, by {who}: {kinds}").format(who=who_of(found), kinds=kinds))
-    known = _sign(session, path, found["ids"], undo=undo, ground=ground, reason=reason)
+        say(_("void, by {who}: {kinds}").format(who=who_of(texts), kinds=kinds))
+    known = _sign(session, path, texts["ids"], undo=undo, ground=ground, reason=reason)
     if known is None:
         return 1
     after = _void(session, owner, void=void)
     if session.json:
-        print_json({"id": known, "closed": after["closed"], "erased": len(found["ids"]) - len(after["ids"])})
+        print_json({"id": known, "closed": after["closed"], "erased": len(texts["ids"]) - len(after["ids"])})
     else:
         say(STATES["closed" if after["ids"] else "erased"]())
     return 0

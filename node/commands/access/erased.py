@@ -49,7 +49,7 @@ def erased(session: Session, *, id_: str) -> int:
             if one["state"] == "unheard" and one["last_ms"] is None:
                 say("  " + _("{node} has said nothing yet").format(node=one["node"]["name"]))
             elif one["state"] == "unheard":
-                told = _("{node} has not confirmed the erasure yet; it last wrote {time}")
-                say("  " + told.format(node=one["node"]["name"], time=when(one["last_ms"])))
+                message = _("{node} has not confirmed the erasure yet; it last wrote {time}")
+                say("  " + message.format(node=one["node"]["name"], time=when(one["last_ms"])))
     tell_old_nodes(row)
     return 0 if row["state"] == "erased" else 1

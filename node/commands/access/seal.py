@@ -96,7 +96,7 @@ def _readers_for(
 def _words(who: People, given: str) -> list[str]:
     """The names in one `--to`, which commas part, unless it is one name with a comma."""
     whole = given.strip()
-    return [whole] if _named(who, whole) else [part.strip() for part in whole.split(",") if part.strip()]
+    return [whole] if _meanings(who, whole) else [part.strip() for part in whole.split(",") if part.strip()]
 
 
 def readers_named(who: People, word: str) -> list[Grantee]:
@@ -105,7 +105,7 @@ def readers_named(who: People, word: str) -> list[Grantee]:
     A unit means its people from the agencies that the writer's agency has named (`hamkor team`). If it has named none,
     people of every agency are included.
     """
-    found = _named(who, word)
+    found = _meanings(who, word)
     if len(found) == 1 and not next(iter(found.values())):
         raise UsageError(
             _("your agency has named different agencies for {unit} at once; name them again: hamkor team").format(
@@ -127,10 +127,10 @@ def readers_named(who: People, word: str) -> list[Grantee]:
     )  # fmt: skip
 
 
-def _named(who: People, word: str) -> dict[str, list[Grantee]]:
+def _meanings(who: People, word: str) -> dict[str, list[Grantee]]:
     """The possible meanings of a name: its unambiguous spelling -> the readers."""
     wanted = word.casefold()
-    found: dict[str, list[Grantee]] = {}
+    meanings: dict[str, list[Grantee]] = {}
     agencies = {Grantee(agency) for code in who.authority.council.members if (agency := who.member(code)) is not None}
     for reader in sorted(agencies | who.readers.keys()):
         owner = owner_of(reader.unit, who.authority.agencies)
@@ -139,13 +139,13 @@ def _named(who: People, word: str) -> dict[str, list[Grantee]]:
         text = reader_text(who, reader)
         label = text if reader.name else f"unit {reader.unit}" if reader.unit else f"agency {text}"
         if wanted in (label.casefold(), (reader.name or reader.unit or text).casefold()):
-            found.setdefault(label, []).append(reader)
+            meanings.setdefault(label, []).append(reader)
         elif wanted == text.casefold():
-            found[text] = [reader]
+            meanings[text] = [reader]
     for unit, named in who.teams.items():
         if wanted in (unit, f"unit {unit}"):
-            found[f"unit {unit}"] = [Grantee(agency, unit) for agency in sorted(named)]
-    return found or _headquarters(who, wanted.removeprefix("unit "))
+            meanings[f"unit {unit}"] = [Grantee(agency, unit) for agency in sorted(named)]
+    return meanings or _headquarters(who, wanted.removeprefix("unit "))
 
 
 def _headquarters(who: People, unit: str) -> dict[str, list[Grantee]]:

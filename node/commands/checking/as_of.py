@@ -63,7 +63,7 @@ def as_of(session: Session, *, node: str, moment: str, words: list[str]) -> int:
         attester = _node_named(ledger, node, as_json=as_json)
         if attester is None:
             return 2
-        stated = _stated(ledger, attester, moment)
+        stated = _find_checkpoint(ledger, attester, moment)
         if stated is None:
             note(_("no checkpoint of {name} from that time or earlier is here").format(name=attester.name))
             return 1
@@ -119,7 +119,7 @@ def _node_named(ledger: Ledger, name: str, *, as_json: bool) -> Standing | None:
     return None
 
 
-def _stated(ledger: Ledger, node: Standing, moment: str) -> Stated | None:
+def _find_checkpoint(ledger: Ledger, node: Standing, moment: str) -> Stated | None:
     """The checkpoint that is meant: by its id, or the node's last by a time."""
     digits = moment.strip().lower()
     if len(digits) >= _DIGITS_MIN and set(digits) <= set("0123456789abcdef"):

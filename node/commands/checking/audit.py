@@ -82,21 +82,21 @@ def audit(
     except HamkorError as error:
         return _unreadable(session, error)
     try:
-        found = work.run()
+        report = work.run()
         if csv is not None:
-            write_new(csv, audit_csv(found))
+            write_new(csv, audit_csv(report))
         if html is not None:
-            write_new(html, audit_page(found, trusted.network))
+            write_new(html, audit_page(report, trusted.network))
     except KeyboardInterrupt:
         return work.interrupted()
     except HamkorError as error:
         work.save()
         return _unreadable(session, error)
     if session.json:
-        print_json(found)
+        print_json(report)
     else:
-        print_audit(found, trusted.network)
-    return 0 if found["verdict"] == "sound" else 1
+        print_audit(report, trusted.network)
+    return 0 if report["verdict"] == "sound" else 1
 
 
 def _unreadable(session: Session, error: HamkorError) -> int:
@@ -136,7 +136,7 @@ class _Work:
                 self._bar, self._name = ProgressBar(), f"{path.name}: " if len(self._sources) > 1 else ""
                 if path.is_dir() and was_copied_open(_store(path)) and not _can_be_read(_store(path)):
                     raise StorageError(_COPIED)
-                source = _opened(path, self._charter, stack)
+                source = _open_source(path, self._charter, stack)
                 try:
                     audited = audit_source(source, self._charter, self._options)
                 except OSError as error:
@@ -150,7 +150,7 @@ class _Work:
         if self._is_ours():
             with suppress(OSError):
                 self._resume.unlink(missing_ok=True)  # the audit is complete
-        found = _as_json(compared, together, self._resumed())
+        found = _as_json(compared, together, self._resume_notes())
         reports = found["sources"] if len(compared) > 1 else [found]
         assert isinstance(reports, list)
         for report in reports:
@@ -162,8 +162,8 @@ class _Work:
         """Save the progress, and say how to resume."""
         self._bar.clear()
         if self.save():
-            told = _("interrupted; what was checked is kept: give --resume {file} to go on")
-            note(f"hamkor: {told.format(file=self._resume)}")
+            message = _("interrupted; what was checked is kept: give --resume {file} to go on")
+            note(f"hamkor: {message.format(file=self._resume)}")
         return INTERRUPTED
 
     def save(self) -> bool:
@@ -176,8 +176,8 @@ class _Work:
         try:
             replace_file(self._resume, self._journal.encode())
         except OSError as error:
-            told = _("{file} cannot be written: {why}").format(file=self._resume, why=error.strerror)
-            note(f"hamkor: {told}")
+            message = _("{file} cannot be written: {why}").format(file=self._resume, why=error.strerror)
+            note(f"hamkor: {message}")
             return False
         return True
 
@@ -192,7 +192,7 @@ class _Work:
             self._saved = perf_counter()
             self.save()
 
-    def _resumed(self) -> tuple[Finding, ...]:
+    def _resume_notes(self) -> tuple[Finding, ...]:
         lost = self._journal.lost()
         if not lost:
             return ()
@@ -239,7 +239,7 @@ def _why_damaged(path: Path) -> str:
         return DAMAGED if is_damaged(file) else ""
 
 
-def _opened(path: Path, charter: Charter, stack: ExitStack) -> BundleSource | StoreSource:
+def _open_source(path: Path, charter: Charter, stack: ExitStack) -> BundleSource | StoreSource:
     """A home, the folder of a store, or a bundle. Raises LocalError, FormatError or HomeError."""
     if path.is_dir():
         storage = open_lmdb(_store(path), readonly=True)

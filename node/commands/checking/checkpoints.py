@@ -30,48 +30,48 @@ def status_rows(answer: Mapping[str, Value]) -> list[tuple[str, str]]:
         return []
     nodes = [row for row in found["nodes"] if not row["me"]]
     apart: Any = answer.get("disagreements") or ()
-    wrong = [*disagreeing(answer), *(line for row in nodes for line in _wrong(answer, row))]
+    wrong = [*disagreeing(answer), *(line for row in nodes for line in _node_warnings(answer, row))]
     silent = {row["key"] for row in apart} | {row["key"] for row in nodes if row["checkpoint"] is None}
-    agreeing = [row for row in nodes if row["key"] not in silent and not any(_wrong(answer, row))]
+    agreeing = [row for row in nodes if row["key"] not in silent and not any(_node_warnings(answer, row))]
     times = [row["checkpoint"]["time_ms"] for row in found["nodes"] if row["checkpoint"] is not None]
     said = _("{count} of {all} other nodes agree, the last one is of {time}")
     rows = [(_("checkpoints"), said.format(count=len(agreeing), all=len(nodes), time=when(max(times, default=None))))]
     for alarm in found["alarms"][:_ALARMS_SHOWN]:
         about = alarm["about"]["name"] if alarm["about"] is not None else "?"
-        told = _("{by} on checkpoint {id} of {node}, {time} (hamkor checkpoint show {id})")
+        message = _("{by} on checkpoint {id} of {node}, {time} (hamkor checkpoint show {id})")
         by, known = alarm["by"]["name"], alarm["checkpoint"][:12]
-        rows.append((_("ALARM"), told.format(by=by, id=known, node=about, time=when(alarm["time_ms"]))))
+        rows.append((_("ALARM"), message.format(by=by, id=known, node=about, time=when(alarm["time_ms"]))))
     if len(found["alarms"]) > _ALARMS_SHOWN:
         rows.append((_("ALARM"), _("and {count} more (--json)").format(count=len(found["alarms"]) - _ALARMS_SHOWN)))
     return rows + wrong
 
 
-def _wrong(answer: Mapping[str, Value], row: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
+def _node_warnings(answer: Mapping[str, Value], row: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
     """Yield the warnings about one node."""
     name, now_ms, last = row["name"], wall_ms(), row["checkpoint"]
     if row["differing"]:
-        told = _("checkpoint {id} of {node} contradicts what {me} holds, since {time} (hamkor checkpoint show {id})")
+        message = _("checkpoint {id} of {node} contradicts what {me} holds, since {time} (hamkor checkpoint show {id})")
         since = when(row.get("differs_since_ms"))
-        yield _("DIFFERS"), told.format(id=row["differing"][0][:12], node=name, me=own_name(answer), time=since)
+        yield _("DIFFERS"), message.format(id=row["differing"][0][:12], node=name, me=own_name(answer), time=since)
     yield from otherwise(answer, row)
     if row["malformed"]:
-        told = _("{node} wrote a malformed checkpoint (hamkor checkpoint show {id})")
-        yield _("MALFORMED"), told.format(id=row["malformed"][0][:12], node=name)
+        message = _("{node} wrote a malformed checkpoint (hamkor checkpoint show {id})")
+        yield _("MALFORMED"), message.format(id=row["malformed"][0][:12], node=name)
     if last is not None and last["verdict"] == "parts":
         yield _("PARTS"), _("{node} has another branch of a forked log (hamkor forks)").format(node=name)
     held = row["held_back"]
     if held["entries"] and now_ms - held["since_ms"] >= HELD_BACK_MS:
         whose = ", ".join(log["name"] or log["key"][:12] for log in held["logs"][:3])
-        told = _("{entries} entries that {node} attests are not here, for {span}: of {logs}")
+        message = _("{entries} entries that {node} attests are not here, for {span}: of {logs}")
         values = {"entries": held["entries"], "node": name, "span": span(now_ms - held["since_ms"]), "logs": whose}
-        yield _("HELD BACK"), told.format(**values)
+        yield _("HELD BACK"), message.format(**values)
     behind = row["behind"]
     if behind["entries"] and now_ms - (behind["since_ms"] or 0) >= BEHIND_MS:
         if last is None:
             yield _("behind"), _("{node} has attested nothing yet").format(node=name)
         else:
-            told = _("{node} has not attested {entries} entries; its last checkpoint is of {time}")
-            yield _("behind"), told.format(node=name, entries=behind["entries"], time=when(last["time_ms"]))
+            message = _("{node} has not attested {entries} entries; its last checkpoint is of {time}")
+            yield _("behind"), message.format(node=name, entries=behind["entries"], time=when(last["time_ms"]))
 
 
 _LOGS_SHOWN: Final = 3
@@ -87,21 +87,21 @@ def disagreeing(answer: Mapping[str, Value]) -> Iterator[tuple[str, str]]:
     """(label, text) for each node that has exchanged everything with this one and still differs."""
     found: Any = answer.get("disagreements")
     for row in found or ():
-        told = _("{me} and {node} have exchanged everything and still differ, since {time}")
-        line = told.format(me=own_name(answer), node=_name(row), time=when(row["since_ms"]))
+        message = _("{me} and {node} have exchanged everything and still differ, since {time}")
+        line = message.format(me=own_name(answer), node=_name(row), time=when(row["since_ms"]))
         yield _("ALARM"), line + _which(row)
         yield "", what_to_do(row)
 
 
 def otherwise(answer: Mapping[str, Value], row: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
     """(label, text) for a node whose last checkpoint has the same acts as here, and counts other entries."""
-    found = row.get("otherwise")  # a node that was not started again since the upgrade has none
-    if found is not None:
-        told = _("{me} and {node} know the same acts but count different entries, by checkpoint {id} of {time}")
+    mismatch = row.get("otherwise")  # a node that was not started again since the upgrade has none
+    if mismatch is not None:
+        message = _("{me} and {node} know the same acts but count different entries, by checkpoint {id} of {time}")
         last = row["checkpoint"]
-        line = told.format(me=own_name(answer), node=_name(row), id=last["id"][:12], time=when(last["time_ms"]))
-        yield _("ALARM"), line + _which(found)
-        yield "", what_to_do(row | found)
+        line = message.format(me=own_name(answer), node=_name(row), id=last["id"][:12], time=when(last["time_ms"]))
+        yield _("ALARM"), line + _which(mismatch)
+        yield "", what_to_do(row | mismatch)
 
 
 def _name(row: Mapping[str, Any]) -> str:

@@ -52,7 +52,7 @@ def prove(session: Session, *, id_: str, output: Path, partial: bool, force: boo
         raise LocalError("{output} exists already; nothing was changed", output=output)
     check_target(output)
     with open_reader(home) as ledger:
-        known, is_sealed = _named(ledger, digits(id_))
+        known, is_sealed = _find_record(ledger, digits(id_))
         made = None
         if _is_erased(ledger, known):
             _asked_for(steps, ())
@@ -104,23 +104,23 @@ def _build(session: Session, ledger: Ledger, shown: Shown, *, steps: str | None)
     return build_proof(ledger, record, chosen, seals), ledger.charter, record_marks(ledger, search, [record])[record]
 
 
-def _named(ledger: Ledger, prefix: str) -> tuple[EntryId, bool]:
+def _find_record(ledger: Ledger, prefix: str) -> tuple[EntryId, bool]:
     """The record with this id prefix, or of the step that has it. For a sealed entry: that entry, and True."""
-    found = ledger.ids_with(prefix)
-    if not found:
+    ids = ledger.ids_with(prefix)
+    if not ids:
         raise LocalError(_("no entry here has an id that begins with {prefix}").format(prefix=prefix))
-    if len(found) > 1:
-        listed = ", ".join(known.hex()[: len(prefix) + 6] for known in found)
+    if len(ids) > 1:
+        listed = ", ".join(known.hex()[: len(prefix) + 6] for known in ids)
         raise UsageError(
             "{prefix} is the beginning of several ids: {listed}; give more digits", prefix=prefix, listed=listed
         )
-    entry = ledger.entry(found[0])
+    entry = ledger.entry(ids[0])
     if entry is not None and entry.kind == "step" and entry.body is not None:
         try:
             return parse_step(entry.body).record, False
         except FormatError:
             return entry.id, False  # reported later as not being a record
-    return found[0], entry is not None and entry.kind == "sealed"
+    return ids[0], entry is not None and entry.kind == "sealed"
 
 
 def _is_erased(ledger: Ledger, known: EntryId) -> bool:

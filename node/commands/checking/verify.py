@@ -98,8 +98,8 @@ def _tell(path: Path, verdict: Verdict, charter: Charter) -> None:
     if view["attested"]:
         say()
     for item in view["attested"]:
-        told = _("attested by {who}, by its clock on {time}: {covers} of {total} entries, checkpoint {id}")
-        say(told.format(
+        message = _("attested by {who}, by its clock on {time}: {covers} of {total} entries, checkpoint {id}")
+        say(message.format(
             who=who(item, _), time=when(item["time_ms"]), covers=item["covers"], total=item["of"], id=item["id"][:12],
         ))  # fmt: skip
     say()
@@ -138,8 +138,8 @@ def _tell_erased(view: Mapping[str, Any]) -> None:
     """Print the author, time and erasures of an erased text."""
     created = view["created"]
     say(f"{_('erased text')} {view['record']}")
-    told = _("signed by {who} on {time}, in the network {network}")
-    say("  " + told.format(who=who(created, _), time=when(created["time_ms"]), network=view["network"]))
+    message = _("signed by {who} on {time}, in the network {network}")
+    say("  " + message.format(who=who(created, _), time=when(created["time_ms"]), network=view["network"]))
     say(f"  {text_line(view, _)}")
     for step in view["steps"]:
         say(f"  {when(step['time_ms'])}  {who(step, _)}  {step_text(step, _)}")

@@ -83,8 +83,8 @@ def chosen_sheet(path: Path, name: str, wanted: str) -> str:
     except (CalamineError, OSError) as error:
         raise UsageError(_("{file} cannot be read as a table: {why}").format(file=name, why=error)) from None
     if len(filled) != 1 or filled[0] not in names:
-        told = _("{file} has these sheets: {names}; say which: [options] sheet = '...' in the map")
-        raise UsageError(told.format(file=name, names=", ".join(filled if not wanted else names)))
+        message = _("{file} has these sheets: {names}; say which: [options] sheet = '...' in the map")
+        raise UsageError(message.format(file=name, names=", ".join(filled if not wanted else names)))
     return filled[0]
 
 

@@ -125,7 +125,7 @@ def _report(
     }  # fmt: skip
 
 
-def _told(fields: Mapping[str, Value]) -> str:
+def _own_text(fields: Mapping[str, Value]) -> str:
     """A report's own text, shortened to fit the page."""
     parts = [str(fields[name]) for name in ("report_no", "synopsis", "narrative") if fields.get(name)]
     return fit(", ".join(parts), _TOLD_CHARS_MAX)
@@ -138,7 +138,7 @@ def _report_row(hit: dict[str, Any]) -> dict[str, Any]:
         "id": hit["id"], "short": hit["short"], "type": hit["type"], "time_ms": hit["time_ms"],
         "time": happened(fields) or "", "region": region_name(str(fields.get("region") or ""), language()),
         "place": fields.get("place", ""), "agency": author["agency"], "unit": author["unit"], "author": author["name"],
-        "summary": masked_text(hit) or gist(fields) or _told(fields) or hit.get("summary", ""),
+        "summary": masked_text(hit) or gist(fields) or _own_text(fields) or hit.get("summary", ""),
         "conflicts": len(hit.get("conflicts") or {}),
         "status": "retracted" if hit.get("retracted") else hit["status"],
         "marked": "" if hit.get("masked") else hit["marked"], "sealed": bool(hit.get("sealed")),

@@ -232,11 +232,11 @@ def returning_view(ledger: Ledger, after: Authority) -> list[dict[str, Any]]:
 def say_returning(people: Sequence[dict[str, Any]]) -> None:
     """Warn of them."""
     if people:
-        told = _(
+        text = _(
             "This cancels the revocation of {names}: they can read and write again. Revoke them again right "
             "afterwards: hamkor revoke"
         )  # fmt: skip
-        say(red(told.format(names=", ".join(f"{one['name']} ({one['agency']}, {one['key'][:12]})" for one in people))))
+        say(red(text.format(names=", ".join(f"{one['name']} ({one['agency']}, {one['key'][:12]})" for one in people))))
 
 
 def say_moved(losses: Sequence[dict[str, Any]]) -> None:
@@ -282,7 +282,7 @@ def propose(session: Session, *, key: Path, options: ChangeOptions) -> int:
         after = would_pass(ledger, owner, act, change, ())
         losses, back = [moved_view(ledger, row) for row in moved(ledger, after)], returning_view(ledger, after)
         able = voters(ledger.authority, change)
-        passed = _passed(ledger.authority)
+        passed = _deciding_acts(ledger.authority)
         name = ledger.authority.council.roots[owner].name
         more = ledger.authority.council.threshold - (name in able)
     if not session.json:
@@ -332,15 +332,15 @@ def _change(ledger: Ledger, *, options: ChangeOptions) -> Change:
 
 def _cutoffs(ledger: Ledger, *, options: ChangeOptions) -> tuple[Cutoff, ...]:
     """A cutoff for every key of the agency: from --cutoff, or else the end of its log here."""
-    said: dict[PublicKey, str] = {}
+    last_entries: dict[PublicKey, str] = {}
     for given in options.cutoff:
         name, _equals, entry = given.partition("=")
-        said[one_standing(ledger.authority, name).key] = entry
+        last_entries[one_standing(ledger.authority, name).key] = entry
     keys = sorted(key for key, item in ledger.authority.standings.items() if item.agency == options.agency)
-    for key in said:
+    for key in last_entries:
         if key not in keys:
             raise UsageError(_("key {key} is not of {agency}").format(key=key.hex()[:12], agency=options.agency))
-    return tuple(Cutoff(key, *_last_of(ledger, key, said.get(key))) for key in keys)
+    return tuple(Cutoff(key, *_last_of(ledger, key, last_entries.get(key))) for key in keys)
 
 
 def _last_of(ledger: Ledger, key: PublicKey, given: str | None) -> tuple[int, EntryId | None]:
@@ -394,7 +394,7 @@ def approve(session: Session, *, id_: str, key: Path) -> int:
         yes = sum(said in able for said in proposal.yes) + 1
         more = max(0, ledger.authority.council.threshold - yes)
         what = change_sentence(proposal.change)
-        passed = _passed(ledger.authority)
+        passed = _deciding_acts(ledger.authority)
     if not session.json:
         say(_("{agency} says yes to: {what}").format(agency=name, what=what))
         _say_cutoffs(proposal.change)
@@ -402,11 +402,11 @@ def approve(session: Session, *, id_: str, key: Path) -> int:
         say_returning(back)
     body = encode_act(Approve(proposal.id))
     answer = {"proposal": proposal.id, "what": what, "would_change": losses, "would_return": back, "more": more}
-    told = _("it has passed, once other nodes receive this") if not more else ""
-    return _sign(session, body, (proposal.id, *passed), answer, told, key=key)
+    message = _("it has passed, once other nodes receive this") if not more else ""
+    return _sign(session, body, (proposal.id, *passed), answer, message, key=key)
 
 
-def _passed(authority: Authority) -> tuple[EntryId, ...]:
+def _deciding_acts(authority: Authority) -> tuple[EntryId, ...]:
     """The acts by which the last changes passed: an act of the council names them, so that it is read after them."""
     passed = [proposal.passed for proposal in authority.council.proposals if proposal.passed is not None]
     return tuple(passed[-_PASSED_NAMED:])
@@ -421,12 +421,12 @@ def _sign(
     signer, _owner = session.unlock(key, "agency")
     with session.node() as node:
         drafts = [("act", body, tuple(refs))]
-        known = session.sign(node, signer, key, "act", drafts)[0]
+        act_id = session.sign(node, signer, key, "act", drafts)[0]
     if session.json:
-        print_json({**cast("dict[str, Value]", answer), "id": known})
+        print_json({**cast("dict[str, Value]", answer), "id": act_id})
         return 0
     more = answer["more"]
-    say(f"{known.hex()[:12]}  " + (_("{count} more must agree").format(count=more) if more else _("enough agree")))
+    say(f"{act_id.hex()[:12]}  " + (_("{count} more must agree").format(count=more) if more else _("enough agree")))
     if told:
-        say(told.format(id=known.hex()[:12]))
+        say(told.format(id=act_id.hex()[:12]))
     return 0

@@ -14,13 +14,13 @@ def declare(parser: Parser) -> None:
 
 def lock(session: Session) -> int:
     """`lock`: forget the opened key; exit 1 where none was open."""
-    found = opened()
-    if found is not None:
-        found.forget()
+    key = opened()
+    if key is not None:
+        key.forget()
     if session.json:
-        print_json({"locked": found is not None})
-    elif found is None:
+        print_json({"locked": key is not None})
+    elif key is None:
         note(_("no key is open for this account"))
     else:
-        say(_("the key of {name} is closed").format(name=found.owner.name))
-    return 0 if found is not None else 1
+        say(_("the key of {name} is closed").format(name=key.owner.name))
+    return 0 if key is not None else 1

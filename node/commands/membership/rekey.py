@@ -85,7 +85,7 @@ def _of_node(session: Session, *, no_passphrase: bool, kdf: str) -> int:
         made.rename(name)
     sync_folder(home.path)
     if before is not None:
-        with _opened(home) as ledger:
+        with _open_ledger(home) as ledger:
             ReadingJournal(home.journal_path, ledger, signer.public, unseal=before.unseal).next()
     return _tell(session, card, home.key_path, home.card_path, old.key, last)
 
@@ -96,7 +96,7 @@ def _for_readings(session: Session, home: Home, name: str) -> SigningKey | None:
     The new key takes them over.
     """
     try:
-        with _opened(home) as ledger:
+        with _open_ledger(home) as ledger:
             count = ReadingJournal(home.journal_path, ledger, None).sealed()
     except HamkorError:  # no store, or a damaged one: the key is to be had all the same
         return None
@@ -115,7 +115,7 @@ def _for_readings(session: Session, home: Home, name: str) -> SigningKey | None:
 
 
 @contextmanager
-def _opened(home: Home) -> Iterator[Ledger]:
+def _open_ledger(home: Home) -> Iterator[Ledger]:
     storage = home.open_store()
     try:
         yield load(storage)

@@ -106,7 +106,7 @@ def _cutoff(ledger: Ledger, subject: Standing, *, last: str | None, all_: bool) 
     log = ledger.log(subject.key)
     forked_at = log.forked_at if log is not None else None
     if last:
-        if forked_at is not None and (proved := _proved(ledger, subject.key, last)) is not None:
+        if forked_at is not None and (proved := _entry_in_proof(ledger, subject.key, last)) is not None:
             return forked_at, proved
         entry = entry_of(ledger, subject.key, last)
         return entry.seq, entry.id
@@ -131,7 +131,7 @@ def _branches(ledger: Ledger, key: PublicKey) -> list[EntryId]:
     return list(dict.fromkeys([*found, *(known for _seq, known in tip)]))
 
 
-def _proved(ledger: Ledger, key: PublicKey, prefix: str) -> EntryId | None:
+def _entry_in_proof(ledger: Ledger, key: PublicKey, prefix: str) -> EntryId | None:
     """An entry at the fork that only its proof names."""
     proof = ledger.fork(key)
     sides = [entry_id(*side) for side in (proof.first, proof.second)] if proof is not None else []

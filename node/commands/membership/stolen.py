@@ -51,7 +51,7 @@ def stolen(session: Session, *, name: str, since: str | None, last: str | None) 
         subject = key_named(ledger, name)
         since_ms = span("since", since, wall_ms())[0] if since else None
         seq, last_id = _proposed_end(ledger, subject, since_ms, last=last)
-        answer = _signed(ledger, subject, since_ms if since_ms is not None else 0)
+        answer = _signed_since(ledger, subject, since_ms if since_ms is not None else 0)
         answer |= {
             "key": standing_view(ledger, subject),
             "chain": [standing_view(ledger, step) for step in ledger.authority.chain(subject.key)],
@@ -128,7 +128,7 @@ def _log_of(ledger: Ledger, key: PublicKey) -> Iterable[Entry]:
         seq += len(page) or size
 
 
-def _signed(ledger: Ledger, subject: Standing, since_ms: int) -> dict[str, Any]:
+def _signed_since(ledger: Ledger, subject: Standing, since_ms: int) -> dict[str, Any]:
     """The key's entries since then: counts by day and kind, and the newest ones."""
     days: Counter[tuple[str, str]] = Counter()
     newest: list[Entry] = []
@@ -170,10 +170,10 @@ def _say_stolen(answer: dict[str, Any]) -> None:
         say("  " + _("certified by ") + f"{step['name']} ({step['rank']}, {step['key'][:12]})")
     for line in became(key):
         say("  " + line)
-    told = _(
+    message = _(
         "It could read all that is here in plain ({records} records, {files} files), and all that was sealed for it."
     )
-    say(told.format(**answer["could_read"]))
+    say(message.format(**answer["could_read"]))
     since = when(answer["since_ms"]) if answer["since_ms"] else _("the beginning")
     say(_("It signed {count} entries since {since}.").format(count=answer["signed"], since=since))
     if answer["by_day"]:
@@ -194,8 +194,8 @@ def _say_stolen(answer: dict[str, Any]) -> None:
 def _say_records(answer: dict[str, Any]) -> None:
     gone = [row for row in answer["records"] if row["gone"]]
     changed = [row for row in answer["records"] if row["fields"]]
-    told = _("{gone} records would become void, {changed} would change, {steps} steps would become void")
-    say(told.format(
+    message = _("{gone} records would become void, {changed} would change, {steps} steps would become void")
+    say(message.format(
         gone=len(gone), changed=len(changed), steps=sum(row["steps"] for row in answer["records"])))  # fmt: skip
     for row in [*gone, *changed][:_RECORDS_SHOWN]:
         say_row(f"  {row['short']}  {row['type']}" + (f"  {_('void')}" if row["gone"] else ""))

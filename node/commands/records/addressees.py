@@ -21,8 +21,8 @@ def check_units(node: Node, fields: Mapping[str, Value], *, refuse: bool = True)
     for unit in names(fields.get("to")):
         if unit not in known:
             near = get_close_matches(unit, known, 3, 0.4) or known
-            told = _("there is no unit {unit}; the nearest are: {names}")
-            text = told.format(unit=repr(unit), names=", ".join(near) or "-")
+            message = _("there is no unit {unit}; the nearest are: {names}")
+            text = message.format(unit=repr(unit), names=", ".join(near) or "-")
             if refuse:
                 raise UsageError(text)
             note(text)

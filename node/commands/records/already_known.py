@@ -51,8 +51,8 @@ def known_as(session: Session, about: str, value: str) -> str | None:
         day = str(happened(hit["fields"] or {}) or when(hit["time_ms"]))[:10]
         kinds.setdefault(str(hit["type"]), []).append(day)
     listed = sorted(kinds.items(), key=lambda kind: (kind[0] not in _TELLING, kind[0]))
-    told = _("{count} {type} {day}")
-    records = ", ".join(told.format(count=len(days), type=type_label(name), day=max(days)) for name, days in listed)
+    message = _("{count} {type} {day}")
+    records = ", ".join(message.format(count=len(days), type=type_label(name), day=max(days)) for name, days in listed)
     units = list(dict.fromkeys(str(hit["author"]["unit"] or hit["author"]["agency"] or "?") for hit in hits))
     more = ", …" if len(units) > _UNITS_MAX else ""
     return f"{records} ({', '.join(units[:_UNITS_MAX])}{more})"

@@ -48,8 +48,8 @@ def amend(session: Session, *, id_: str, fields: list[str], unset: list[str] | N
     else:
         changed = amended_fields(fields, target.values)
         for name, count in dropped(target.values, changed).items():
-            told = _("{name}: {count} earlier values are replaced; to add to them: hamkor fix {id} '{name}+=...'")
-            note(told.format(name=name, count=count, id=id_))
+            message = _("{name}: {count} earlier values are replaced; to add to them: hamkor fix {id} '{name}+=...'")
+            note(message.format(name=name, count=count, id=id_))
         changed |= dict.fromkeys(unset or [])
     if not changed:
         raise UsageError(_("no fields; give FIELD=VALUE, --unset FIELD, or --edit"))

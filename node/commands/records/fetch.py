@@ -70,18 +70,18 @@ def fetch(session: Session, *, id_: str, output: Path | None, name: str | None, 
     if output is not None and not output.is_dir():
         raise LocalError(_("there is no folder {folder}; make it first").format(folder=output))
     with open_reading(session) as node, open_chunks(home) as store:
-        found = read_one(session, node, "show", prefix=digits(id_))
-        if not isinstance(found, dict):
+        record = read_one(session, node, "show", prefix=digits(id_))
+        if not isinstance(record, dict):
             tell_nothing(node, as_json=session.json)
             return 1
-        if "gone" in found:
-            told = _("the text of {id} was erased, or is to be: hamkor erased {id}")
-            raise UsageError(told.format(id=found["short"]))
-        if found.get("kind") == "sealed":
+        if "gone" in record:
+            message = _("the text of {id} was erased, or is to be: hamkor erased {id}")
+            raise UsageError(message.format(id=record["short"]))
+        if record.get("kind") == "sealed":
             from node.session.sealed import closed  # not above: most files are in plain
 
-            raise closed(str(found["id"]))
-        files = [file for file in _attached(found) if name in (None, file.name, file.here)]
+            raise closed(str(record["id"]))
+        files = [file for file in _attachments(record) if name in (None, file.name, file.here)]
         if not files:
             raise UsageError(_("{id} has no such file").format(id=id_))
         _bring(node, store, files, wait)
@@ -89,7 +89,7 @@ def fetch(session: Session, *, id_: str, output: Path | None, name: str | None, 
         there = [file for file in files if output and not file.missing and _is_there(file, output)]
         for file in files:
             if output and not file.missing and file not in there:
-                _write_out(store, file, output, 0o600 if found.get("marked") or file.key else 0o666)
+                _write_out(store, file, output, 0o600 if record.get("marked") or file.key else 0o666)
     if session.json:
         _print_files(files, there)
     else:
@@ -98,7 +98,7 @@ def fetch(session: Session, *, id_: str, output: Path | None, name: str | None, 
     return max(file.status for file in files)
 
 
-def _attached(record: Mapping[str, Value]) -> list[_File]:
+def _attachments(record: Mapping[str, Value]) -> list[_File]:
     """A record's files, the oldest first, each with a name of its own; one that several attached alike is one."""
     rows = [row for row in answer_rows(record.get("files", [])) if _is_described(row)]
     rows.sort(key=lambda row: (row["time_ms"], row["sha256"]))

@@ -55,8 +55,8 @@ def edited_fields(fields: Mapping[str, Value], about: list[str], typed: Typed | 
     lines = [json.dumps(fields, ensure_ascii=False, indent=2), "", *(f"# {line}" for line in about)]
     before = "\n".join(lines) + "\n"
     if again := typed.before:
-        told = _("you typed this before and did not send it: save and quit to send it, or empty the file")
-        before = f"# {told}\n" + "\n".join(line for line in again.split("\n") if not line.startswith(f"# {told}"))
+        message = _("you typed this before and did not send it: save and quit to send it, or empty the file")
+        before = f"# {message}\n" + "\n".join(line for line in again.split("\n") if not line.startswith(f"# {message}"))
     while True:
         after = typed.edit(before)
         text = "\n".join(line for line in after.split("\n") if not line.lstrip().startswith("#"))
@@ -167,7 +167,7 @@ def _once_each(pairs: list[tuple[str, Value]]) -> dict[str, Value]:
 def parse_fields(words: list[str]) -> dict[str, Value]:
     """`name=text`, `name:=JSON`, `a.b=text`, `list[]=text`, `list[0].a=text` as one map. Raises UsageError."""
     fields: dict[str, Value] = {}
-    for name, value in _named(words):
+    for name, value in _assignments(words):
         _set(fields, name, value)
     return fields
 
@@ -175,7 +175,7 @@ def parse_fields(words: list[str]) -> dict[str, Value]:
 def amended_fields(words: list[str], now: Mapping[str, Value]) -> dict[str, Value]:
     """The top-level fields that the words change, each whole, where the record's fields are `now`."""
     fields: dict[str, Value] = {}
-    for name, value in _named(words):
+    for name, value in _assignments(words):
         parts = _split(name)
         top = str(parts[0])
         if top not in fields:
@@ -206,7 +206,7 @@ def put_field(fields: dict[str, Value], name: str, value: Value) -> None:
     _set(fields, name, value)
 
 
-def _named(words: list[str]) -> Iterator[tuple[str, Value]]:
+def _assignments(words: list[str]) -> Iterator[tuple[str, Value]]:
     """(name, value) of each word. Raises UsageError."""
     for word in words:
         name, equals, text = word.partition("=")

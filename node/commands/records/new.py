@@ -39,7 +39,7 @@ def declare(parser: Parser) -> None:
     add_key(parser)
 
 
-def _resumed(session: Session, questions: Sequence[Question], *, type_: str) -> Answers | None:
+def _resume_draft(session: Session, questions: Sequence[Question], *, type_: str) -> Answers | None:
     """The last draft of this type that was not sent, where the officer wants to go on with it."""
     for began, draft in sorted(read_drafts(session).items(), reverse=True):
         if not isinstance(draft, dict) or draft.get("type") != type_:
@@ -65,7 +65,7 @@ def new(session: Session, *, fields: list[str], photo: list[Path], type_: str, r
     filled = fill_record(type_, given, owner, now_ms)
     if not can_ask() or (given and not record_problems(type_, filled)):
         return _send(session, type_, filled, [path.resolve() for path in photo], readers=readers)
-    answers = (None if given else _resumed(session, questions, type_=type_)) or Answers(
+    answers = (None if given else _resume_draft(session, questions, type_=type_)) or Answers(
         type_, given=filled if given else {}, began_ms=now_ms
     )
     answers.given = {name: value for name, value in answers.given.items() if name != "counting_agency"}

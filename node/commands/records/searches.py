@@ -54,14 +54,14 @@ def _write_saved(home: Home, known: Mapping[str, str]) -> None:
 def searches(session: Session, *, forget: str | None) -> int:
     """`searches`: the saved ones."""
     home = session.home
-    known = saved_searches(home)
+    saved = saved_searches(home)
     if forget:
-        if forget not in known:
+        if forget not in saved:
             raise UsageError(_("there is no saved search {name}; see: hamkor searches").format(name=forget))
-        _write_saved(home, {name: words for name, words in known.items() if name != forget})
+        _write_saved(home, {name: words for name, words in saved.items() if name != forget})
         return 0
     if session.json:
-        print_json(known)
+        print_json(saved)
     else:
-        table((_("name"), _("search")), [(f"@{name}", words) for name, words in sorted(known.items())])
-    return 0 if known else 1
+        table((_("name"), _("search")), [(f"@{name}", words) for name, words in sorted(saved.items())])
+    return 0 if saved else 1

@@ -39,8 +39,8 @@ def stats(session: Session, *, words: list[str], by: str) -> int:
         tell_unread(answer)
         tell_left_out(answer)
         if answer.get("erased"):
-            told = _("records erased since, which may have been counted before: {count}")
-            note(told.format(count=answer["erased"]))
+            message = _("records erased since, which may have been counted before: {count}")
+            note(message.format(count=answer["erased"]))
         if not rows:
             tell_nothing(node, missing=answer.get("not_heard"))
             return 1

@@ -42,10 +42,10 @@ def peers(session: Session) -> int:
         strangers = answer.get("strangers")
         for stranger in strangers if isinstance(strangers, list) else []:
             if isinstance(stranger, dict):
-                told = _("refused at the door: {key}, {times} times, from {addresses}")
+                message = _("refused at the door: {key}, {times} times, from {addresses}")
                 hosts = stranger.get("addresses")
                 addresses = ", ".join(map(str, hosts if isinstance(hosts, list) else ())) or "?"
-                say(told.format(key=str(stranger["key"])[:16], times=stranger["times"], addresses=addresses))
+                say(message.format(key=str(stranger["key"])[:16], times=stranger["times"], addresses=addresses))
     return 0 if any(peer["up"] for peer in listed) else 1
 
 

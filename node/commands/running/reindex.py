@@ -34,8 +34,8 @@ def reindex(session: Session) -> int:
     if session.json:
         print_json({"entries": entries, "records": sum(counts.values()), "malformed": malformed})
     else:
-        told = _("{entries} entries indexed: {records} records, {malformed} malformed")
-        say(told.format(entries=entries, records=sum(counts.values()), malformed=malformed))
+        message = _("{entries} entries indexed: {records} records, {malformed} malformed")
+        say(message.format(entries=entries, records=sum(counts.values()), malformed=malformed))
     return 0
 
 

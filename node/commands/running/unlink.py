@@ -21,9 +21,9 @@ def unlink(session: Session, *, agency: str, undo: bool) -> int:
     elif undo:
         say(_("links with the nodes of {agency} are open to both sides again").format(agency=agency))
     else:
-        told = _(
+        message = _(
             "no links with the nodes of {agency} until: hamkor unlink {agency} --undo\n"
             "What its people write still comes by way of others; hamkor revoke ends a key."
         )
-        say(told.format(agency=agency))
+        say(message.format(agency=agency))
     return 0

@@ -54,7 +54,7 @@ def sop_list(session: Session) -> int:
         say_row(f"{row['short']}  {title}  " + _("in force from {day}").format(
             day=row["in_force_from"] or "-"))  # fmt: skip
         missing = ", ".join(item["name"] for item in row["missing"]) or "-"
-        told = _("acknowledged: {count}; missing: {names}")
-        say_row("    " + told.format(count=len(row["acknowledged"]), names=missing))
+        message = _("acknowledged: {count}; missing: {names}")
+        say_row("    " + message.format(count=len(row["acknowledged"]), names=missing))
     tell_missing(answer.get("not_heard") if rows else None)
     return 0 if rows else 1
