@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING
 
 from keys.errors import HamkorError, KeyFileError, PassphraseError, UsageError
 from keys.keyfile import KeyOwner, load_key_file, read_owner
+from keys.passphrases import canonical
 from keys.signing import SigningKey
 from keys.translatable import either, told
 from keys.unlocked_key import opened
@@ -119,10 +120,9 @@ class Session:
 
     def use_exercise_clock(self) -> None:
         """In an exercise, switch to its clock now: a command may read the time before it opens the home."""
-        path = self.home_path
-        if (path.resolve().parent / CLOCK_FILE).exists():
-            with suppress(HamkorError):  # whoever needs the home says what is wrong with it
-                open_home(path)
+        with suppress(HamkorError):  # whoever needs the home says what is wrong with it
+            if (self.home_path.resolve().parent / CLOCK_FILE).exists():
+                open_home(self.home_path)
 
     @property
     def key(self) -> tuple[Path, KeyOwner]:
@@ -164,7 +164,7 @@ class Session:
             given = choose_passphrase(what)
         else:
             given = ask_passphrase(_("Passphrase for {what}: ").format(what=spoken(what)))
-        if new and not given:
+        if new and not canonical(given):
             raise KeyFileError("an empty passphrase protects nothing; nothing was made")
         return given
 

@@ -28,11 +28,12 @@ def on_all_cores(checker: Checker, tasks: Iterable[Task]) -> Iterator[tuple[Task
     source = iter(tasks)
     first = list(islice(source, _ALONE + 1))
     cores = len(os.sched_getaffinity(0))
-    if len(first) <= _ALONE or cores == 1:
+    pool = _pool(checker, cores) if len(first) > _ALONE and cores > 1 else None
+    if pool is None:
         yield from one_by_one(checker, chain(first, source))
         return
     gc.freeze()  # so that no process copies what it never looks at
-    with ProcessPoolExecutor(cores, get_context("fork"), _begin, (checker,)) as pool:
+    with pool:
         waiting: deque[tuple[Task, Future[Result]]] = deque()
         try:
             for task in chain(first, source):
@@ -44,6 +45,14 @@ def on_all_cores(checker: Checker, tasks: Iterable[Task]) -> Iterator[tuple[Task
         finally:
             pool.shutdown(wait=False, cancel_futures=True)
             gc.unfreeze()
+
+
+def _pool(checker: Checker, cores: int) -> ProcessPoolExecutor | None:
+    """None where the machine has no shared memory for its locks, as many a container and chroot."""
+    try:
+        return ProcessPoolExecutor(cores, get_context("fork"), _begin, (checker,))
+    except (OSError, NotImplementedError):
+        return None
 
 
 def _next(waiting: "deque[tuple[Task, Future[Result]]]") -> tuple[Task, Result]:

@@ -1,10 +1,11 @@
 """`hamkor copy`: copy this home as it is now, without its key; the node may run."""
 
+from contextlib import suppress
 from pathlib import Path
-from shutil import copytree, rmtree
+from shutil import copyfile, rmtree
 
 from keys.errors import LocalError
-from keys.files import owned_folder, replace_file, sync_folder
+from keys.files import owned_folder, replace_file, sync_disk, sync_folder
 from node.cli.arguments import Parser, add_why, runs
 from node.commands.running.bundles import write_down
 from node.home import SETTINGS, Home
@@ -59,8 +60,12 @@ def _copy(home: Home, folder: Path) -> bool:
             storage.copy_to(folder / "store", view)
     finally:
         storage.close()
-    if home.files_path.exists():
-        copytree(home.files_path, folder / "files")
+    for chunk in home.files_path.glob("*/[!.]*"):  # not what is being written; and no modes, which a stick refuses
+        target = folder / "files" / chunk.parent.name
+        owned_folder(target)
+        with suppress(FileNotFoundError):  # erased meanwhile
+            copyfile(chunk, target / chunk.name)
+    sync_disk(folder)  # before the settings, which make it a home
     replace_file(folder / "charter", home.charter_file())
     replace_file(folder / SETTINGS, (home.path / SETTINGS).read_bytes())
     sync_folder(folder.parent)
