@@ -3,15 +3,17 @@
 from collections.abc import Sequence
 from pathlib import Path
 
-from keys.errors import UsageError
-from keys.keyfile import KeyOwner
+from keys.errors import KeyFileError, UsageError
+from keys.keyfile import KeyOwner, read_owner
+from keys.signing import PublicKey, SigningKey
 from node.cli.arguments import Parser, add_signing, list_of, runs
 from node.client import open_node
 from node.commands.membership.cards import roles_of
+from node.home import Home
 from node.i18n import _
 from node.render import print_json, say
 from node.session import Session
-from node.session.files import read_cards
+from node.session.files import read_card, read_cards
 from node.session.misuse import misuse
 from protocol.acts import Certify, encode_act
 from protocol.card import Card
@@ -51,9 +53,27 @@ def certify(
         for act, known in zip(acts, ids, strict=True):
             say(f"{known.hex()[:10]}  " + _("{agency} certifies {name}: {roles}").format(
                 agency=owner.agency, name=act.name, roles=", ".join(map(_, act.roles or (act.rank,)))))  # fmt: skip
+        if any(act.subject == _own_node(home) for act in acts):
+            say(_("other nodes let this one in once they have its certificate: type hamkor invite -o FILE here, and "
+                  "hamkor join FILE at one of them"))  # fmt: skip
         if any(act.rank == "node" for act in acts):
             say(_("new nodes need an invitation: hamkor invite"))
     return 0
+
+
+def certify_own_node(session: Session, home: Home, signer: SigningKey, owner: KeyOwner, key_path: Path) -> None:
+    """Certify the node of a new home, in that home."""
+    with misuse():
+        body = encode_act(certificate(read_card(home.card_path), owner))
+    with open_node(home) as node:
+        session.sign(node, signer, key_path, "act", [("act", body, ())])
+
+
+def _own_node(home: Home) -> PublicKey | None:
+    try:
+        return read_owner(home.key_path).public
+    except KeyFileError:  # a copy, or the home of another account
+        return None
 
 
 def certificate(

@@ -9,38 +9,51 @@ charter, makes a node and certifies it; the host puts together what all bring (S
 Over a call the machines talk to each other; by mail people carry the same files as texts.
 """
 
+import os
 import time
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
-from dataclasses import dataclass
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass, replace
 from pathlib import Path
 from threading import Lock
 from typing import Final, Protocol
 
 from keys.entropy import system_entropy
-from keys.errors import FormatError, LocalError, NetworkMismatchError, UsageError
-from keys.keyfile import COSTS, KeyOwner
+from keys.errors import FormatError, HamkorError, HomeError, LocalError, MarkError, NetworkMismatchError, UsageError
+from keys.keyfile import COSTS, KeyOwner, read_owner
+from keys.mark import Mark, mark_path
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
+from node.addresses import address_of, as_typed, host_and_port, reachable_at
 from node.cli.arguments import Parser, add_clock, list_of, runs
-from node.client import open_node
-from node.client.visits import PORT, hosting
+from node.client import alone_with
+from node.client.visits import hosting
 from node.clock import wall_ms
-from node.commands.membership.certify import certificate
-from node.commands.membership.invite import interfaces, invitation_of
-from node.commands.membership.new_node import NodePlan, add_node_options, make_node, own_key, refuse_home, take_in
-from node.commands.membership.setup import announce, ask_names, ask_option, run_command, say_words
+from node.commands.membership.certify import certify_own_node
+from node.commands.membership.invite import invitation_of
+from node.commands.membership.new_node import (
+    NodePlan,
+    add_node_options,
+    listen_addresses,
+    new_home,
+    own_key,
+    refuse_home,
+    say_where_it_listens,
+    take_in,
+)
+from node.commands.membership.setup import ask_names, ask_option, run_command, say_words
 from node.commands.membership.visit import Visit
-from node.home import Home
+from node.home import Home, open_home, whole_address
 from node.i18n import _, spoken
+from node.interfaces import machine_hosts
 from node.meeting import Meeting
 from node.render import note, print_json, say
 from node.requests.clock_doubts import hold_founding
 from node.session import Session
-from node.session.files import card_path, read_card, write_key
+from node.session.files import card_path, write_key
 from node.session.misuse import misuse
 from node.session.prompt import agreed, can_ask
 from node.session.received import all_handed
-from protocol.acts import encode_act
+from node.submit import refuse_other_network
 from protocol.card import Card, decode_card_file, encode_card_file
 from protocol.charter import (
     NONCE_BYTES,
@@ -53,7 +66,7 @@ from protocol.charter import (
     verify_charter,
 )
 from protocol.invitation import decode_invitation, encode_invitation
-from protocol.limits import AGENCIES_MAX
+from protocol.limits import AGENCIES_MAX, INVITATION_ADDRESSES_MAX
 from protocol.spoken_words import to_words
 from protocol.text_form import to_text
 from protocol.visit import SECRET_BYTES
@@ -121,6 +134,7 @@ def found(session: Session, *, code: list[str], mail: bool, join: bool, plan: Fo
     refuse_home(session, plan=plan)
     visit = Visit(code) if code else None
     _ask_agency(hosts=visit is None and not (mail and join), plan=plan)
+    _check_plan(session, plan, hosts=visit is None and not (mail and join))
     signer, owner, key_path = _root_key(session, plan=plan)
     card = encode_card_file(Card("agency", signer.public, owner.name, owner.agency), signer)
     me = _Founder(session, signer, owner, key_path, plan=plan)
@@ -141,6 +155,7 @@ def found(session: Session, *, code: list[str], mail: bool, join: bool, plan: Fo
         say(_("The network is founded, and this node is in it."))
         say(_("Keep {key} where no thief finds it, and a copy of {charter}.").format(
             key=key_path, charter=home.charter_path))  # fmt: skip
+        say_where_it_listens(home, plan)
         say(_("Run the node:"))
         say(f"  {run_command(session)}")
     return 0
@@ -178,10 +193,11 @@ class _Founder:
         verify_charter(signed)
         home = self._node(encode_charter_file(signed))
         if others:
-            guests.tell(encode_invitation(invitation_of(home)[0]), node=own_key(home))
-            for raw in guests.gather("invitation", others):
-                take_in(home, decode_invitation(raw))
-            guests.tell(encode_invitation(invitation_of(home)[0]), last=True)
+            with _last_exchange(home):
+                guests.tell(_invitation(home, ()), node=own_key(home))
+                for raw in guests.gather("invitation", others):
+                    take_in(home, decode_invitation(raw))
+            guests.tell(_invitation(home, open_home(home.path).settings.peers), last=True)
         return home
 
     def join(self, card: bytes, host: Host) -> Home | None:
@@ -198,12 +214,16 @@ class _Founder:
         if verify_charter(decode_charter_file(invitation.charter_file)).network_id != signed.charter.network_id:
             raise NetworkMismatchError("this invitation is to another network than the one whose charter was signed")
         also = host.visit.addresses() if isinstance(host, _Called) else []
-        if isinstance(host, _Called):
-            announce(host.visit.own_host, plan=self._plan)
         home = self._node(invitation.charter_file)
-        take_in(home, invitation, also)
-        if (raw := host.finish(encode_invitation(invitation_of(home)[0]))) is not None:
-            take_in(home, decode_invitation(raw))
+        with _last_exchange(home):
+            take_in(home, invitation, also)
+            seen_as = [host.visit.own_host] if isinstance(host, _Called) else []
+            seen_at = [] if self._plan.announce else reachable_at(home.settings.listen, seen_as)
+            ours = _invitation(home, [whole_address(address, own_key(home)) for address in seen_at])
+            if (raw := host.finish(ours)) is not None:
+                take_in(home, decode_invitation(raw))
+            elif isinstance(host, _Called):
+                _say_how_to_finish(home)
         return home
 
     def _compared(self, signed: SignedCharter) -> bool:
@@ -220,13 +240,46 @@ class _Founder:
         return agreed(_("Read the words to one another. Are they the same for all?"), default=False)
 
     def _node(self, charter_file: bytes) -> Home:
-        """This agency's first node, certified by it."""
-        home = make_node(self._session, charter_file, plan=self._plan)
-        with misuse():
-            body = encode_act(certificate(read_card(home.card_path), self._owner))
-        with open_node(home) as node:
-            self._session.sign(node, self._signer, self._key_path, "act", [("act", body, ())])
+        """This agency's first node, certified by it. If that fails, no home stays and the key can found again."""
+        with new_home(self._session, charter_file, self._plan, keeps_files=True) as home:
+            try:
+                certify_own_node(self._session, home, self._signer, self._owner, self._key_path)
+            except BaseException:
+                self._forget_certificate(home)
+                raise
         return home
+
+    def _forget_certificate(self, home: Home) -> None:
+        """Set the key's mark back. The certificate has reached nothing but the home, which is about to be removed."""
+        with suppress(HamkorError), alone_with(self._key_path):  # the error that led here is the one to tell
+            mark = Mark.open(mark_path(self._key_path), self._signer.public)
+            if mark.seq == 0:
+                refuse_other_network(mark, home.charter().network_id)
+                mark.pending = ()
+                mark.adopt(0, None)
+
+
+def _invitation(home: Home, addresses: Sequence[str]) -> bytes:
+    """The home's invitation with more addresses: no node has run and published its own yet."""
+    invitation = invitation_of(home)[0]
+    joined = tuple(dict.fromkeys((*invitation.addresses, *addresses)))
+    return encode_invitation(replace(invitation, addresses=joined[:INVITATION_ADDRESSES_MAX]))
+
+
+@contextmanager
+def _last_exchange(home: Home) -> Iterator[None]:
+    """The swap of certificates. The home stays if it fails: others may hold what the root key has signed."""
+    try:
+        yield
+    except BaseException:
+        _say_how_to_finish(home)
+        raise
+
+
+def _say_how_to_finish(home: Home) -> None:
+    note(_("The charter is signed and the node in {path} is ready, but the founders may lack one another's "
+           "certificates. Do not found again: each types hamkor invite -o FILE, and the others hamkor join FILE. "
+           "A founder without a node types hamkor setup FILE --key KEY").format(path=home.path))  # fmt: skip
 
 
 # -- over a call --------------------------------------------------------------------------------------------------
@@ -281,15 +334,17 @@ class _Calls:
 
 @contextmanager
 def _calls(session: Session, *, plan: FoundingPlan) -> Iterator[_Calls]:
-    port = int((plan.listen or [f"/ip4/0.0.0.0/tcp/{PORT}"])[0].rpartition("/")[2])
     secret = system_entropy(SECRET_BYTES)
     guests = _Calls(Meeting(secret, float("inf"), seats=plan.guests))
     if not plan.guests:
         yield guests
         return
-    with hosting(port, guests.answer) as port:
-        hosts = [host if port == PORT else f"{host}:{port}" for host in interfaces()]
-        announce(next(interfaces(), ""), plan=plan)
+    places = [host_and_port(address) for address in listen_addresses(plan)]
+    bound = [host for host, port in places if port == places[0][1]]
+    with hosting(places[0][1], guests.answer, bound) as port:
+        own = reachable_at([address_of(host, port) for host in bound], machine_hosts())
+        named = [address for address in plan.announce if host_and_port(address)[1]]
+        hosts = list(dict.fromkeys(map(as_typed, [*named, *own])))
         words = to_words(secret)
         if session.json:
             print_json({"code": words, "hosts": hosts})
@@ -401,10 +456,47 @@ def _ask_agency(*, hosts: bool, plan: FoundingPlan) -> None:
     ask_names(plan=plan)
 
 
+def _check_plan(session: Session, plan: FoundingPlan, *, hosts: bool) -> None:
+    """Raise now what would else end the call after all have signed."""
+    for address in (*listen_addresses(plan), *plan.announce):
+        host_and_port(address)
+    trial, agency = SigningKey.from_seed(bytes(SEED_BYTES)), plan.agency or ""
+    with misuse():
+        encode_card_file(Card("node", trial.public, plan.name or "", agency, plan.unit or ""), trial)
+        if hosts:
+            cards = [Card("agency", trial.public, agency, agency)]
+            draft_charter(cards, network=plan.network or "", threshold=1, founded_ms=1, nonce=bytes(NONCE_BYTES))
+    if hosts and not 0 <= (plan.threshold or 0) <= plan.guests + 1:
+        raise UsageError("--threshold must be from 1 to {count}, the number of agencies", count=plan.guests + 1)
+    path = session.home_path.absolute()
+    folder = next(one for one in (path, *path.parents) if os.path.lexists(one))
+    if not folder.is_dir() or not os.access(folder, os.W_OK | os.X_OK):
+        raise HomeError("{path} cannot be made a home: this account cannot write in {folder}", path=path, folder=folder)
+
+
+def _check_root_key(path: Path, plan: FoundingPlan) -> None:
+    """Raise where a key that is there already could not certify the first node."""
+    owner = read_owner(path)
+    if owner.rank != "agency":
+        return  # `unlock` says so
+    if owner.agency != plan.agency:
+        raise LocalError("{path} is the key of {own}, not of {agency}", path=path, own=owner.agency, agency=plan.agency)
+    mark = Mark.open(mark_path(path), owner.public)
+    if mark.seq is not None:
+        raise MarkError(
+            "{path} has signed in another network, and a key serves only one. Nothing was changed. To found a new "
+            "network, name a file for a new root key: --key {new}",
+            path=path,
+            new=path.with_stem(f"{path.stem}-2"),
+        )
+    mark.check(0, None)
+
+
 def _root_key(session: Session, *, plan: FoundingPlan) -> tuple[SigningKey, KeyOwner, Path]:
     """The agency's root key: made, or the one that is there already."""
     path: Path = plan.key or Path(f"{plan.agency}.key")
     if path.exists():
+        _check_root_key(path, plan)
         return *session.unlock(path, "agency"), path
     signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
     card = Card("agency", signer.public, plan.title or "", plan.agency or "")

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from node.cli.arguments import Parser, add_passphrase, runs
-from node.commands.membership.new_node import NodePlan, make_node, own_key, refuse_home
+from node.commands.membership.new_node import NodePlan, make_node, own_key, refuse_home, say_where_it_listens
 from node.i18n import _
 from node.render import print_json, say
 from node.session import Session
@@ -34,4 +34,5 @@ def init(session: Session, *, charter: Path, plan: NodePlan) -> int:
     else:
         say(_("home of node {name}: {path}").format(name=plan.name, path=home.path))
         say(_("its card, for {agency} to certify: {path}").format(agency=plan.agency, path=home.card_path))
+        say_where_it_listens(home, plan)
     return 0

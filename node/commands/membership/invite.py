@@ -4,10 +4,7 @@ A code is good for one machine and ten minutes. The running node answers whoever
 one sees who it is, and certifies it with the agency's key (SPEC.md 8.9).
 """
 
-import fcntl
 import io
-import socket
-import struct
 import time
 from collections.abc import Iterator
 from contextlib import suppress
@@ -17,12 +14,15 @@ from typing import Any, Final
 from keys.errors import BusyError, HamkorError, UsageError
 from keys.keyfile import KeyOwner
 from keys.signing import SigningKey
+from node.addresses import announced, as_typed, host_and_port, reachable_at
 from node.cli.arguments import Parser, add_signing, runs
 from node.client import Node, open_node
-from node.client.visits import PORT, address_of, split_address
 from node.commands.membership.certify import certificate
-from node.home import Home, dialable, whole_address
+from node.commands.membership.new_node import import_invitation
+from node.commands.running.bundles import say_imported
+from node.home import Home, whole_address
 from node.i18n import _
+from node.interfaces import machine_hosts
 from node.render import note, print_json, say
 from node.session import Session
 from node.session.files import read_card, rewrite, write_new
@@ -31,13 +31,12 @@ from node.session.prompt import agreed, can_ask
 from node.session.store import open_reader, write_bundle
 from protocol.acts import encode_act
 from protocol.card import Card, decode_card_file
-from protocol.invitation import Invitation, encode_invitation
-from protocol.limits import ADDRESSES_MAX
+from protocol.invitation import Invitation, decode_invitation, encode_invitation
+from protocol.limits import INVITATION_ADDRESSES_MAX
 from protocol.spoken_words import to_words
 from protocol.text_form import to_text
 
 _LOOK_S: Final = 0.5
-_SIOCGIFADDR: Final = 0x8915
 
 
 def declare(parser: Parser) -> None:
@@ -54,6 +53,7 @@ def declare(parser: Parser) -> None:
 def invite(session: Session, *, output: Path | None, text: bool, key: Path | None) -> int:
     """`invite`: with -o a file, with --text a text, else a code; exit 1 where nobody came with that in time."""
     home = session.home
+    _warn_of_foreign_address(home)
     if output is None and not text:
         return _by_code(session, home, key=key)
     invitation, logs = invitation_of(home)
@@ -81,12 +81,11 @@ def invitation_of(home: Home) -> tuple[Invitation, int]:
         logs = {act.key for act in ledger.acts} | set(ledger.addresses())
         buffer = io.BytesIO()
         write_bundle(ledger, buffer.write, dict.fromkeys(logs, 0))
-        addresses = [whole_address(address, key) for key, known in ledger.addresses().items() for address in known]
+        published = ledger.addresses()
     own = read_card(home.card_path).key
-    addresses += dialable(home.settings, own) or [
-        whole_address(address_of(*split_address(host)), own) for host in own_hosts(home)
-    ]
-    chosen = tuple(sorted(set(addresses)))[: 16 * ADDRESSES_MAX]
+    addresses = [whole_address(address, own) for address in own_addresses(home) or published.get(own, ())]
+    addresses += [whole_address(address, key) for key, known in published.items() if key != own for address in known]
+    chosen = tuple(sorted(set(addresses[:INVITATION_ADDRESSES_MAX])))
     return Invitation(home.charter_file(), buffer.getvalue(), chosen), len(logs)
 
 
@@ -102,6 +101,8 @@ def _by_code(session: Session, home: Home, *, key: Path | None) -> int:
             if brought is None:
                 note(_("nobody came; the code is over"))
                 return 1
+            if brought["file"].startswith(b"hamkor invitation "):
+                return _take_certificate(session, home, node, view["secret"], brought)
             return _settle(session, home, node, view["secret"], brought, certifier, key=key)
         except BaseException:
             with suppress(HamkorError):
@@ -173,6 +174,18 @@ def _settle(
     return 0
 
 
+def _take_certificate(session: Session, home: Home, node: Node, secret: bytes, brought: Any) -> int:
+    """Admit the certificate of a guest that had its agency's key at hand (`setup --key`). Nobody here need agree."""
+    imported = import_invitation(home, decode_invitation(brought["file"]))
+    node.ask("visit", secret=secret, state="done")
+    if session.json:
+        print_json({"imported": imported})
+    else:
+        say(_("It is here, from {host}, with a certificate of its own agency.").format(host=brought["from"]))
+        say_imported(imported)
+    return 0
+
+
 def _leave(session: Session, node: Node, secret: bytes, card: Card) -> int:
     """Keep the card for its agency, whose key is not here."""
     view: Any = node.ask("visit", secret=secret, state="waits")
@@ -186,24 +199,28 @@ def _leave(session: Session, node: Node, secret: bytes, card: Card) -> int:
     return 0
 
 
+def own_addresses(home: Home) -> list[str]:
+    """Where this machine's node can be reached now, without its id. What it last published may be older."""
+    hosts = machine_hosts()
+    named = announced(home, hosts)
+    return [one for one in named if host_and_port(one)[1]] if named else reachable_at(home.settings.listen, hosts)
+
+
 def own_hosts(home: Home) -> Iterator[str]:
-    """Where this machine's node can be reached, as people type it: as its settings say, else by its interfaces."""
-    named = [address.split("/") for address in home.settings.announce or home.settings.listen]
-    found: dict[str, None] = {}
-    for _empty, _kind, host, _tcp, port, *_rest in (parts for parts in named if len(parts) > 4):
-        wild = host in ("0.0.0.0", "::")  # noqa: S104
-        for one in interfaces() if wild else (host,):
-            whole = f"[{one}]" if ":" in one else one
-            found[whole if port == str(PORT) else f"{whole}:{port}"] = None
-    yield from found
+    """`own_addresses`, as people type them."""
+    return map(as_typed, own_addresses(home))
+
+
+def _warn_of_foreign_address(home: Home) -> None:
+    hosts = machine_hosts()
+    for address in announced(home, hosts):
+        host = host_and_port(address)[0]
+        if hosts and address.startswith("/ip") and host not in hosts:
+            text = _("announce in {path} names {host}, but this machine is at {own}. Unless a router forwards from "
+                     "there, empty announce and restart the node")  # fmt: skip
+            note(text.format(path=home.settings_path, host=host, own=hosts[0]))
 
 
 def interfaces() -> Iterator[str]:
-    """The IPv4 addresses of this machine, but for the one that only itself can reach."""
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as asked:
-        for _index, name in socket.if_nameindex():
-            with suppress(OSError):  # it has none
-                raw = fcntl.ioctl(asked.fileno(), _SIOCGIFADDR, struct.pack("256s", name.encode()[:15]))
-                host = socket.inet_ntoa(raw[20:24])
-                if not host.startswith("127."):
-                    yield host
+    """The IPv4 addresses at which other machines may reach this one."""
+    return (host for host in machine_hosts() if ":" not in host)

@@ -1,9 +1,13 @@
 """A new node's home, and what it is told of the network: for `init`, `join`, `setup` and `found`."""
 
 import argparse
+import os
 import tempfile
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
+from pathlib import Path
+from shutil import rmtree
 from typing import Final
 
 from keys.entropy import system_entropy
@@ -11,11 +15,14 @@ from keys.errors import HomeError, LocalError, NetworkMismatchError, UsageError
 from keys.keyfile import COSTS, KdfCost, read_owner
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
 from keys.translatable import told
+from node.addresses import EVERY_INTERFACE, PORT, address_of, host_and_port
 from node.cli.arguments import add_passphrase
 from node.client import open_node
-from node.home import SETTINGS, Home, Settings, create_home, dialable, open_home, write_settings
+from node.home import SETTINGS, Home, Settings, create_home, dialable, open_home, peer_id, write_settings
 from node.i18n import _
+from node.interfaces import machine_hosts
 from node.lost_store import renew
+from node.render import say
 from node.session import Session
 from node.session.files import write_key
 from node.session.misuse import misuse
@@ -23,6 +30,7 @@ from protocol.card import Card, encode_card_file
 from protocol.charter import decode_charter_file, verify_charter
 from protocol.codec import Value
 from protocol.invitation import Invitation
+from protocol.limits import FILE_BYTES_MAX
 
 NO_PASSPHRASE_COST: Final[KdfCost] = COSTS["none"]
 
@@ -62,8 +70,32 @@ def refuse_home(session: Session, *, plan: NodePlan) -> None:
             raise UsageError("{address} is no address; one looks like /ip4/192.0.2.7/tcp/4090", address=repr(address))
 
 
+def listen_addresses(plan: NodePlan) -> tuple[str, ...]:
+    """Where the node will listen: as it was told, else on every interface, with IPv6 where the machine has that."""
+    if plan.listen:
+        return tuple(plan.listen)
+    has_ipv6 = any(":" in host for host in machine_hosts())
+    return tuple(address_of(host, PORT) for host in EVERY_INTERFACE if has_ipv6 or ":" not in host)
+
+
+def say_where_it_listens(home: Home, plan: NodePlan) -> None:
+    """Tell whoever did not choose an address that the port will be open to every network of the machine."""
+    if not plan.listen:
+        places = ", ".join("IPv6" if ":" in host_and_port(one)[0] else "IPv4" for one in home.settings.listen)
+        text = _("The node will listen at port {port} on every network of this machine ({kinds}). To change that, edit "
+                 "listen in {path}")  # fmt: skip
+        say(text.format(port=PORT, kinds=places, path=home.settings_path))
+
+
 def make_node(session: Session, charter_file: bytes, *, plan: NodePlan) -> Home:
     """A home with a key, a card and an empty ledger, as the options of `init` say."""
+    with new_home(session, charter_file, plan) as home:
+        return home
+
+
+@contextmanager
+def new_home(session: Session, charter_file: bytes, plan: NodePlan, *, keeps_files: bool = False) -> Iterator[Home]:
+    """As `make_node`; the home is removed again if the block fails. keeps_files: it fetches every attached file."""
     path = session.home_path
     charter = verify_charter(decode_charter_file(charter_file))
     if plan.agency is None or charter.agency(plan.agency) is None:
@@ -72,29 +104,40 @@ def make_node(session: Session, charter_file: bytes, *, plan: NodePlan) -> Home:
             "{agency} is no agency of this charter; its agencies are {names}", agency=plan.agency, names=names
         )
     signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
-    settings = Settings(announce=tuple(plan.announce))
-    if plan.listen:
-        settings = replace(settings, listen=tuple(plan.listen))
+    settings = Settings(listen_addresses(plan), tuple(plan.announce))
+    if keeps_files:
+        settings = replace(settings, fetch_kib_max=FILE_BYTES_MAX // 1024)
     card = Card(
         "node", signer.public, plan.name or "", plan.agency, plan.unit or "", (), dialable(settings, signer.public)
     )
     with misuse():
         encode_card_file(card, signer)  # refuses bad names before a passphrase is asked for
     secret = b"" if plan.no_passphrase else session.passphrase(told("node {name}", name=plan.name), new=True)
-    home = create_home(path, charter_file, settings)
     cost = NO_PASSPHRASE_COST if plan.no_passphrase else COSTS[plan.kdf]
+    refuse_home(session, plan=plan)  # another command may have made it while this one asked
+    new_parts = [part for part in _parts(Home(path)) if not os.path.lexists(part)]
     try:
+        home = create_home(path, charter_file, settings)
         write_key(home.key_path, signer, secret, card, home.card_path, cost)
-        try:
-            _create_store(home, charter_file)
-        except BaseException:
-            for made in (home.key_path, home.mark_path, home.card_path):  # they would be in the way of the next try
-                made.unlink()
-            raise
+        _create_store(home, charter_file)
+        yield home
     except BaseException:
-        (path / SETTINGS).unlink()  # without its settings it is no home, and init can be tried again
+        for part in new_parts:
+            with suppress(OSError):  # it was not made, or holds files of others
+                if part == path:
+                    part.rmdir()
+                elif part.is_dir():
+                    rmtree(part)
+                else:
+                    part.unlink()
         raise
-    return home
+
+
+def _parts(home: Home) -> list[Path]:
+    """What a new home consists of, in the order of removal: without its settings it is no home any more."""
+    index = [Path(f"{home.search_path}{end}") for end in ("", "-wal", "-shm")]
+    key = [home.key_path, home.mark_path, home.card_path]
+    return [home.settings_path, *key, *index, home.store_path, home.charter_path, home.path]
 
 
 def _create_store(home: Home, charter_file: bytes) -> None:
@@ -109,6 +152,15 @@ def _create_store(home: Home, charter_file: bytes) -> None:
 
 def take_in(home: Home, invitation: Invitation, also: Iterable[str] = ()) -> tuple[Value, tuple[str, ...]]:
     """What the invitation's bundle brought, and all addresses that the settings now have. also: further ones."""
+    answer = import_invitation(home, invitation)
+    settings, me = open_home(home.path).settings, peer_id(own_key(home))
+    peers = tuple(sorted(one for one in {*settings.peers, *invitation.addresses, *also} if not one.endswith(me)))
+    write_settings(Home(home.path, replace(settings, peers=peers)))
+    return answer, peers
+
+
+def import_invitation(home: Home, invitation: Invitation) -> Value:
+    """Admit the entries in an invitation; returns what they brought. Raises NetworkMismatchError."""
     theirs = verify_charter(decode_charter_file(invitation.charter_file)).network_id
     if theirs != home.charter().network_id:
         raise NetworkMismatchError(
@@ -120,12 +172,7 @@ def take_in(home: Home, invitation: Invitation, also: Iterable[str] = ()) -> tup
     with tempfile.NamedTemporaryFile(dir=home.path, suffix=".bundle") as file, open_node(home) as node:
         file.write(invitation.bundle)
         file.flush()
-        answer = node.ask("import", path=file.name)
-    settings = open_home(home.path).settings
-    mine = dialable(settings, own_key(home))
-    peers = tuple(sorted({*settings.peers, *invitation.addresses, *also} - set(mine)))
-    write_settings(Home(home.path, replace(settings, peers=peers)))
-    return answer, peers
+        return node.ask("import", path=file.name)
 
 
 def own_key(home: Home) -> PublicKey:

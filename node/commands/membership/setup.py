@@ -1,15 +1,29 @@
 """`hamkor setup`: make this machine's node, by a code that you were told or an invitation.
 
 With a code nothing else need be sent: the node that invites gives what is needed, is shown this one's card, and tells
-when it is certified (SPEC.md 8.9).
+when it is certified (SPEC.md 8.9). With --key the node is certified here and brings its certificate instead: so an
+agency whose only node has died comes back through any other.
 """
 
+from io import BytesIO
 from pathlib import Path
 
 from keys.errors import LocalError, UsageError
-from node.cli.arguments import Parser, list_of, runs
-from node.client.visits import address_of
-from node.commands.membership.new_node import NodePlan, add_node_options, make_node, own_key, refuse_home, take_in
+from keys.keyfile import read_owner
+from keys.mark import Mark, mark_path
+from node.addresses import address_of
+from node.cli.arguments import Parser, add_clock, list_of, runs
+from node.client import alone_with
+from node.commands.membership.certify import certify_own_node
+from node.commands.membership.new_node import (
+    NodePlan,
+    add_node_options,
+    new_home,
+    own_key,
+    refuse_home,
+    say_where_it_listens,
+    take_in,
+)
 from node.commands.membership.visit import Visit
 from node.home import Home
 from node.i18n import _
@@ -17,10 +31,12 @@ from node.render import note, print_json, say
 from node.session import Session
 from node.session.prompt import agreed, can_ask, choose, line, needed
 from node.session.received import handed
+from node.session.store import open_reader, write_bundle
 from protocol.charter import Charter, decode_charter_file, verify_charter
-from protocol.invitation import Invitation, decode_invitation
+from protocol.invitation import Invitation, decode_invitation, encode_invitation
 from protocol.spoken_words import WORDS_BYTES, to_words
 from protocol.text_form import to_text
+from protocol.visit import Answer
 
 
 def declare(parser: Parser) -> None:
@@ -29,7 +45,9 @@ def declare(parser: Parser) -> None:
     list_of(parser, "invitation", str, "CODE_OR_FILE", text=_("address and words; or a file, - for a paste"))
     parser.add_argument("--agency", help=_("who will certify it"))
     parser.add_argument("--yes", action="store_true", help=_("do not ask whether it is the right network"))
+    parser.add_argument("--key", metavar="FILE", type=Path, help=_("certify it here, with your agency's key"))
     add_node_options(parser)
+    add_clock(parser)
 
 
 def setup(session: Session, *, invitation: list[str], plan: NodePlan) -> int:
@@ -45,11 +63,11 @@ def setup(session: Session, *, invitation: list[str], plan: NodePlan) -> int:
     charter = verify_charter(decode_charter_file(received.charter_file))
     if not session.yes and can_ask() and not is_theirs(charter):
         return 1
-    home = _made(session, charter, received, plan=plan)
+    home, file = _made(session, charter, received, plan=plan)
     if session.json:
         print_json({"home": str(home.path), "key": own_key(home), "card": str(home.card_path)})
         return 0
-    _send_card(session, home, plan=plan)
+    _say_what_to_send(session, file, plan=plan)
     return 0
 
 
@@ -61,11 +79,10 @@ def _by_code(session: Session, visit: Visit, *, plan: NodePlan) -> int:
     charter = verify_charter(decode_charter_file(invitation.charter_file))
     if not session.json:
         say(_("Network {name}, of {agencies}").format(name=charter.network, agencies=_names(charter)))
-    announce(visit.own_host, plan=plan)
-    home = _made(session, charter, invitation, visit.addresses(), plan=plan)
+    home, file = _made(session, charter, invitation, visit.addresses(), plan=plan)
     if not session.json:
         say(_("Waiting for {host} to confirm ...").format(host=visit.host))
-    answer = visit.wait(home.card_path.read_bytes())
+    answer = _wait(visit, file)
     if answer.state == "done" and answer.file is not None:
         take_in(home, decode_invitation(answer.file))
     if session.json:
@@ -73,15 +90,25 @@ def _by_code(session: Session, visit: Visit, *, plan: NodePlan) -> int:
     elif answer.state == "done":
         say(_("{agency} has certified it. Run it:").format(agency=plan.agency))
         say(f"  {run_command(session)}")
-    elif answer.state == "refused":
+    elif answer.state == "refused" and session.key_option is None:
         note(_("the other side said no; the node in {path} is certified by nobody").format(path=home.path))
     else:
-        _send_card(session, home, plan=plan)
+        _say_what_to_send(session, file, plan=plan)
     return int(answer.state == "refused")
 
 
+def _wait(visit: Visit, file: bytes) -> Answer:
+    """What the host decides. If it is gone, the node stays, and the file goes by mail."""
+    try:
+        return visit.wait(file)
+    except LocalError:
+        note(_("The node is made, but the call broke off. Send this text to whoever invited you:"))
+        note(to_text(file))
+        raise
+
+
 def announce(own_host: str, *, plan: NodePlan) -> None:
-    """Have the new node say where it was seen, if its options do not say it: else nobody could dial it."""
+    """Fix the address that a new node publishes, unless its options do. For programs: commands let it roam."""
     port = (plan.listen or ["/ip4/0.0.0.0/tcp/4090"])[0].rpartition("/")[2]
     if own_host and not plan.announce and (not plan.listen or "/0.0.0.0/" in plan.listen[0]):
         plan.announce = [address_of(own_host, int(port))]
@@ -89,14 +116,35 @@ def announce(own_host: str, *, plan: NodePlan) -> None:
 
 def _made(
     session: Session, charter: Charter, invitation: Invitation, also: list[str] | None = None, *, plan: NodePlan
-) -> Home:
-    """The node, after what is not given was asked for."""
-    names = [agency.name for agency in charter.agencies]
+) -> tuple[Home, bytes]:
+    """Ask for what is not given and make the node; returns it, and its card or, with --key, its certificate."""
+    names, key_path = [agency.name for agency in charter.agencies], session.key_option
+    if key_path is not None:
+        plan.agency = plan.agency or read_owner(key_path).agency
     plan.agency = plan.agency or names[choose(_("Which agency is it of?"), names)]
     ask_names(plan=plan)
-    home = make_node(session, invitation.charter_file, plan=plan)
-    take_in(home, invitation, also or ())
-    return home
+    with new_home(session, invitation.charter_file, plan, keeps_files=key_path is not None) as home:
+        take_in(home, invitation, also or ())
+        file = _certify(session, home, key_path, by_code=bool(also)) if key_path else home.card_path.read_bytes()
+    if not session.json:
+        say_where_it_listens(home, plan)
+    return home, file
+
+
+def _certify(session: Session, home: Home, key_path: Path, *, by_code: bool) -> bytes:
+    """Certify the node; returns an invitation that holds only what the others lack, and so fits into a visit."""
+    signer, owner = session.unlock(key_path, "agency", "admin")
+    with open_reader(home) as ledger:
+        head = ledger.heads.get(signer.public)
+    with alone_with(key_path):
+        mark = Mark.open(mark_path(key_path), signer.public)
+        if mark.lost and by_code:  # the host has just given all that it holds of this log; a file may be old
+            mark.adopt(head.size, head.id)
+    certify_own_node(session, home, signer, owner, key_path)
+    bundle = BytesIO()
+    with open_reader(home) as ledger:
+        write_bundle(ledger, bundle.write, {signer.public: head.size})
+    return encode_invitation(Invitation(home.charter_file(), bundle.getvalue(), ()))
 
 
 def ask_names(*, plan: NodePlan) -> None:
@@ -114,11 +162,15 @@ def ask_option(name: str, question: str, *, may_be_empty: bool = False) -> str:
     return line(f"  {question} > ") if may_be_empty else needed(question)
 
 
-def _send_card(session: Session, home: Home, *, plan: NodePlan) -> None:
-    say(_("The node {name} is made. Now send this to {agency}, where they type: {command}").format(
-        name=plan.name, agency=plan.agency, command=f"hamkor certify - --key {plan.agency}.key"))  # fmt: skip
+def _say_what_to_send(session: Session, file: bytes, *, plan: NodePlan) -> None:
+    if session.key_option is None:
+        say(_("The node {name} is made. Now send this to {agency}, where they type: {command}").format(
+            name=plan.name, agency=plan.agency, command=f"hamkor certify - --key {plan.agency}.key"))  # fmt: skip
+    else:
+        text = _("The node {name} is made and certified. Now send this to whoever invited you, who types: {command}")
+        say(text.format(name=plan.name, command="hamkor join -"))
     say()
-    say(to_text(home.card_path.read_bytes()))
+    say(to_text(file))
     say(_("and run the node here; it is let in as soon as that is done:"))
     say(f"  {run_command(session)}")
 
