@@ -16,6 +16,7 @@ from ledger.entries.count_mismatch import counted_otherwise, held_then
 from ledger.entries.ledger import Ledger
 from ledger.entries.old_rules import counts_as_released
 from ledger.entries.rows import held_id, log_of, said_at, seqs_back
+from ledger.entries.versions import versions
 from ledger.entries.what_counts import may_count
 from ledger.records.view import author_view, short_id
 from ledger.search import HISTORY_MAX, Index, JudgedCheckpoint
@@ -55,10 +56,14 @@ class CheckpointRequests:
     def status(self) -> dict[str, Value]:
         """For every certified node: its last checkpoint, what is wrong, held back, not attested; and the alarms."""
         ledger = self._ledger
+        stated = versions(ledger)
         with ledger.storage.read() as view:
             logs = {PublicKey(key): decode_log(key, raw) for key, raw in view.scan("logs")}
             rows: list[Value] = []
-            rows += [self._node(view, standing, logs) for standing in self._nodes()]
+            rows += [
+                self._node(view, standing, logs) | {"checkpoint_s": stated[standing.key].checkpoint_s}
+                for standing in self._nodes()
+            ]
         return {"nodes": rows, "alarms": self.alarms()}
 
     def _nodes(self) -> list[Standing]:

@@ -1,50 +1,32 @@
-"""The facts of `status`."""
+"""Answers `status`: reads the source of each row in `status_facts.py`."""
 
-from collections import Counter
+from operator import attrgetter
+from typing import cast
 
-from ledger.entries.versions import versions
-from ledger.entries.what_if import not_for_all
-from ledger.records.view import author_view
 from node.requests.arguments import Request
+from node.requests.node_state import NodeState
 from node.requests.sources import Sources
-from node.requests.teams import teams_view
+from node.requests.status_facts import FACTS
 from protocol.codec import Value
 
 
+def read_facts(state: NodeState, live: object = None) -> dict[str, Value]:
+    """Every fact that has a source here. live: the `LiveStatus` of a running node."""
+    facts: dict[str, object] = {}
+    for fact in FACTS:
+        if fact.live and live is not None:
+            value = attrgetter(fact.live)(live)
+            facts[fact.key] = value() if callable(value) else value
+        elif fact.source is not None and (state.home is not None or not fact.home):
+            facts[fact.key] = fact.source(state)
+    return cast("dict[str, Value]", facts)
+
+
 def status(sources: Sources, _: Request) -> Value:
-    """What the ledger holds."""
+    """The answer of a desk that belongs to no node."""
     return ledger_status(sources)
 
 
 def ledger_status(sources: Sources, counts: dict[str, int] | None = None, *, indexed: bool = True) -> dict[str, Value]:
-    """What the ledger holds. counts: as `Index.counts`, where that was asked before: it reads an index.
-
-    indexed: whether the index can be read; without it nothing is told that only the index knows.
-    """
-    ledger = sources.ledger
-    counts = (sources.index.counts() if indexed else {"": 0}) if counts is None else counts
-    malformed = counts.pop("")
-    types: dict[str, Value] = dict(counts)
-    me = ledger.authority.of(sources.me) if sources.me is not None else None
-    return {
-        "network": ledger.charter.network,
-        "network_id": ledger.network_id.hex(),
-        "node": author_view(ledger.authority, sources.me) if sources.me is not None else None,
-        "certified": me is not None,
-        "entries": ledger.entries,
-        "arrived": ledger.arrival(),
-        "logs": len(ledger.heads),
-        "records": sum(counts.values()),
-        "types": types,
-        "malformed": malformed,
-        "conflicts": len(sources.index.listed(unsettled=True)) if indexed else 0,
-        "review_due": sources.reviews.count() if indexed else 0,
-        "forks": len(ledger.forks()),
-        "acts_not_for_all": [act.id.hex() for act in not_for_all(ledger)],
-        "acts_unknown": [known.hex() for known in ledger.authority.unknown],
-        "programs": dict(sorted(Counter(version.program for version in versions(ledger).values()).items())),
-        "root": ledger.root().hex(),
-        "store_bytes": ledger.storage.size_bytes(),
-        "checkpoints": sources.checkpoints.status() if indexed else None,
-        "teams": teams_view(ledger)["teams"],
-    }
+    """The facts of a ledger alone. For the arguments see `NodeState`."""
+    return read_facts(NodeState(sources, counts=counts, indexed=indexed))

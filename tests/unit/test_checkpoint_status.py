@@ -13,15 +13,17 @@ from ledger.entries.checkpoint_store import latest, survey
 from ledger.entries.count_mismatch import counted_otherwise
 from ledger.storage.layout import decode_log
 from node.clock import wall_ms
-from node.commands.checking.checkpoints import BEHIND_MS, HELD_BACK_MS, status_rows
 from node.i18n import use
+from node.requests.checkpoint_lines import BEHIND_MS, HELD_BACK_MS, status_rows
 from node.requests.checkpoint_writer import draft_alarms, draft_checkpoint, is_due, last_ms
 from node.requests.checkpoints import CheckpointRequests
+from node.requests.status_facts import lines
 from protocol.acts import Certify, Revoke, encode_act
-from protocol.body import encode_step, parse_alarm
+from protocol.body import encode_address, encode_step, parse_alarm
 from protocol.checkpoint import draft, parse_checkpoint
 from protocol.entry import Place
 from protocol.frame import Run, sign_run
+from protocol.version import encode_version, own_version
 from sim.founding import AGENCIES, key_of
 from tests.attesting import NAME, NODES, OFFICERS, START_MS, Witness, part, record
 
@@ -323,3 +325,31 @@ def test_node_that_leaves_out_acts_which_it_holds_and_that_count_here_is_an_alar
     assert accused({root: 2, two.key.public: 1}) == []  # they met after that checkpoint
     assert accused({root: 1, two.key.public: 0}) == []  # the second act may not have come there
     assert accused(None) == []
+
+
+# -- intervals ----------------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    ("interval_s", "minutes", "late"),
+    [(300, 9, False), (300, 10, True), (1, 9, False), (3600, 119, False), (3600, 120, True), (0, 100_000, False)],
+)
+def test_node_is_behind_after_two_of_its_own_intervals(
+    three: list[Witness], monkeypatch: pytest.MonkeyPatch, interval_s: int, minutes: int, *, late: bool
+) -> None:
+    one, two, _ = three
+    stated = [("version", encode_version(own_version(interval_s))), ("address", encode_address(()))]
+    one.admit(two.write(two.key, stated), two.attest())
+    one.write(OFFICERS[0], [("record", record("new"))])
+    row = seen(one)["node-1"]
+    monkeypatch.setattr("node.requests.checkpoint_lines.wall_ms", lambda: row["behind"]["since_ms"] + minutes * 60_000)
+    answer = {"checkpoints": {"nodes": [row], "alarms": []}}
+    assert [label for label, _ in lines(answer, "lag")] == ["behind"] * late
+    assert not list(lines(answer, "trouble"))
+
+
+def test_alarm_comes_before_what_is_merely_good_to_know() -> None:
+    """The first screen shows only the first line."""
+    other = {"key": "", "name": "n", "since_ms": 1, "logs": [], "differing": 0, "released": False}
+    answer = {"sealed_unread": 3, "arrived": 2, "projected": 0, "checkpoints": None, "disagreements": [other]}
+    assert [label for label, _ in lines(answer, "trouble")] == ["ALARM", "", "search index", "sealed"]

@@ -7,9 +7,9 @@ from typing import Any
 from keys.errors import LocalError, UsageError
 from keys.files import replace_file
 from node.cli.arguments import Parser, command, subcommands
-from node.commands.checking.checkpoints import verdict_text
 from node.i18n import _
 from node.render import note, print_json, say, table, when
+from node.requests.checkpoint_lines import verdict_text
 from node.session import Session
 from node.session.answers import answer_map, answer_rows
 

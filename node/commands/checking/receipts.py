@@ -4,9 +4,9 @@ from collections.abc import Mapping
 from typing import Any
 
 from node.cli.arguments import Parser, runs
-from node.commands.checking.checkpoints import verdict_text
 from node.i18n import _
 from node.render import note, print_json, say, table, when
+from node.requests.checkpoint_lines import verdict_text
 from node.session import Session
 from node.session.answers import answer_rows
 from node.session.misuse import digits

@@ -1,6 +1,5 @@
 """`hamkor who`: the certificates from a key or name up to the charter, and what became of it."""
 
-from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from typing import Any
 
@@ -9,6 +8,7 @@ from node.cli.arguments import Parser, runs
 from node.client import Node
 from node.i18n import _
 from node.render import note, print_json, red, say, table, when
+from node.requests.team_lines import team_lines
 from node.session import Session
 from protocol.codec import Value
 
@@ -93,22 +93,3 @@ def teams_of(node: Node) -> list[dict[str, Any]]:
             case _:
                 pass
     return []
-
-
-def team_lines(rows: Iterable[Mapping[str, Any]]) -> list[str]:
-    """A line for each word."""
-    return [
-        _("{unit}: {agencies} (as {agency} says)").format(
-            unit=row["unit"], agencies=", ".join(row["agencies"]) or "-", agency=row["by"])
-        for row in rows
-    ]  # fmt: skip
-
-
-def team_rows(answer: Mapping[str, Value]) -> list[tuple[str, str]]:
-    """(label, text) for `status`: what this node's own agency says."""
-    me, rows = answer.get("node"), answer.get("teams")
-    own = [
-        row for row in (rows if isinstance(rows, list) else [])
-        if isinstance(row, dict) and isinstance(me, dict) and row["by"] == me.get("agency")
-    ]  # fmt: skip
-    return [(_("team"), line) for line in team_lines(own)]

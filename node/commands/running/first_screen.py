@@ -26,8 +26,9 @@ def here(session: Session) -> int:
     if not (session.home_path / SETTINGS).exists():
         return _nowhere(session)
     from node.client.delivery import unsent_sentence
-    from node.commands.running.status import links, needs_somebody, sentence, troubles
+    from node.commands.running.status import links, sentence, troubles
     from node.commands.teamwork.news_lines import beside, first_lines
+    from node.requests.status_facts import needs_somebody
     from node.session.answers import open_reading
     from node.session.inbox import Gathered, gathered
 

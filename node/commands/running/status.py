@@ -1,26 +1,17 @@
-"""`hamkor status`: whether this node is well."""
+"""`hamkor status`: whether this node is well. Its facts are the rows of `node/requests/status_facts.py`."""
 
 from collections.abc import Iterator, Mapping
-from typing import Any, Final
+from typing import Any
 
-from keys.translatable import joined
 from keys.unlocked_key import opened
 from node.cli.arguments import Parser, runs
-from node.commands.checking.checkpoints import is_alarmed, status_rows
 from node.commands.membership.unlock import opened_rows, opened_view
-from node.commands.membership.who import team_rows
 from node.errors import not_understood
-from node.i18n import _, noted, spoken
-from node.render import last_heard, print_json, room, say, wrapped
-from node.requests.clock_doubts import clock_rows
+from node.i18n import _
+from node.render import print_json, room, say, wrapped
+from node.requests.status_facts import lines, needs_somebody
 from node.session import Session
 from protocol.codec import Value
-
-_MISSING_SHOWN: Final = 5
-_PARTS = {
-    "disk": noted("disk"), "store": noted("store"), "index": noted("search index"), "own log": noted("signing"),
-    "peers": noted("peers"),
-}  # fmt: skip
 
 
 def declare(parser: Parser) -> None:
@@ -41,7 +32,7 @@ def status(session: Session, *, verbose: bool) -> int:
     answer["unlocked"] = open_key
     session.used_home = None  # what is wrong with its disk is told below
     needed = needs_somebody(answer)
-    rows = [row for row in troubles(answer) if needed or verbose or row[0] != _("behind")]
+    rows = [*(troubles(answer) if needed or verbose else lines(answer, "trouble"))]
     rows += [*notes(answer), *(details(answer) if verbose else ())]
     for part in wrapped(sentence(answer) + (":" if needed else ""), room()):
         say(part)
@@ -50,11 +41,6 @@ def status(session: Session, *, verbose: bool) -> int:
         for at, part in enumerate(wrapped(text, room() - width - 2)):
             say("  " + ("" if at else label).ljust(width) + part)
     return int(needed)
-
-
-def needs_somebody(answer: Mapping[str, Value]) -> bool:
-    """Whether nodes disagree, or a part of this one does not work: `hamkor status` ends with 1."""
-    return is_alarmed(answer) or is_unwell(answer) or bool(answer.get("crowded") or answer.get("acts_unknown"))
 
 
 def sentence(answer: Mapping[str, Value]) -> str:
@@ -100,105 +86,28 @@ def _all_agree(answer: Mapping[str, Value]) -> bool:
 
 def troubles(answer: Mapping[str, Value]) -> Iterator[tuple[str, str]]:
     """(label, text) of what somebody has to look at, the gravest first."""
-    if answer.get("failure"):
-        yield _("FAILURE"), str(answer["failure"])
-    crowded = answer.get("crowded")
-    if isinstance(crowded, list) and crowded:
-        told = _(
-            "the disk is nearly full: what people of {agencies} write elsewhere is not taken in; free some space, or "
-            "raise store_mib_max; if a key floods, end it (hamkor revoke)"
-        )
-        yield _("ROOM"), told.format(agencies=", ".join(map(str, crowded)))
-    yield from unwell_rows(answer)
-    unknown = answer.get("acts_unknown")
-    if isinstance(unknown, list) and unknown:  # then it may be this node that is wrong, and nobody else
-        told = _(
-            "upgrade this node: it does not know act {ids}, so other entries may count here than elsewhere, and it "
-            "attests nothing until then; if no newer hamkor knows that act, end the key that signed it (hamkor log)"
-        )
-        yield _("UPGRADE"), told.format(ids=", ".join(str(known)[:12] for known in unknown[:5]))
-    else:
-        yield from status_rows(answer)[1:]
-    if answer.get("forks"):
-        yield _("FORKS"), f"{answer['forks']} (hamkor forks)"
-    apart = answer.get("acts_not_for_all")
-    if isinstance(apart, list) and apart:
-        told = _("{ids}: written for a compartment, so without effect; write them again, for all (hamkor council list)")
-        yield _("ACTS"), told.format(ids=", ".join(str(known)[:12] for known in apart[:5]))
-    yield from clock_rows(answer)
+    yield from lines(answer, "trouble")
+    yield from lines(answer, "lag")
 
 
 def notes(answer: Mapping[str, Value]) -> Iterator[tuple[str, str]]:
-    """(label, text) of what is good to know, and no trouble."""
-    unlinked = answer.get("unlinked")
-    for agency in unlinked if isinstance(unlinked, list) else ():
-        yield _("no links"), _("with the nodes of {agency} until: hamkor unlink {agency} --undo").format(agency=agency)
+    """(label, text) of what is good to know: the key that this account has open, and the node's notes."""
     open_key = answer.get("unlocked")
     yield from opened_rows(open_key if isinstance(open_key, dict) else {})
-    if answer.get("conflicts"):
-        yield _("unsettled"), f"{answer['conflicts']} (hamkor conflicts)"
-    if answer.get("review_due"):
-        yield _("to review"), f"{answer['review_due']} (hamkor review)"
-    missing = answer.get("not_heard")
-    rows = [item for item in missing if isinstance(item, dict)] if isinstance(missing, list) else []
-    for item in rows[:_MISSING_SHOWN]:
-        yield _("no link"), last_heard(item)
-    if len(rows) > _MISSING_SHOWN:
-        yield _("no link"), _("and {count} more").format(count=len(rows) - _MISSING_SHOWN)
+    yield from lines(answer, "note")
 
 
 def details(answer: Mapping[str, Value]) -> Iterator[tuple[str, str]]:
     """(label, text) of what the node holds, for `status -v`."""
-    held = _("{entries} entries in {logs} logs, {records} records")
-    yield _("network"), f"{answer['network']}, {str(answer['network_id'])[:16]}"
-    yield _("holds"), held.format(entries=answer["entries"], logs=answer["logs"], records=answer["records"])
-    yield _("root"), str(answer["root"])
-    yield _("links"), str(answer["peers"])
-    programs = answer.get("programs")
-    if isinstance(programs, dict) and len(programs) > 1:
-        counts = ", ".join(f"{program}: {count}" for program, count in programs.items())
-        yield _("programs"), f"{counts} (hamkor peers)"
-    yield from status_rows(answer)[:1]
-    yield from team_rows(answer)
+    return lines(answer, "detail")
 
 
 def is_unwell(answer: Mapping[str, Value]) -> bool:
-    """Whether something of what a node's status tells needs somebody."""
+    """Whether a part of the node does not work."""
     return bool(answer.get("unwell") or answer.get("failure"))
 
 
 def unwell_rows(answer: Mapping[str, Value]) -> list[tuple[str, str]]:
-    """(label, text) of each part that does not work, and of how much is not searched."""
-    rows = []
-    arrived, projected = answer.get("arrived"), answer.get("projected")
-    if isinstance(arrived, int) and isinstance(projected, int) and projected < arrived:
-        told = _("lacks {count} entries of what is held here")
-        rows.append((_("search index"), told.format(count=arrived - projected)))
-    listed = answer.get("unwell")
-    for item in listed if isinstance(listed, list) else []:
-        if isinstance(item, dict):
-            part = str(item.get("part"))
-            why = spoken(joined(item.get("told")) or str(item.get("why")))
-            rows.append((_("NOT WELL"), f"{_(_PARTS.get(part, part))}: {why}"))
-    return rows + _sealed_rows(answer)
-
-
-def _sealed_rows(answer: Mapping[str, Value]) -> list[tuple[str, str]]:
-    """The same of what is sealed and cannot be read here, and of who lacks keys to read what is for them."""
-    rows = []
-    if answer.get("sealed_unread"):
-        told = _("{count} sealed entries are here that this node cannot read")
-        rows.append((_("sealed"), told.format(count=answer["sealed_unread"])))
-    if answer.get("swapped"):
-        told = _(
-            "what is sealed for this node may come to this disk in plain when memory runs short: encrypt its swap, or"
-            " start the node with MemorySwapMax=0 (systemd)"
-        )
-        rows.append((_("WARNING"), told))
-    lacking = answer.get("lacking_keys")
-    for item in lacking if isinstance(lacking, list) else []:
-        if isinstance(item, dict) and isinstance(helpers := item.get("helpers"), list):
-            told = _("{name} ({agency}) cannot read yet what is for them; one of these nodes has to run: {nodes}")
-            nodes = ", ".join(str(node) for node in helpers) or "-"
-            rows.append((_("lacks keys"), told.format(name=item["name"], agency=item["agency"], nodes=nodes)))
-    return rows
+    """(label, text) of the parts that do not work, and of what the node cannot search or read."""
+    keys = ("arrived", "unwell", "sealed_unread", "swapped", "lacking_keys")
+    return [line for key in keys for line in lines(answer, "trouble", key)]

@@ -7,9 +7,10 @@ from node.clock import wall_ms
 from node.i18n import _, noted
 from node.render import span, when
 from protocol.codec import Value
+from protocol.version import CHECKPOINT_S
 
-HELD_BACK_MS: Final = 60_000  # entries still in transit do not count as held back
-BEHIND_MS: Final = 600_000  # two of the usual intervals: then a node is late
+HELD_BACK_MS: Final = 60_000  # what is on its way is not held back
+BEHIND_MS: Final = 600_000  # no node is late sooner
 _ALARMS_SHOWN: Final = 5
 _VERDICTS: Final = {
     "agrees": noted("agrees"), "differs": noted("DIFFERS"), "parts": noted("has another branch"),
@@ -24,26 +25,58 @@ def verdict_text(found: Mapping[str, Any]) -> str:
 
 
 def status_rows(answer: Mapping[str, Value]) -> list[tuple[str, str]]:
-    """(label, text) of what checkpoints tell: one line where all nodes agree, one more for each that does not."""
-    found: Any = answer.get("checkpoints")
-    if not isinstance(found, dict):
+    """(label, text) of all that checkpoints show: a summary, and a line for each node that disagrees or is late."""
+    if not isinstance(answer.get("checkpoints"), dict):
         return []
-    nodes = [row for row in found["nodes"] if not row["me"]]
-    apart: Any = answer.get("disagreements") or ()
-    wrong = [*disagreeing(answer), *(line for row in nodes for line in _node_warnings(answer, row))]
+    return [*agreement(answer), *mismatches(answer), *disagreeing(answer), *late_nodes(answer)]
+
+
+def agreement(answer: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
+    """How many other nodes agree."""
+    found, nodes, apart = answer["checkpoints"], _others(answer), answer.get("disagreements") or ()
     silent = {row["key"] for row in apart} | {row["key"] for row in nodes if row["checkpoint"] is None}
-    agreeing = [row for row in nodes if row["key"] not in silent and not any(_node_warnings(answer, row))]
+    agreeing = [
+        row for row in nodes if row["key"] not in silent and not any(_node_warnings(answer, row)) and not _is_late(row)
+    ]
     times = [row["checkpoint"]["time_ms"] for row in found["nodes"] if row["checkpoint"] is not None]
     said = _("{count} of {all} other nodes agree, the last one is of {time}")
-    rows = [(_("checkpoints"), said.format(count=len(agreeing), all=len(nodes), time=when(max(times, default=None))))]
+    yield _("checkpoints"), said.format(count=len(agreeing), all=len(nodes), time=when(max(times, default=None)))
+
+
+def mismatches(answer: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
+    """The alarms that nodes raised, and what is wrong with each node's checkpoints."""
+    found = answer["checkpoints"]
     for alarm in found["alarms"][:_ALARMS_SHOWN]:
         about = alarm["about"]["name"] if alarm["about"] is not None else "?"
         message = _("{by} on checkpoint {id} of {node}, {time} (hamkor checkpoint show {id})")
         by, known = alarm["by"]["name"], alarm["checkpoint"][:12]
-        rows.append((_("ALARM"), message.format(by=by, id=known, node=about, time=when(alarm["time_ms"]))))
+        yield _("ALARM"), message.format(by=by, id=known, node=about, time=when(alarm["time_ms"]))
     if len(found["alarms"]) > _ALARMS_SHOWN:
-        rows.append((_("ALARM"), _("and {count} more (--json)").format(count=len(found["alarms"]) - _ALARMS_SHOWN)))
-    return rows + wrong
+        yield _("ALARM"), _("and {count} more (--json)").format(count=len(found["alarms"]) - _ALARMS_SHOWN)
+    for row in _others(answer):
+        yield from _node_warnings(answer, row)
+
+
+def late_nodes(answer: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
+    """The nodes whose next checkpoint is overdue."""
+    for row in filter(_is_late, _others(answer)):
+        name, last, behind = row["name"], row["checkpoint"], row["behind"]
+        if last is None:
+            yield _("behind"), _("{node} has attested nothing yet").format(node=name)
+        else:
+            message = _("{node} has not attested {entries} entries; its last checkpoint is of {time}")
+            yield _("behind"), message.format(node=name, entries=behind["entries"], time=when(last["time_ms"]))
+
+
+def _is_late(row: Mapping[str, Any]) -> bool:
+    """Whether an entry has waited for two of the node's intervals. A node that signs no checkpoints is never late."""
+    behind, interval_s = row["behind"], row.get("checkpoint_s", CHECKPOINT_S)
+    waited_ms = wall_ms() - (behind["since_ms"] or 0)
+    return bool(behind["entries"] and interval_s and waited_ms >= max(BEHIND_MS, 2 * 1000 * interval_s))
+
+
+def _others(answer: Mapping[str, Any]) -> list[Mapping[str, Any]]:
+    return [row for row in answer["checkpoints"]["nodes"] if not row["me"]]
 
 
 def _node_warnings(answer: Mapping[str, Value], row: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
@@ -65,13 +98,6 @@ def _node_warnings(answer: Mapping[str, Value], row: Mapping[str, Any]) -> Itera
         message = _("{entries} entries that {node} attests are not here, for {span}: of {logs}")
         values = {"entries": held["entries"], "node": name, "span": span(now_ms - held["since_ms"]), "logs": whose}
         yield _("HELD BACK"), message.format(**values)
-    behind = row["behind"]
-    if behind["entries"] and now_ms - (behind["since_ms"] or 0) >= BEHIND_MS:
-        if last is None:
-            yield _("behind"), _("{node} has attested nothing yet").format(node=name)
-        else:
-            message = _("{node} has not attested {entries} entries; its last checkpoint is of {time}")
-            yield _("behind"), message.format(node=name, entries=behind["entries"], time=when(last["time_ms"]))
 
 
 _LOGS_SHOWN: Final = 3

@@ -1,0 +1,71 @@
+"""The facts of `status` that only a running node knows. Rows of `requests/status_facts.py` name them in `live`."""
+
+from dataclasses import dataclass
+from typing import Final
+
+from ledger.records.view import author_view
+from node.daemon.driver import Driver
+from node.requests.node_state import NodeState
+from protocol.codec import Value
+
+_LOGS_MAX: Final = 20  # of those in which two nodes differ, shown
+
+
+@dataclass(frozen=True, slots=True)
+class LiveStatus:
+    """A running node at the moment of one `status`."""
+
+    driver: Driver
+    state: NodeState
+    running = True
+
+    def peers(self) -> Value:
+        """How many nodes are linked."""
+        return len(self.driver.engine.peers)
+
+    def failure(self) -> Value:
+        """Why the node stores nothing, or None."""
+        return str(self.driver.engine.failure or self.driver.ledger.damage) or None
+
+    def crowded(self) -> Value:
+        """The agencies for whose entries the disk has no room."""
+        quota = self.driver.ledger.room
+        return [*sorted(quota.full)] if quota is not None else []
+
+    def unwell(self) -> Value:
+        """The parts that do not work."""
+        return self.state.unwell(self.driver.own.failure, self.driver.dialler.wrong)
+
+    def disagreements(self) -> Value:
+        """See the function of this name."""
+        return disagreements(self.driver)
+
+    def clock(self) -> Value:
+        """What speaks against this clock and those of peers."""
+        view = self.state.clock({key: peer.ahead_ms for key, peer in self.driver.engine.peers.items()})
+        return view | ({"waits": False} if self.driver.own.clock_is_right else {})
+
+    def unlinked(self) -> Value:
+        """The agencies with which the node does not link."""
+        return [*sorted(self.driver.unlinked)]
+
+    def projected(self) -> Value:
+        """How many arrivals the index has."""
+        return self.driver.projection.cursor() if self.state.indexed else 0
+
+    def addresses(self) -> Value:
+        """Where the node listens."""
+        return [*self.driver.transport.addresses] if self.driver.transport is not None else []
+
+
+def disagreements(driver: Driver) -> list[Value]:
+    """The nodes with which this one never comes to hold the same, by key: since when, and in which logs."""
+    authority = driver.ledger.authority
+    rows: list[Value] = []
+    for node, known in sorted(driver.engine.disagreements.found.items()):
+        logs: list[Value] = []
+        logs += [author_view(authority, key) for key in sorted(known.logs)[:_LOGS_MAX]]
+        rows.append(author_view(authority, node) | {
+            "since_ms": known.since_ms, "logs": logs, "differing": len(known.logs), "released": known.released,
+        })  # fmt: skip
+    return rows

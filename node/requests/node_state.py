@@ -1,0 +1,66 @@
+"""What the sources of `status_facts.py` read, at a running node and at a stopped one."""
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+
+from keys.signing import PublicKey
+from ledger.entries.versions import versions
+from ledger.entries.what_if import not_for_all
+from ledger.records.view import author_view
+from node.clock import wall_ms
+from node.home import Home
+from node.requests.clocks import clock_view
+from node.requests.health import unwell, why_silent
+from node.requests.sources import Sources
+from node.requests.teams import teams_view
+from node.requests.write_check import why_closed
+from protocol.codec import Value
+
+
+class NodeState:
+    """A node at the moment of one `status`.
+
+    counts: `Index.counts`, if the caller has them. indexed: whether the index can be read. index_trouble: why it lags.
+    """
+
+    def __init__(
+        self, sources: Sources, home: Home | None = None, counts: Mapping[str, int] | None = None, *,
+        indexed: bool = True, index_trouble: str = "",
+    ) -> None:  # fmt: skip
+        self.sources, self.ledger, self.home, self.indexed = sources, sources.ledger, home, indexed
+        self.types = dict(counts or (sources.index.counts() if indexed else {}))
+        self.malformed = self.types.pop("", 0)
+        self._me, self._index_trouble = sources.me, index_trouble
+
+    def node(self) -> Value:
+        """The node's name, agency and unit; None if it has no key."""
+        return author_view(self.ledger.authority, self._me) if self._me is not None else None
+
+    def is_certified(self) -> bool:
+        """Whether the node's certificate is here."""
+        return self._me is not None and self.ledger.authority.of(self._me) is not None
+
+    def programs(self) -> dict[str, int]:
+        """How many nodes run each program."""
+        return dict(sorted(Counter(version.program for version in versions(self.ledger).values()).items()))
+
+    def sealed_acts(self) -> list[str]:
+        """The ids of acts that have no effect because not everybody can read them."""
+        return [act.id.hex() for act in not_for_all(self.ledger)]
+
+    def teams(self) -> Value:
+        """The joint teams."""
+        return teams_view(self.ledger)["teams"]
+
+    def clock(self, linked: Mapping[PublicKey, int | None]) -> dict[str, Value]:
+        """What speaks against clocks. linked: by how many ms each peer's is ahead."""
+        return clock_view(self.ledger, self._me, wall_ms(), linked)
+
+    def unwell(self, signing: str = "", addresses: Sequence[str] = ()) -> list[Value]:
+        """The parts that do not work. signing: why the daemon's last signature failed; addresses: invalid ones."""
+        assert self.home is not None
+        awaited = self.ledger.awaited
+        silent = "" if awaited else why_silent(self.home, self.ledger, self._me)
+        return unwell(
+            self._index_trouble, silent or signing, addresses, disk=why_closed(self.home.path), awaited=awaited
+        )
