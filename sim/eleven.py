@@ -1,4 +1,4 @@
-"""The demonstration as version 0.1 had it, for programs that use its classes: `hamkor demo` plays an exercise.
+"""The released class `Demo`, kept for programs that use it. Nothing in hamkor imports this file.
 
 Eleven real nodes on this machine found a network, work a case, are cut apart, and heal.
 
@@ -17,14 +17,13 @@ import tomllib
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import partial
-from importlib import resources
 from pathlib import Path
 from typing import Any, Final, TextIO
 
-from keys.errors import LocalError
 from keys.moved import keep_moved_names
 from node.children import python
 from node.cli import main as hamkor
+from sim.demo_data import DemoError, is_on_disk, scenario_text, seizures
 from sim.exercise.network import end, free_ports, start
 
 AGENCIES: Final = {
@@ -50,12 +49,6 @@ START_WAIT_S: Final = 40.0
 CONVERGE_WAIT_S: Final = 60.0
 CALM_S: Final = 0.5
 CHECKPOINT_S: Final = 4
-SUBSTANCES: Final = {"BASE DE COCA": "cocaine_base", "BASUCO": "basuco"}
-DEPARTMENTS: Final = {"AMAZONAS": "CO-AMA", "ANTIOQUIA": "CO-ANT", "CESAR": "CO-CES", "VALLE": "CO-VAC"}
-
-
-class DemoError(LocalError):
-    """The demonstration could not go on."""
 
 
 @dataclass(slots=True)
@@ -90,7 +83,7 @@ class Demo:
         self.certify()
         self.start()
         self.import_seizures(data)
-        steps = tomllib.loads(_scenario("case.toml"))["step"]
+        steps = tomllib.loads(scenario_text("case.toml"))["step"]
         self.case([step for step in steps if step["phase"] == "together"])
         self.settle("everyone holds the same")
         self.cut([step for step in steps if step["phase"] == "apart"])
@@ -481,15 +474,6 @@ def _agreeing(status: dict[str, Any]) -> bool:
     )
 
 
-def is_on_disk(home: Path, word: str) -> bool:
-    """Whether a word stands in any file of a node's home. A running node replaces some meanwhile."""
-    for path in home.rglob("*"):
-        with contextlib.suppress(FileNotFoundError):
-            if path.is_file() and word.encode() in path.read_bytes():
-                return True
-    return False
-
-
 def indented(text: str) -> str:
     """What a command printed, as part of the story."""
     return "\n".join(f"      {line}" for line in text.splitlines())
@@ -510,41 +494,6 @@ def _passphrase_fd() -> Iterator[int]:
     finally:
         with contextlib.suppress(OSError):
             os.close(reading)
-
-
-def _scenario(name: str) -> str:
-    return resources.files("sim").joinpath("scenarios", name).read_text(encoding="utf-8")
-
-
-def seizures(path: Path | None) -> tuple[str, list[tuple[str, dict[str, object]]]]:
-    """Where the reports come from, and (unit or "", fields) of each."""
-    chosen = path or Path(__file__).resolve().parents[2] / "shared" / "data" / "seizures-colombia-2018.json"
-    if path is None and not chosen.is_file():
-        lines = [json.loads(line) for line in _scenario("seizures.jsonl").splitlines()]
-        return "a shipped scenario", [(line["unit"], line["fields"]) for line in lines]
-    try:
-        rows = json.loads(chosen.read_text(encoding="utf-8"))
-        return "Colombian open data, 2018", [("", _from_colombia(row)) for row in rows]
-    except (OSError, ValueError, KeyError, TypeError) as error:
-        raise DemoError(f"{chosen} cannot be read as seizures: {error}") from None
-
-
-def _from_colombia(row: dict[str, str]) -> dict[str, object]:
-    """A row of the Colombian data as the fields of a seizure."""
-    substance = row["clase_de_estupefaciente"]
-    item = {
-        "substance": SUBSTANCES.get(substance, substance.lower()),
-        "form": "powder",
-        "amount": row["cantidad"],
-        "unit": "g",
-    }
-    return {
-        "seized_at": row["fecha"].split(".")[0] + "-05:00",
-        "region": DEPARTMENTS.get(row["departamento"], "CO-XX"),
-        "place": row["municipio"].title(),
-        "items": [item],
-        "narrative": f"{row['clase_de_sitio'].capitalize()}, zona {row['zona'].lower()}.",
-    }
 
 
 keep_moved_names(__name__)

@@ -5,6 +5,7 @@ and each team it was told to has one that only it and the instructor can read.
 """
 
 import json
+import time
 from collections.abc import Mapping
 from dataclasses import asdict
 from typing import Any, Final
@@ -16,7 +17,7 @@ from protocol.charter import CONTROL
 from sim.exercise.board import board_of
 from sim.exercise.case import Case, Inject, Move, Text, When, spoken_in, with_ids
 from sim.exercise.course import Course
-from sim.exercise.network import Network, until
+from sim.exercise.network import CHECKPOINT_S, Network, until
 from sim.exercise.remote_teams import CLOCK
 from sim.exercise.score import Came, came_of
 
@@ -24,6 +25,7 @@ BY_HAND: Final = "by-hand-"  # with a number, names an inject that the instructo
 ENDED: Final = "exercise.end"  # no inject is called so, for it has a dot
 _HERE_WAIT_S: Final = 5.0  # for a record that a move is about
 _SETTLE_WAIT_S: Final = 30.0
+_SETTLE_POLL_S: Final = 0.1
 _INSTRUCTOR: Final = f"{CONTROL}@{CONTROL}"
 
 
@@ -35,6 +37,7 @@ class Conductor:
         self.course = Course(case, played)
         self.came: list[Came] = []
         self.ids: dict[str | tuple[str, str], str] = {}
+        self._sent = ""  # the last entry by a team with links, until it is seen at the instructor's node
         self._read: set[tuple[str, str]] = set()  # injects that a team has opened, where nobody plays it
 
     # -- before -----------------------------------------------------------------------------------
@@ -92,7 +95,7 @@ class Conductor:
             self.ids[inject.name, unit] = self._note(officer, inject.name, text, readers, unit)
         if text:
             lines.append(_("to {units}: {text}").format(units=", ".join(inject.to), text=text))
-        self._note(_INSTRUCTOR, inject.name, "; ".join(lines), f"unit {CONTROL}")
+        self._sent = self._note(_INSTRUCTOR, inject.name, "; ".join(lines), f"unit {CONTROL}")
         return "\n".join(lines)
 
     def _note(self, officer: str, name: str, text: str, readers: str, player: str = "") -> str:
@@ -158,6 +161,7 @@ class Conductor:
             case _:
                 written = self._write(move.officer, fields, "step", on, move.step)
         self.ids[move.name] = written
+        self._sent = "" if self.network.nodes[unit].cut else written
         what = f"{move.type or move.step or move.do} {written[:7]}"
         return _("{officer} writes {what}").format(officer=move.officer, what=what)
 
@@ -177,17 +181,21 @@ class Conductor:
         Call it before the clock jumps, or the teams would seem to have received them only afterwards.
         """
         try:
-            until(self._settled, _SETTLE_WAIT_S, "")
+            if self._sent:
+                time.sleep(CHECKPOINT_S)  # no node attests sooner; asking meanwhile only slows them
+                until(lambda: self.network.has(CONTROL, self._sent), _SETTLE_WAIT_S, "")
+                self._sent = ""
+            until(self._settled, _SETTLE_WAIT_S, "", _SETTLE_POLL_S)
         except BusyError:
             return False
         return True
 
     def _settled(self) -> bool:
-        linked = {node.unit for node in self.network.nodes.values() if not node.cut}
-        status = self.network.ask("status", unit=CONTROL)
+        network = self.network
+        linked = {node.unit for node in network.nodes.values() if not node.cut} - network.unscored
         return all(
             row["checkpoint"] is not None and row["behind"]["entries"] == 0
-            for row in status["checkpoints"]["nodes"] if row["unit"] in linked
+            for row in network.request(CONTROL, "checkpoints") if row["unit"] in linked
         )  # fmt: skip
 
 

@@ -4,6 +4,7 @@ import json as _json
 import shutil
 import tempfile
 from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 from time import perf_counter
 from typing import Any, Final
@@ -12,11 +13,12 @@ from keys.errors import BusyError
 from node.i18n import _, language, spoken, use
 from node.render import note, print_json, say, when
 from protocol.charter import CONTROL
-from sim.eleven import is_on_disk, seizures
+from sim.demo_data import is_on_disk, scenario_text, seizures
 from sim.exercise.case import Case
 from sim.exercise.command import case_of, tell_scores
 from sim.exercise.conduct import Conductor, play
 from sim.exercise.debrief import debrief
+from sim.exercise.file import parse_case
 from sim.exercise.network import Network, found, until
 
 CASE: Final = "joint-seizure"
@@ -30,28 +32,31 @@ def show(keep: Path | None, data: Path | None, *, json: bool) -> int:
     keep: where it is left running; data: seizures to import in place of those that come with the program.
     """
     started, spoken, tell = perf_counter(), language(), note if json else say
-    case, raw = case_of(CASE)
+    scored, raw = case_of(CASE)
+    raw += b"\n" + scenario_text("other-teams.toml").encode()
+    case = parse_case(raw, f"{CASE}.toml")
+    unscored = {CONTROL, *(team.unit for team in case.teams)} - {team.unit for team in scored.teams}
     folder = keep or Path(tempfile.mkdtemp(prefix="hamkor-demo-"))
     stays = False
-    network = found(case, raw, folder, case.title.in_(spoken))
+    network = found(case, raw, folder, case.title.in_(spoken), unscored=unscored)
     try:
         tell(_("{count} nodes start.").format(count=len(network.nodes)))
-        network.start()
+        network.start(forked=True)
         conductor = Conductor(network, case, spoken, played=True)
         conductor.prepare()
         count, source = _import(network, case, data)
         tell(_("{count} seizures are in the ledger ({source}).").format(count=count, source=source))
         play(conductor, lambda now_ms, line: tell(f"{when(now_ms)[11:]}  {line}"))
         told_to_two = _seal(network, tell)
-        converged = _come_together(network)
+        roots = _come_together(network)
+        converged = len(set(roots.values())) == 1
         told = debrief(network, case)
         status = network.ask("status", unit=CONTROL)
         use(spoken)
         result = {
             "nodes": len(network.nodes), "entries": status["entries"], "records": status["records"],
             "conflicts": status["conflicts"], "same": network.ask("stats", unit=CONTROL)["same"],
-            "roots": {unit: network.ask("status", unit=unit)["root"] for unit in sorted(network.nodes)},
-            "converged": converged,
+            "roots": roots, "converged": converged,
             "audit": {name: told.audit[name] for name in ("verdict", "entries", "signatures", "faults")},
             "seconds": round(perf_counter() - started, 1),
         }  # fmt: skip
@@ -95,17 +100,17 @@ def _seal(network: Network, tell: Callable[[str], None]) -> bool:
     return True
 
 
-def _come_together(network: Network) -> bool:
-    """Wait for all nodes to converge; False on timeout."""
+def _come_together(network: Network) -> dict[str, str]:
+    """Each node's root, once all are equal or the wait is over."""
+    roots: dict[str, str] = {}
 
     def same() -> bool:
-        return len({str(network.ask("status", unit=unit)["root"]) for unit in network.nodes}) == 1
+        roots.update({unit: network.request(unit, "status")["root"] for unit in sorted(network.nodes)})
+        return len(set(roots.values())) == 1
 
-    try:
+    with suppress(BusyError):  # the caller sees that they differ
         until(same, _SAME_WAIT_S, "all nodes hold the same")
-    except BusyError:
-        return False
-    return True
+    return roots
 
 
 def _import(network: Network, case: Case, data: Path | None) -> tuple[int, str]:
@@ -113,8 +118,9 @@ def _import(network: Network, case: Case, data: Path | None) -> tuple[int, str]:
     source, reports = seizures(data)
     officers = [f"{agency}@{team.unit}" for team in case.teams if team.regions for agency in team.officers]
     lines: dict[str, list[str]] = {}
-    for number, (_unit, fields) in enumerate(reports):
-        officer = officers[number % len(officers)]
+    for number, (unit, fields) in enumerate(reports):
+        team = [one for one in officers if one.endswith(f"@{unit}")] or officers
+        officer = team[number % len(team)]
         whole: dict[str, Any] = fields | {"counting_agency": officer.partition("@")[0]}
         lines.setdefault(officer, []).append(_json.dumps(whole, ensure_ascii=False))
     path = network.folder / "seizures.jsonl"

@@ -50,8 +50,10 @@ def test_demonstration_is_told_as_an_exercise_and_fits_no_real_ledger(
         "nodes", "entries", "records", "conflicts", "same", "roots", "converged", "audit", "seconds",
     }  # fmt: skip
     assert "nowhere on its disk" in done.stderr, "what is sealed for two agencies"
-    assert (shown["nodes"], shown["converged"], shown["conflicts"], shown["same"]) == (5, True, 0, 1)
-    assert (len(shown["roots"]), len(set(shown["roots"].values()))) == (5, 1)
+    assert (shown["nodes"], shown["converged"], shown["conflicts"], shown["same"]) == (8, True, 0, 1)
+    assert (len(shown["roots"]), len(set(shown["roots"].values()))) == (8, 1)
+    for unit in ("oct", *(f"imt-{number}" for number in range(1, 7))):
+        assert f"@{unit} writes " in done.stderr
     assert (shown["audit"]["verdict"], shown["audit"]["faults"]) == ("sound", [])
     assert shown["audit"]["entries"] == shown["audit"]["signatures"] > shown["records"] > 100
     try:

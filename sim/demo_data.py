@@ -1,0 +1,61 @@
+"""The seizures that the demonstration imports, and its search for leaked words."""
+
+import contextlib
+import json
+from importlib import resources
+from pathlib import Path
+from typing import Final
+
+from keys.errors import LocalError
+
+SUBSTANCES: Final = {"BASE DE COCA": "cocaine_base", "BASUCO": "basuco"}
+DEPARTMENTS: Final = {"AMAZONAS": "CO-AMA", "ANTIOQUIA": "CO-ANT", "CESAR": "CO-CES", "VALLE": "CO-VAC"}
+
+
+class DemoError(LocalError):
+    """The demonstration could not go on."""
+
+
+def seizures(path: Path | None) -> tuple[str, list[tuple[str, dict[str, object]]]]:
+    """Where the reports come from, and (unit or "", fields) of each."""
+    chosen = path or Path(__file__).resolve().parents[2] / "shared" / "data" / "seizures-colombia-2018.json"
+    if path is None and not chosen.is_file():
+        lines = [json.loads(line) for line in scenario_text("seizures.jsonl").splitlines()]
+        return "a shipped scenario", [(line["unit"], line["fields"]) for line in lines]
+    try:
+        rows = json.loads(chosen.read_text(encoding="utf-8"))
+        return "Colombian open data, 2018", [("", _from_colombia(row)) for row in rows]
+    except (OSError, ValueError, KeyError, TypeError) as error:
+        raise DemoError(f"{chosen} cannot be read as seizures: {error}") from None
+
+
+def _from_colombia(row: dict[str, str]) -> dict[str, object]:
+    """A row of the Colombian data as the fields of a seizure."""
+    substance = row["clase_de_estupefaciente"]
+    item = {
+        "substance": SUBSTANCES.get(substance, substance.lower()),
+        "form": "powder",
+        "amount": row["cantidad"],
+        "unit": "g",
+    }
+    return {
+        "seized_at": row["fecha"].split(".")[0] + "-05:00",
+        "region": DEPARTMENTS.get(row["departamento"], "CO-XX"),
+        "place": row["municipio"].title(),
+        "items": [item],
+        "narrative": f"{row['clase_de_sitio'].capitalize()}, zona {row['zona'].lower()}.",
+    }
+
+
+def scenario_text(name: str) -> str:
+    """A file of the folder `scenarios`."""
+    return resources.files("sim").joinpath("scenarios", name).read_text(encoding="utf-8")
+
+
+def is_on_disk(home: Path, word: str) -> bool:
+    """Whether a word stands in any file of a node's home. A running node replaces some meanwhile."""
+    for path in home.rglob("*"):
+        with contextlib.suppress(FileNotFoundError):
+            if path.is_file() and word.encode() in path.read_bytes():
+                return True
+    return False
