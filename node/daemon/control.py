@@ -1,6 +1,6 @@
 """The control socket: how the command line talks to the daemon on the same machine.
 
-A message is a u32 length (big-endian) and a canonical map. A request is {"op": name, ...}; the answers are {"item":
+Messages are those of `requests/framing.py`. A request is {"op": name, ...}; the answers are {"item":
 value} any number of times, then {"ok": value} or {"error": {"kind", "message"}}, with a "reason" where an entry was not
 admitted. "ok" comes with "behind" if the search index lags (`requests/index_lag.py`). `accounts.py` decides who is
 served.
@@ -16,19 +16,19 @@ from typing import Final, TypeAlias
 import trio
 
 from keys.errors import BusyError, FormatError, HamkorError, LocalError
+from keys.moved import keep_moved_names
 from node.daemon.accounts import Caller, caller, give_to_group
 from node.daemon.services import report_failure
 from node.errors import error_value
-from node.home import SOCKET_PATH_BYTES_MAX as SOCKET_PATH_BYTES_MAX  # which was here in 0.1
 from node.home import socket_address
 from node.machine import account_name
 from node.requests.arguments import Request
 from node.requests.dispatch import SendItems
+from node.requests.framing import REQUEST_BYTES_MAX, framed, message
 from node.requests.index_lag import Partial
 from node.requests.table import row_of
-from protocol.codec import Value, decode, encode
+from protocol.codec import Value
 
-REQUEST_BYTES_MAX: Final = 4 * 1024 * 1024
 _CLIENTS_MAX: Final = 64
 _ACCOUNT: Final = account_name(os.getuid())
 
@@ -152,9 +152,9 @@ async def _read(stream: trio.SocketStream, held: bytearray) -> Request | None:
         )
     if not await _fill(stream, held, 4 + size):
         return None
-    value = decode(bytes(held[4 : 4 + size]), size_max=REQUEST_BYTES_MAX)
+    value = message(bytes(held[4 : 4 + size]))
     del held[: 4 + size]
-    if not isinstance(value, dict) or not isinstance(value.get("op"), str):
+    if not isinstance(value.get("op"), str):
         raise FormatError('a request is a map with "op"')
     return value
 
@@ -169,9 +169,11 @@ async def _fill(stream: trio.SocketStream, held: bytearray, size: int) -> bool:
     return True
 
 
-async def _write(stream: trio.SocketStream, *values: Value) -> None:
-    raws = [encode(value) for value in values]
+async def _write(stream: trio.SocketStream, *values: dict[str, Value]) -> None:
     try:
-        await stream.send_all(b"".join(len(raw).to_bytes(4, "big") + raw for raw in raws))
+        await stream.send_all(b"".join(map(framed, values)))
     except (trio.BrokenResourceError, trio.ClosedResourceError):
         raise _ClientGoneError from None
+
+
+keep_moved_names(__name__)

@@ -34,6 +34,7 @@ from ledger.search.projection import Projection
 from node.commands.running.heads import HEADS_BYTES_MAX, read_heads
 from node.daemon.control import REQUEST_BYTES_MAX, Request, _read
 from node.requests.desk import Desk
+from node.requests.framing import framed
 from node.submit import pending_runs, read_run
 from protocol.acts import Certify, encode_act, parse_act
 from protocol.body import encode_address, encode_record, encode_step, parse_address, parse_record, parse_step
@@ -352,8 +353,7 @@ def _check_control(raw: bytes) -> None:
     request = _awaited(_read(_Stream(raw), bytearray()))  # type: ignore[arg-type]
     if request is None:
         raise FormatError("the client went away")
-    encoded = encode(request)
-    assert raw.startswith(len(encoded).to_bytes(4, "big") + encoded)
+    assert raw.startswith(framed(request))
     if request["op"] == "submit":
         run = read_run(request)
         assert run.end - run.seq == len(run.rows) > 0

@@ -1,16 +1,18 @@
 """The control socket: errors on their way to whoever asked, and those who ask and go."""
 
 import socket
+import tracemalloc
 from pathlib import Path
 
 import pytest
 import trio
 
-from keys.errors import AdmissionError, BusyError, HamkorError, MarkError
+from keys.errors import AdmissionError, BusyError, FormatError, HamkorError, MarkError
 from node.client import request as ask_node
 from node.daemon.control import Request, SendItems, error_value, serve_control
 from node.errors import raised
 from node.home import socket_address
+from node.requests.framing import message
 from protocol.codec import Value, decode, encode
 
 
@@ -88,3 +90,14 @@ async def test_neither_a_stalled_client_nor_a_failing_request_ends_the_node(
             assert await trio.to_thread.run_sync(ask_node, path, {"op": "log", "echo": 7}) == 7
             nursery.cancel_scope.cancel()
     assert [vars(record)["error"] for record in caplog.records] == ["KeyError"] * 2
+
+
+def test_lengths_that_promise_more_than_follows_allocate_nothing() -> None:
+    raw = b"\xdc\xff\xff" * 500 + bytes(70_000)  # 500 nested arrays of 65,535 items: 260 MB
+    tracemalloc.start()
+    try:
+        with pytest.raises(FormatError):
+            message(raw)
+        assert tracemalloc.get_traced_memory()[1] < 10 * len(raw)
+    finally:
+        tracemalloc.stop()
