@@ -38,7 +38,7 @@ from protocol.codec import Value
 from protocol.entry import EntryId, Place
 from protocol.frame import Draft, Run, dated
 from protocol.reading_signature import encode_reading
-from protocol.version import THIS, encode_version
+from protocol.version import encode_version, own_version
 
 log = logging.getLogger("hamkor")
 Sealed: TypeAlias = tuple[str, bytes | None, bytes]  # kind, space, body
@@ -143,8 +143,9 @@ class OwnLog:
         """Drafts for a changed version or addresses. The addresses always follow a version: readers find it so."""
         me, addresses = self._signer.public, tuple(addresses)
         published: Draft = ("address", encode_address(addresses), ())
-        if versions(self._ledger).get(me) != THIS:
-            return [("version", encode_version(THIS), ()), published]
+        version = own_version(self._home.settings.checkpoint_s)
+        if versions(self._ledger).get(me) != version:
+            return [("version", encode_version(version), ()), published]
         return [published] if self._ledger.addresses().get(me, ()) != addresses else []
 
     async def write_keys(self, make: Callable[[], Sequence[tuple[str, bytes | None, bytes]]]) -> None:
