@@ -11,6 +11,7 @@ import os
 from pathlib import Path
 from typing import Final
 
+from keys.moved import keep_moved_names
 from keys.translatable import Told, filled
 
 LANGUAGES: Final = ("en", "uz", "ru")
@@ -85,9 +86,6 @@ def spoken(message: str) -> str:
     return filled(_(message.template), values) if values else _(message.template)
 
 
-told_error = spoken  # its name in 0.1
-
-
 def _(message: str) -> str:
     """The message in the language in use."""
     if _Chosen.code is None:
@@ -95,3 +93,6 @@ def _(message: str) -> str:
     if not message:
         return ""  # gettext would give the catalogue's header
     return _Chosen.catalogue.gettext(message)
+
+
+keep_moved_names(__name__)

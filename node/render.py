@@ -19,7 +19,7 @@ from keys.errors import LocalError
 from keys.moved import keep_moved_names
 from keys.translatable import joined
 from node.clock import wall_ms
-from node.field_lines import lines_of as lines_of
+from node.field_lines import lines_of
 from node.i18n import _, language, spoken
 from protocol.zone import ZONE, ZONE_NAME, written
 

@@ -7,10 +7,10 @@ from collections.abc import Callable, Iterable, Sequence
 from html import escape
 from typing import Final
 
+from keys.moved import keep_moved_names
 from node.i18n import noted
 from protocol.charter import exercise_name
 from protocol.zone import ZONE_NAME, written
-from protocol.zone import local as local_time  # noqa: F401  # as 0.1 called it
 
 _SEALED: Final = noted("sealed")
 MS_MAX: Final = 253_402_214_400_000  # the last day of the year 9999, in any zone
@@ -127,3 +127,6 @@ def when_of(time_ms: object) -> str:
 def zone_of(time_ms: object) -> str:  # the same for all
     """The zone in which that time is shown."""
     return ZONE_NAME
+
+
+keep_moved_names(__name__)

@@ -9,7 +9,7 @@ from node.render import span, when
 from protocol.codec import Value
 from protocol.version import CHECKPOINT_S
 
-HELD_BACK_MS: Final = 60_000  # what is on its way is not held back
+HELD_BACK_MS: Final = 60_000  # entries still in transit do not count as held back
 BEHIND_MS: Final = 600_000  # no node is late sooner
 _ALARMS_SHOWN: Final = 5
 _VERDICTS: Final = {

@@ -5,7 +5,6 @@ from typing import cast
 
 from keys.errors import UsageError
 from keys.moved import keep_moved_members, keep_moved_names
-from node.requests.arguments import LIMIT_MAX as LIMIT_MAX
 from node.requests.arguments import Request
 from node.requests.sources import Sources
 from node.requests.table import load, row_of

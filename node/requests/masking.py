@@ -8,6 +8,7 @@ and say how many there are (`marked_search.py`). Every request is in `table.py`.
 from collections.abc import Mapping
 from typing import Final
 
+from keys.moved import keep_moved_names
 from ledger.records.document import RETRACTED, REVIEWED
 from node.requests.table import row_of
 from protocol.codec import Value
@@ -36,9 +37,6 @@ def record_id_of(row: Mapping[str, Value]) -> EntryId:
     """The record that a row is of, or is a step on."""
     record = row.get("record") or row.get("id") or row["from"]
     return EntryId(record if isinstance(record, bytes) else bytes.fromhex(str(record)))
-
-
-record_of = record_id_of  # its name in 0.1
 
 
 def hide(row: dict[str, Value]) -> None:
@@ -76,3 +74,6 @@ def _nothing(value: Value) -> Value:
     if isinstance(value, list):
         return []
     return {} if isinstance(value, dict) else None
+
+
+keep_moved_names(__name__)

@@ -28,10 +28,10 @@ from typing import TYPE_CHECKING, Any, Final
 from keys.entropy import system_entropy
 from keys.errors import LocalError, UsageError
 from keys.files import give_to_owner, replace_file, sync_folder
+from keys.moved import keep_moved_names
 from keys.sealing import seal_text
 from keys.signing import PublicKey, Signature
 from node.clock import wall_ms
-from node.machine import account_name as account_name
 from node.requests.reading_copy import copied as copied_lines
 from node.requests.reading_copy import copy
 from node.requests.signed_reading import to_be_signed
@@ -429,3 +429,6 @@ def _read_all(descriptor: int) -> bytes:
         if len(raw) > 2 * BYTES_MAX:
             raise OSError(0, "it is larger than a journal can be")
     return bytes(raw)
+
+
+keep_moved_names(__name__)

@@ -17,7 +17,7 @@ from protocol.card import Card, decode_card_file, encode_card_file
 def check_own(home: Home) -> None:
     """Raise HomeError if this account cannot access the home's files directly."""
     if is_closed(home):
-        from node.requests.reading_journal import account_name  # not above: no command needs it but to refuse
+        from node.machine import account_name  # not above: no command needs it but to refuse
 
         raise HomeError(
             "only the account that runs this node can do that, since it needs the node's own files: {account}",

@@ -16,12 +16,12 @@ from ledger.compartments.key_repair import help_out, lacks_now
 from node.client import Node, write
 from node.client.sealed_access import Mine, Sealed, fetch
 from node.i18n import _, spoken
+from node.machine import account_name
 from node.render import note
 from node.requests.join import joined, question
 from node.requests.masking import content_rows, hide, record_id_of
 from node.requests.one_event import InPlain, read_same
 from node.requests.reader_names import names_of, reader_text
-from node.requests.reading_journal import account_name
 from node.requests.signed_reading import check_purpose
 from node.session import Session
 from node.session.misuse import misuse

@@ -12,7 +12,7 @@ from ledger.compartments.ring import Ring
 from ledger.entries.in_memory import InMemory
 from node.client import Node
 from node.client.sealed_access import Mine, fetch
-from node.requests.desk import LIMIT_MAX
+from node.requests.arguments import LIMIT_MAX
 from node.requests.join import joined
 from node.requests.sealed_index import Opened
 from node.session import Session

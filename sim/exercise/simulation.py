@@ -6,9 +6,8 @@ so is the instructor. Steps are left out: the test is that records arrive whatev
 
 from dataclasses import replace
 
+from keys.moved import keep_moved_names
 from sim.exercise.command import case_of
-from sim.exercise.schedule import planned as planned
-from sim.exercise.schedule import schedule as schedule
 from sim.scenario import Scenario, draw, in_exercise
 
 
@@ -17,3 +16,6 @@ def scenario(name: str, seed: int) -> Scenario:
     case, _raw = case_of(name)
     drawn = draw(seed, len(case.teams) + 1, case.lasts_ms // 60_000)
     return replace(drawn, weather=in_exercise(drawn.weather, drawn.minutes), exercise=name)
+
+
+keep_moved_names(__name__)

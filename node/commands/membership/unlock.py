@@ -17,8 +17,8 @@ from keys.unlocked_key import OpenedKey, opened
 from node.children import python
 from node.cli.arguments import Parser, add_passphrase, runs
 from node.clock import wall_ms
-from node.home import account_folder
 from node.i18n import _
+from node.machine import account_folder
 from node.render import print_json, say, when
 from node.session import Session
 
