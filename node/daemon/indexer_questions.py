@@ -10,7 +10,7 @@ from keys.errors import BusyError
 from keys.signing import SigningKey
 from node.errors import raised
 from node.i18n import noted
-from node.index.sealed_answers import framed, message
+from node.requests.framing import framed, message
 from protocol.codec import Value
 
 _WAIT_S: Final = 10.0  # for an answer

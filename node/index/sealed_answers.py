@@ -5,7 +5,6 @@ The two use a private socket pair, over which the daemon first sends the node's 
 """
 
 import socket
-from collections.abc import Mapping
 from select import select
 from typing import Final
 
@@ -17,28 +16,13 @@ from ledger.entries.follower import Follower
 from ledger.search import Index
 from node.clock import now
 from node.errors import error_value, not_understood
+from node.requests.framing import framed, message
 from node.requests.sealed_reader import SealedReader
-from node.requests.table import ANSWER_ITEMS_MAX
-from protocol.codec import Value, decode, encode
+from protocol.codec import Value
 from protocol.compartment import Space
 from protocol.entry import EntryId
 
-_BYTES_MAX: Final = 64 * 1024 * 1024
 _FOLLOW_NS: Final = 500_000_000  # before an answer that would lack something
-
-
-def framed(value: Mapping[str, Value]) -> bytes:
-    """A message as it is sent."""
-    raw = encode(dict(value))
-    return len(raw).to_bytes(4, "big") + raw
-
-
-def message(raw: bytes) -> dict[str, Value]:
-    """Decode a message. Raises FormatError."""
-    value = decode(raw, size_max=_BYTES_MAX, items_max=ANSWER_ITEMS_MAX)
-    if not isinstance(value, dict):
-        raise not_understood()
-    return value
 
 
 class Answering:
