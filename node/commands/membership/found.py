@@ -194,10 +194,10 @@ class _Founder:
         home = self._node(encode_charter_file(signed))
         if others:
             with _last_exchange(home):
-                guests.tell(_invitation(home, ()), node=own_key(home))
+                guests.tell(_invitation(home), node=own_key(home))
                 for raw in guests.gather("invitation", others):
                     take_in(home, decode_invitation(raw))
-            guests.tell(_invitation(home, open_home(home.path).settings.peers), last=True)
+            guests.tell(_invitation(open_home(home.path)), last=True)
         return home
 
     def join(self, card: bytes, host: Host) -> Home | None:
@@ -259,7 +259,7 @@ class _Founder:
                 mark.adopt(0, None)
 
 
-def _invitation(home: Home, addresses: Sequence[str]) -> bytes:
+def _invitation(home: Home, addresses: Sequence[str] = ()) -> bytes:
     """The home's invitation with more addresses: no node has run and published its own yet."""
     invitation = invitation_of(home)[0]
     joined = tuple(dict.fromkeys((*invitation.addresses, *addresses)))

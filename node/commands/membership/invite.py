@@ -20,7 +20,7 @@ from node.client import Node, open_node
 from node.commands.membership.certify import certificate
 from node.commands.membership.new_node import import_invitation
 from node.commands.running.bundles import say_imported
-from node.home import Home, whole_address
+from node.home import Home, peer_id, whole_address
 from node.i18n import _
 from node.interfaces import machine_hosts
 from node.render import note, print_json, say
@@ -81,10 +81,12 @@ def invitation_of(home: Home) -> tuple[Invitation, int]:
         logs = {act.key for act in ledger.acts} | set(ledger.addresses())
         buffer = io.BytesIO()
         write_bundle(ledger, buffer.write, dict.fromkeys(logs, 0))
-        published = ledger.addresses()
+        published, authority = ledger.addresses(), ledger.authority
+    silent = tuple(peer_id(key) for key in authority.standings if authority.is_node(key) and not published.get(key))
     own = read_card(home.card_path).key
     addresses = [whole_address(address, own) for address in own_addresses(home) or published.get(own, ())]
     addresses += [whole_address(address, key) for key, known in published.items() if key != own for address in known]
+    addresses += [address for address in home.settings.peers if address.endswith(silent)]
     chosen = tuple(sorted(set(addresses[:INVITATION_ADDRESSES_MAX])))
     return Invitation(home.charter_file(), buffer.getvalue(), chosen), len(logs)
 
