@@ -12,6 +12,7 @@ from typing import Final
 from keys.errors import HamkorError, UsageError
 from keys.files import replace_file
 from node.home import Home, read_bounded
+from node.interfaces import machine_hosts
 from protocol.card import decode_card_file
 from protocol.limits import ADDRESSES_MAX, CARD_BYTES_MAX
 
@@ -51,6 +52,11 @@ def reachable_at(listen: Sequence[str], hosts: Sequence[str]) -> list[str]:
     places = [(host, port) for host, port in bound if host not in EVERY_INTERFACE]
     places += [(host, port) for host in hosts for every, port in bound if every == EVERY_INTERFACE[":" in host]]
     return list(dict.fromkeys(address_of(host, port) for host, port in places if port))[:ADDRESSES_MAX]
+
+
+def listening_host(host: str) -> str:
+    """Where to listen so as to be reached at an IPv4 address: there, or on every interface if it is a router's."""
+    return host if ip_address(host).is_loopback or host in machine_hosts() else EVERY_INTERFACE[0]
 
 
 def announced(home: Home, hosts: Sequence[str]) -> tuple[str, ...]:

@@ -226,7 +226,7 @@ def start_case(args: argparse.Namespace) -> int:
         for unit in away:
             network.stop(unit)
             files[unit] = pack(network, unit)
-        with expecting(files) as codes:
+        with expecting(files, args.address or "") as codes:
             for unit, code in codes.items():
                 lead.log.append(
                     _("{unit} types on its machine, or takes {path} there:").format(unit=unit, path=files[unit])

@@ -24,6 +24,7 @@ from typing import Final
 from keys.entropy import system_entropy
 from keys.errors import FormatError, HamkorError, LocalError
 from keys.keyfile import read_owner
+from node.addresses import listening_host
 from node.client.visits import hosting
 from node.clock import CLOCK_FILE, Pace, set_clock
 from node.commands.membership.visit import Visit
@@ -64,7 +65,7 @@ def pack(network: Network, unit: str) -> Path:
 
 
 @contextmanager
-def expecting(files: Mapping[str, Path]) -> Iterator[dict[str, str]]:
+def expecting(files: Mapping[str, Path], host: str = "") -> Iterator[dict[str, str]]:
     """Give each team's file to the first guest with its code. Yields team -> the code in words.
 
     Raises BusyError where something else has the port.
@@ -83,7 +84,7 @@ def expecting(files: Mapping[str, Path]) -> Iterator[dict[str, str]]:
     if not meetings:
         yield {}
         return
-    with hosting(PORT, answer):
+    with hosting(PORT, answer, [host and listening_host(host)]):
         yield {unit: to_words(meeting.secret) for unit, meeting in meetings.items()}
 
 

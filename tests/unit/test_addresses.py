@@ -11,7 +11,7 @@ from trio.testing import MockClock
 
 from keys.errors import UsageError
 from keys.signing import SigningKey
-from node.addresses import announced, as_typed, host_and_port, note_first_address, reachable_at
+from node.addresses import announced, as_typed, host_and_port, listening_host, note_first_address, reachable_at
 from node.client.visits import split_address
 from node.daemon import roaming
 from node.home import Home, Settings, dialable
@@ -54,6 +54,11 @@ def test_only_the_first_address_of_the_machine_is_left_behind(
     note_first_address(home, [host])
     assert announced(home, [host]) == (FIRST,)
     assert announced(home, ["192.0.2.7"]) == after
+
+
+def test_only_the_address_of_a_router_opens_every_interface(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("node.addresses.machine_hosts", lambda: ["10.0.0.1"])
+    assert [*map(listening_host, ("127.0.0.1", "10.0.0.1", "192.0.2.1"))] == ["127.0.0.1", "10.0.0.1", "0.0.0.0"]
 
 
 async def test_a_move_is_published_and_a_pulled_cable_is_not(
