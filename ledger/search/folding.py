@@ -17,9 +17,15 @@ _CYRILLIC: Final = {
     "й": "y", "к": "k", "қ": "q", "л": "l", "м": "m", "н": "n", "о": "o", "п": "p", "р": "r", "с": "s", "т": "t",
     "у": "u", "ў": "o", "ф": "f", "х": "x", "ҳ": "h", "ц": "s", "ч": "ch", "ш": "sh", "щ": "sh", "ъ": "", "ы": "i",
     "ь": "", "э": "e", "ю": "yu", "я": "ya",
+    # Tajik, Kazakh, Kyrgyz, Karakalpak, Turkmen and Azerbaijani
+    "ӣ": "i", "ӯ": "u", "ҷ": "j", "ә": "a", "ң": "n", "ө": "o", "ұ": "u", "ү": "u", "һ": "h", "і": "i", "җ": "j",
+    "ҹ": "j", "ҝ": "g", "ј": "y",
 }  # fmt: skip
 _STRESS: Final = dict.fromkeys(range(0x300, 0x370))  # marks that have no letter of their own to join, as in "Терме́з"
-_LETTERS: Final = str.maketrans(_CYRILLIC) | _STRESS
+_LATIN: Final = dict(zip("áâäāəçčéëǵğíîīıńňñóöōşșšúûüūýž", "aaaaacceeggiiiinnnooosssuuuuyz", strict=True))
+_LETTERS: Final = str.maketrans(_CYRILLIC | _LATIN) | _STRESS
+_QWERTY: Final = "qwertyuiop[]asdfghjkl;'zxcvbnm,.`QWERTYUIOP{}ASDFGHJKL:ZXCVBNM<>~"
+_JCUKEN: Final = "йцукенгшщзхъфывапролджэячсмитьбюёЙЦУКЕНГШЩЗХЪФЫВАПРОЛДЖЯЧСМИТЬБЮЁ"
 _YE: Final = re.compile(r"(?<![^\W\d_аеёиоуўэюяыъь])е")  # at the start of a word and after a vowel or a sign
 _PASSES_MAX: Final = 4  # one is enough for any text without rare marks
 REMEMBERED_MAX: Final = 64  # letters of a word, bytes of a text
@@ -85,6 +91,11 @@ def _folded(text: str) -> str:
     spaced = text.replace("\u00b4", "'").replace("№", " ")  # of which NFKC would make a space and a mark, and "no"
     folded = _APOSTROPHES.sub("", normalize("NFKC", spaced).casefold())
     return folded if folded.isascii() else _YE.sub("ye", folded).translate(_LETTERS)
+
+
+def other_keyboard(word: str) -> str:
+    """What the same keys type in the other layout, Russian or English: "yjhvfnjd" is "норматов"."""
+    return word.translate(str.maketrans(_QWERTY, _JCUKEN) if word.isascii() else str.maketrans(_JCUKEN, _QWERTY))
 
 
 def coarse(text: str) -> str:

@@ -7,10 +7,10 @@ import re
 from collections.abc import Sequence
 from contextlib import suppress
 from datetime import date, datetime, timedelta
-from typing import Final
+from typing import Final, Literal, TypeAlias
 
 from keys.errors import UsageError
-from ledger.search.folding import fold
+from ledger.search.date_words import DateParts, date_parts, distance_from_now, month_number
 from protocol.zone import ZONE, local
 
 _MOMENT: Final = re.compile(
@@ -21,16 +21,12 @@ _MOMENT: Final = re.compile(
     r"(?: ?(?P<zone>Z|[+-]\d{2}(?::?\d{2})?))?)?",
     re.IGNORECASE,
 )
-_MONTHS: Final = (  # how their names begin, folded, in each language
-    ("yanv", "jan"), ("fev", "feb"), ("mar",), ("apr",), ("may",), ("iyun", "jun"), ("iyul", "jul"), ("avg", "aug"),
-    ("sen", "sep"), ("okt", "oct"), ("noy", "nov"), ("dek", "dec"),
-)  # fmt: skip
-_HOUR: Final = re.compile(r"(\d{1,2}):(\d{2})")
+Tense: TypeAlias = Literal["past", "nearest", "future"]  # where a time lies whose day or year is left out
 _SECOND: Final = re.compile(r":\d\d:\d\d")
 _AGO: Final = {"d": 86_400_000, "h": 3_600_000}
 
 
-def span(name: str, text: str, now_ms: int) -> tuple[int, int]:
+def span(name: str, text: str, now_ms: int, tense: Tense = "past") -> tuple[int, int]:
     """(first ms, ms after the last) of a year, month, day, minute or second, or of now less so many days or hours.
 
     A time of day alone means its latest occurrence. name: the option, for the error message. Raises UsageError if the
@@ -41,12 +37,12 @@ def span(name: str, text: str, now_ms: int) -> tuple[int, int]:
         if given[-1:] in _AGO and given[:-1].isdigit() and len(given) < 8:
             at = now_ms - int(given[:-1]) * _AGO[given[-1]]
             return at, at + 1
-        begin, end = _stretch(given, now_ms) or (None, None)
+        begin, end = _stretch(given, now_ms, tense) or (None, None)
         if begin is not None and end is not None:
             return round(begin.timestamp() * 1000), round(end.timestamp() * 1000)
     except (ValueError, OverflowError):
         pass
-    if len(found := moments(given)) > 1:
+    if len(found := typed_moments(given, now_ms, tense)) > 1:
         raise UsageError("{name} may be any of: {choices}; write one of these", name=text, choices=", ".join(found))
     raise UsageError(
         "{name}:{text} is no time; write 2026, 2026-03, 2026-03-14, 2026-03-14 22:40, 22:40 or, for days ago, 7d",
@@ -55,19 +51,14 @@ def span(name: str, text: str, now_ms: int) -> tuple[int, int]:
     )
 
 
-def _stretch(text: str, now_ms: int) -> tuple[datetime, datetime] | None:
+def _stretch(text: str, now_ms: int, tense: Tense) -> tuple[datetime, datetime] | None:
     """When what the text names begins and ends; None where it names no time, or several. Raises ValueError."""
     if re.fullmatch(r"\d{4}", text):
         return datetime(int(text), 1, 1, tzinfo=ZONE), datetime(int(text) + 1, 1, 1, tzinfo=ZONE)
-    if re.fullmatch(r"\d{4}-\d\d", text):
-        year, month = int(text[:4]), int(text[5:])
+    if whole_month := _month(text, local(now_ms), tense):
+        year, month = whole_month
         return datetime(year, month, 1, tzinfo=ZONE), datetime(year + month // 12, month % 12 + 1, 1, tzinfo=ZONE)
-    if hour := _HOUR.fullmatch(text):
-        now = local(now_ms)
-        begin = now.replace(hour=int(hour[1]), minute=int(hour[2]), second=0)
-        begin -= timedelta(days=begin > now)
-        return begin, begin + timedelta(minutes=1)
-    found = moments(text)
+    found = typed_moments(text, now_ms, tense)
     if len(found) > 1:
         return None
     told = found[0] if found else text
@@ -79,6 +70,54 @@ def _stretch(text: str, now_ms: int) -> tuple[datetime, datetime] | None:
     return begin, begin + (timedelta(seconds=1) if _SECOND.search(text) else timedelta(minutes=1))
 
 
+def _month(text: str, now: datetime, tense: Tense) -> tuple[int, int] | None:
+    """(year, month) of 2026-03, «март 2026» or "mart"."""
+    if re.fullmatch(r"\d{4}-\d\d", text):
+        return int(text[:4]), int(text[5:])
+    for parts in date_parts(text):
+        if parts.month and parts.day is None and parts.clock is None:
+            last = now.year - (parts.month > now.month)
+            return parts.year or last + (tense == "future"), parts.month
+    return None
+
+
+def is_time(text: str) -> bool:
+    """Whether a text is written like a time, a day or a month."""
+    return bool(moments(text) or date_parts(text)) or distance_from_now(text) is not None
+
+
+def typed_moments(text: str, now_ms: int, tense: Tense = "past") -> list[str]:
+    """Like `moments`, and also "now", "+8h", 22:40, «вчера в 23:40», «15 декабря». 05.12 is a day or an hour."""
+    now = local(now_ms)
+    if (distance := distance_from_now(text)) is not None:
+        with suppress(OverflowError):
+            return [(now + distance).isoformat()]
+    return moments(text) or [moment for parts in date_parts(text) if (moment := _completed(parts, now, tense))]
+
+
+def _completed(parts: DateParts, now: datetime, tense: Tense) -> str:
+    """RFC 3339, or the day alone, with what is left out taken from now; empty if there is no such time."""
+    hour, minute = parts.clock or (0, 0)
+    now = now.replace(second=0) if parts.clock else now.replace(hour=0, minute=0, second=0)
+    times = []
+    for step in (0,) if parts.year is not None or parts.days_ahead is not None else (-1, 0, 1):
+        with suppress(ValueError, OverflowError):  # such as 29 February
+            at = now.replace(hour=hour, minute=minute)
+            if parts.month:
+                year = now.year + step if parts.year is None else parts.year
+                times.append(at.replace(year, parts.month, parts.day or 0))
+            elif parts.weekday is not None:
+                times.append(at + timedelta(days=parts.weekday - now.weekday(), weeks=step))
+            elif tense != "nearest" or not step:  # there an hour alone is today's
+                times.append(at + timedelta(days=parts.days_ahead or step))
+    if parts.year is None and parts.days_ahead is None and tense != "nearest":
+        times = [at for at in times if (at <= now if tense == "past" else at >= now)]
+    if not times:
+        return ""
+    nearest = min(times, key=lambda at: abs(at - now))
+    return nearest.isoformat() if parts.clock else nearest.date().isoformat()
+
+
 def moments(text: str) -> list[str]:
     """Every time that a written date may mean, or every day if it has no hour; empty if it is not a date.
 
@@ -87,7 +126,8 @@ def moments(text: str) -> list[str]:
     """
     found = _MOMENT.fullmatch(" ".join(text.split()))
     if found is None:
-        return []
+        whole = [parts for parts in date_parts(text) if parts.year]
+        return [moment for parts in whole if (moment := _completed(parts, local(0), "past"))]
     if found["first"]:
         days = [(found["first"], found["month"], found["last"])]
     elif found["one"]:
@@ -96,8 +136,7 @@ def moments(text: str) -> list[str]:
         if found["between"] != ".":  # with dots nobody puts the month first
             days.append((year, found["one"], found["two"]))
     else:
-        name = fold(found["name"])
-        days = [(found["of"], str(at), found["day"]) for at, names in enumerate(_MONTHS, 1) if name.startswith(names)]
+        days = [(found["of"], str(month_number(found["name"]) or 0), found["day"])]
     zones = [found["zone"] or ""]
     if zones[0][:1] == "-" and found["second"] is None and found["gap"] not in "Tt":  # from ten to twelve?
         zones.insert(0, "")

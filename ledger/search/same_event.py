@@ -2,15 +2,33 @@
 
 import sqlite3
 from collections.abc import Container, Iterable
+from itertools import groupby
+
+from ledger.search.likeness import SAME_EVENT, SeizureFacts, added_amounts
 
 
-def read_links(db: sqlite3.Connection) -> dict[tuple[bytes, bytes], set[str]]:
+def read_links(db: sqlite3.Connection, relation: str = SAME_EVENT) -> dict[tuple[bytes, bytes], set[str]]:
     """As `Index.said_same`."""
     said: dict[tuple[bytes, bytes], set[str]] = {}
-    sql = "SELECT source, target, agency FROM links WHERE relation = 'same_event' AND source != target"
-    for source, target, agency in db.execute(sql):
+    sql = "SELECT source, target, agency FROM links WHERE relation = ? AND source != target"
+    for source, target, agency in db.execute(sql, (relation,)):
         said.setdefault((min(source, target), max(source, target)), set()).add(agency)
     return said
+
+
+def read_facts(db: sqlite3.Connection, where: list[str], values: list[object], limit: int) -> list[SeizureFacts]:
+    """As `Index.seizure_facts`, for conditions on `docs d`."""
+    sql = (
+        "SELECT record, agency, a.unit, at_ms, region, plates, substance, i.unit, amount, mass_g, mass_ng FROM"  # noqa: S608
+        " (SELECT arrival, record, author, at_ms, region, plates FROM docs d INDEXED BY docs_seized"
+        f" WHERE d.plates IS NOT NULL AND {' AND '.join(where)} ORDER BY at_ms DESC LIMIT ?)"
+        " JOIN authors a ON number = author JOIN items i ON doc = arrival ORDER BY at_ms DESC, record, n"
+    )
+    return [
+        SeizureFacts(record, agency, unit, at_ms, region, plates.split(), added_amounts(row[6:] for row in rows))
+        for (record, agency, unit, at_ms, region, plates), rows
+        in groupby(db.execute(sql, (*values, limit)), key=lambda row: row[:6])
+    ]  # fmt: skip
 
 
 def _groups(pairs: Iterable[tuple[bytes, bytes]]) -> list[frozenset[bytes]]:

@@ -11,12 +11,17 @@
 | j, дж, ж; x, h, х; q, к; ш; ч     | j, h, k, w, c                            |
 | Denov, Денау; Qorasuv, Карасу     | v after a vowel is u                     |
 | Сариасийский                      | the name before -ск-, with and without a |
+| Семёнов, Семенов                  | ё has a second key, as е                 |
+| Mahmoud, Noor, Ahmed, Cemal       | a second key, as Mahmud, Nur, Ahmad, Jemal |
 
 A word has several keys where it may be several names. Two words are alike where they have a key in common.
 """
 
 import re
 from typing import Final
+from unicodedata import normalize
+
+from ledger.search.folding import fold
 
 _ADJECTIVE: Final = re.compile(r"(.{3,})sk(?:aya|iy|oy|uyu|ogo|omu|om|im|oye|oe|iye|ie|ix|ij|ii|i)$")
 _JOINED: Final = (("dzh", "j"), ("dj", "j"), ("zh", "j"), ("kh", "h"), ("gh", "g"), ("ph", "f"), ("td", "d"))
@@ -30,6 +35,17 @@ _V: Final = re.compile(r"(?<=[aiu])v(?![ai])")
 _ENDINGS: Final = re.compile(r"(?:ov|ova|ovich|ovna)$")
 _LOST: Final = re.compile(r"(?<!\wy)o")  # of which the apostrophe may be lost
 _KEYS_MAX: Final = 4
+_PASSPORTS: Final = {  # Persian, Afghan and Turkish names in passports, and as they are written here
+    "ou": "u", "oo": "u", "ue": "u", "oe": "o", "med": "mad", "met": "mad", "ssain": "sayn", "ssein": "sayn",
+    "seyin": "sayn", "seyn": "sayn", "llah": "lla", "deh": "da", "ca": "ja", "ce": "je", "ci": "ji", "cu": "ju",
+    "co": "jo", "moh": "muh", "hossein": "husayn",
+}  # fmt: skip
+_PASSPORT: Final = re.compile("|".join(_PASSPORTS))
+_SPOKEN: Final = str.maketrans({"ş": "sh", "ș": "sh", "š": "sh", "ç": "ch", "č": "ch", "ž": "j", "ə": "e", "ә": "e"})
+_NASAL: Final = str.maketrans(dict.fromkeys("ңňńñ", "ng"))
+_MARKED: Final = re.compile("[şșšçčžəәңňńñ]")
+_LETTERS: Final = re.compile(r"[^\W\d_]+")
+_AZERBAIJANI: Final = re.compile(r"([hqg])h?([aeiou].+(?:[oe]va?|li|zade))")
 
 
 def _key(word: str) -> str:
@@ -43,7 +59,7 @@ def _key(word: str) -> str:
 
 
 def sounds(word: str) -> tuple[str, ...]:
-    """The keys of a folded word, the likeliest first, at most four. Cost: about 5 us."""
+    """The keys of a folded word, the likeliest first, at most six. Cost: about 5 us."""
     for pair, letter in _JOINED:
         word = word.replace(pair, letter)
     word = word.translate(_ONE)
@@ -59,4 +75,29 @@ def sounds(word: str) -> tuple[str, ...]:
     said = [word, *(f"{word[:at]}u{word[at + 1 :]}" for at in places)]
     if len(places) == 2:  # Sho‘rko‘l
         said.append(f"{said[1][: places[1]]}u{word[places[1] + 1 :]}")
-    return tuple(dict.fromkeys(map(_key, said)))
+    said += [word.replace("yo", "ye"), _PASSPORT.sub(lambda match: _PASSPORTS[match[0]], word)]
+    return tuple(dict.fromkeys(map(_key, dict.fromkeys(said))))
+
+
+def respellings(text: str) -> list[str]:
+    """Folded words as Russian papers write those that have letters of the neighbours. `fold` gives a passport's form.
+
+    >>> fold("Şahin"), respellings("Şahin")
+    ('sahin', ['shahin'])
+    """
+    if text.isascii() or not _MARKED.search(text := normalize("NFC", text.replace("İ", "i")).lower()):
+        return []
+    return list(dict.fromkeys(
+        fold(form.translate(_SPOKEN))
+        for word in _LETTERS.findall(text) if _MARKED.search(word)
+        for form in (word, re.sub("[əә]", "a", word, count=1), re.sub("[əә]", "a", word), word.translate(_NASAL))
+    ))  # fmt: skip
+
+
+def other_initials(word: str) -> list[str]:
+    """A folded surname with the other first letter that it has in Azerbaijan: Гусейнов is Huseynov, Гулиев Quliyev.
+
+    Only queries use this. As a key in the index it would make H and Q sound alike.
+    """
+    match = _AZERBAIJANI.fullmatch(word)
+    return [letter + match[2] for letter in ("hq" if match[1] == "g" else "g")] if match else []

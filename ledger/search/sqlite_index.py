@@ -19,10 +19,11 @@ from ledger.search.conditions import Condition, matching, seizure_conditions
 from ledger.search.docs_table import doc_of, state_of
 from ledger.search.folding import fold, words_of
 from ledger.search.index import MATCHED_MAX, STEPS_MAX, Due, Hit, Imported, Listed, Total
+from ledger.search.likeness import SAME_EVENT, SeizureFacts
 from ledger.search.operations import step_operations
 from ledger.search.query import Query
 from ledger.search.reviews import Term, Terms
-from ledger.search.same_event import counted_record, group_events, read_links
+from ledger.search.same_event import counted_record, group_events, read_facts, read_links
 from protocol.entry import Entry, EntryId
 
 _IMPORTED: Final = (
@@ -46,8 +47,8 @@ class Search(CheckpointTables):
         found: dict[bytes, tuple[Hit, dict[EntryId, None]]] = {}
         closed = self._closed(now_ms)
         with self.connection() as db:
-            for expression in dict.fromkeys([query.exact, query.coarse] if query.exact else [""]):
-                if (query.exact and not expression) or len(found) >= limit:
+            for expression in dict.fromkeys(filter(None, [query.exact, query.coarse])) or [""]:
+                if len(found) >= limit:
                     continue
                 for hit, record in matching(db, query, expression, now_ms, authors, after, closed):
                     if record not in found and len(found) >= limit:
@@ -314,10 +315,27 @@ class Search(CheckpointTables):
             groups, possible, _ = group_events(db, hidden, marked=marked)
             return groups, possible
 
-    def said_same(self) -> dict[tuple[bytes, bytes], set[str]]:
+    def said_same(self, relation: str = SAME_EVENT) -> dict[tuple[bytes, bytes], set[str]]:
         """See `Index`."""
         with self.connection() as db:
-            return read_links(db)
+            return read_links(db, relation)
+
+    def repeated(self, hidden: Container[bytes] = (), *, marked: bool = True) -> set[bytes]:
+        """See `Index`."""
+        with self.connection() as db:
+            groups, _, own = group_events(db, hidden, marked=marked)
+        return {record for group in groups for record in group - {counted_record(group, own)}}
+
+    def seizure_facts(
+        self, query: Query, limit: int, *, now_ms: int, authors: frozenset[bytes] | None = None
+    ) -> list[SeizureFacts]:  # fmt: skip
+        """See `Index`."""
+        closed, closed_values = self._closed(now_ms)
+        with self.connection() as db:
+            # As if marked ones were looked at, and then without them: only so does SQLite use the index of times.
+            where, values = seizure_conditions(replace(query, marked=True), now_ms, authors, db, ("", []))
+            where += ([] if query.marked else ["d.marked_ms = 0"]) + ([closed] if closed else [])
+            return read_facts(db, where, [*values, *closed_values], limit)
 
     def seizures(self, records: Iterable[bytes], *, marked: bool = True) -> dict[bytes, str]:
         """See `Index`."""
@@ -339,18 +357,15 @@ class Search(CheckpointTables):
             "month": "strftime('%Y-%m', (d.at_ms / 1000) + 18000, 'unixepoch')",
         }[by]  # fmt: skip
         closed = self._closed(now_ms)
+        left_out = self.repeated(hidden, marked=query.marked).union(hidden)
         with self.connection() as db:
-            groups, _, own = group_events(db, hidden, marked=query.marked)
             where, values = seizure_conditions(query, now_ms, authors, db, closed)
             if query.substances:
                 where.append(f"i.substance IN ({', '.join('?' * len(query.substances))})")
                 values += query.substances
             db.execute("CREATE TEMP TABLE IF NOT EXISTS left_out (record BLOB PRIMARY KEY)")
             db.execute("DELETE FROM temp.left_out")
-            for group in groups:
-                others = group - {counted_record(group, own)}
-                db.executemany("INSERT INTO left_out VALUES (?)", [(one,) for one in others])
-            db.executemany("INSERT INTO left_out VALUES (?)", [(one,) for one in hidden])
+            db.executemany("INSERT INTO left_out VALUES (?)", [(one,) for one in left_out])
             where.append("d.record NOT IN (SELECT record FROM left_out)")
             rows = f"FROM docs d LEFT JOIN items i ON i.doc = d.arrival WHERE {' AND '.join(where)}"
             sql = (

@@ -8,10 +8,11 @@ from hypothesis import strategies as st
 
 from ledger.search import folding, gazetteer
 from ledger.search.folding import Remembered, coarse, fold, words_of
+from ledger.search.fragments import fragment_tokens, initial_tokens
 from ledger.search.gazetteer import concept_token, concepts, region_codes, region_of
 from ledger.search.index_terms import SearchText, hyphened, index_words
 from ledger.search.selectors import numbers, phone_key, phones, plate_key, plates
-from ledger.search.sounds import sounds
+from ledger.search.sounds import respellings, sounds
 
 LATIN = {
     "a": "а", "b": "б", "d": "д", "f": "ф", "g": "г", "h": "ҳ", "i": "и", "j": "ж", "k": "к", "l": "л", "m": "м",
@@ -62,7 +63,10 @@ def test_words_of_many_entries_are_those_of_each(entries: list[list[str]]) -> No
     for texts, (exact, rough) in zip(entries, found, strict=True):
         assert words_of(exact)[: len(words_of(fold(" ".join(texts))))] == words_of(fold(" ".join(texts)))
         parts = [word for text in texts for word in (*words_of(fold(text)), *words_of(fold(text.replace("-", ""))))]
-        assert set(rough.split()) <= {key for word in parts for key in sounds(word)}
+        parts += [word for text in texts for word in respellings(text)]
+        tokens = {part for token in exact.split() if re.fullmatch("zq[ptn].+", token) for part in fragment_tokens(token)}
+        tokens |= {token for text in texts for token in initial_tokens(text)}
+        assert set(rough.split()) <= {key for word in parts for key in sounds(word)} | tokens
 
 
 @given(st.one_of(
@@ -81,7 +85,8 @@ def test_text_is_found_by_what_it_names(text: str) -> None:
     tokens |= {f"zqn{number.lower()}" for number in numbers(text)}
     assert set(exact.removeprefix(fold(text)).split()) == tokens
     keys = {key for word in words if word.isalpha() for key in sounds(word) if key != word or len(word) <= 5}
-    keys |= {key for name in hyphened(text) for key in sounds(name)}
+    keys |= {key for name in (*hyphened(text), *respellings(text)) for key in sounds(name)}
+    keys |= {*initial_tokens(text), *(part for token in tokens for part in fragment_tokens(token))}
     assert set(rough.split()) == keys - {""}
 
 

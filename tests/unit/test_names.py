@@ -114,3 +114,37 @@ def test_plate_is_what_stands_in_its_field_from_any_country() -> None:
 def test_time_that_ends_before_it_begins_is_refused() -> None:
     with pytest.raises(UsageError, match="2026-02"):
         parse_query("since:2026-05 until:2026-02", NOW)
+
+
+NEIGHBOURS = (
+    "Семёнов Семенов Semyonov Semenov", "Пётр Петр", "Королёв Королев Korolev", "Ёлкин Елкин", "Артём Артем",
+    "Ҷӯраев Джураев Juraev", "Раҳмонӣ Рахмони Rahmoni", "Нұрсұлтан Нурсултан Nursultan", "Әбішев Абишев Abishev",
+    "Өмүрбеков Омурбеков Omurbekov", "Жеңишбек Женишбек Zhenishbek", "Qálliev Каллиев", "Táńirbergenov Тангирбергенов",
+    "Çaryýew Чарыев Charyyev", "Aşyrow Аширов", "Məmmədov Мамедов Mammadov", "Hüseynov Гусейнов Huseynov",
+    "Quliyev Гулиев Guliyev", "Şahin Шахин", "Şimşek SIMSEK", "Yılmaz Йылмаз YILMAZ", "Öztürk Озтюрк OEZTUERK OZTURK",
+    "Cemal Джемаль", "İbrahim Ибрахим", "Mohammad Мухаммед Muhammad", "Mahmoud Махмуд", "Hossein Хусейн Hussain",
+    "Noorullah Нурулла", "Rasheed Рашид",
+)  # fmt: skip
+
+
+@pytest.mark.parametrize("name", NEIGHBOURS)
+def test_neighbours_name_is_found_as_papers_and_passports_write_it(name: str) -> None:
+    texts = " ".join(NEIGHBOURS).split()
+    index = Index([[text] for text in texts])
+    for spelling in name.split():
+        assert {texts[at] for at in index.find(spelling)} == set(name.split()), spelling
+
+
+@pytest.mark.parametrize(
+    ("text", "queries"),
+    [
+        ("Damas 75\u00a0В\u00a0443\u00a0КА", "75В443;B443KA;443 KA;plate:75B4;plate:443;plate:B 443 KA;plate:443ка"),
+        ("01O707BC", "O1O7O7BC;010707BC;plate:О1О707ВС"),
+        ("тел. 80 123 45 67", "1234567;123-45-67;34567;80 123;phone:+99880123;phone:4567;phone:123 45 67"),
+        ("паспорт АВ7654321", "AB7654321;7654321;54321;AB76543"),
+    ],
+)  # fmt: skip
+def test_number_is_found_by_a_part(text: str, queries: str) -> None:
+    index = Index([[text], ["75A434KB, +998901110443, AC1111111, 443 kg"]])
+    for query in queries.split(";"):
+        assert list(index.find(query)) == [0], query

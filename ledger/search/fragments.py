@@ -1,0 +1,67 @@
+"""Parts of plates, phones, papers and names: the tokens that the index keeps for them, and the terms that ask for them.
+
+FTS5 finds a token by its beginning only. So the index also keeps the tails at which people begin to remember a number.
+KIND is `p`, `t` or `n`, as in `index_terms.py`. In these tokens the letter O is a nought.
+
+| token                   | for                                       | example               |
+|-------------------------|-------------------------------------------|-----------------------|
+| `zqm` KIND TAIL         | a number from one of its groups on        | b443ka, 443ka         |
+| `zqe` KIND REVERSED     | the last digits of a phone or a paper     | 765432109899          |
+| `zqf` SOUND `0` INITIAL | a surname that has initials beside it     | Каримова Д.           |
+"""
+
+import re
+from typing import Final
+
+from ledger.search.folding import coarse, fold
+from ledger.search.selectors import compact_number
+from ledger.search.sounds import sounds
+
+_TAILS: Final = re.compile(r"(?:(?<=\d)(?=\D)|(?<=\D)(?=\d))(?=(.{3,}))").findall
+_CAPITAL: Final = "[A-ZА-ЯЁЎҚҒҲ]"
+_SURNAME: Final = rf"{_CAPITAL}(?:[^\W\d_]|['`‘’ʻʼ]){{2,30}}"
+_INITIAL: Final = rf"{_CAPITAL}[hHaouж'`‘’ʻʼ]?"
+_ANY_INITIAL: Final = re.compile(rf"{_CAPITAL}(?<!\w.).?(?:\.|$)")
+_INITIALS: Final = (
+    re.compile(rf"\b(?P<surname>{_SURNAME}),?\s(?P<initial>{_INITIAL})(?:\.|$)"),
+    re.compile(rf"\b(?P<initial>{_INITIAL})\.\s?(?:{_INITIAL}\.\s?)?(?P<surname>{_SURNAME})"),
+)
+_PART: Final = re.compile(r"(?=.*\d)[a-z\d]{3,20}", re.ASCII)
+
+
+def fragment_tokens(token: str) -> list[str]:
+    """The tokens for the parts of a `zqp`, `zqt` or `zqn` token; none for other tokens."""
+    kind, key = token[2], token[3:]
+    if kind == "t":
+        national = key[1:] if key[0] == "7" else key[-9:]
+        return ["zqmt" + national, "zqmt" + key[-7:], "zqet" + key[::-1]]
+    if kind not in "pn":
+        return []
+    tails: list[str] = _TAILS(key)
+    if "o" in key:
+        tails = [tail.replace("o", "0") for tail in (key, *tails)]
+    tokens = [f"zqm{kind}{tail}" for tail in tails]
+    return tokens if kind == "p" else [*tokens, "zqen" + key[::-1].replace("o", "0")]
+
+
+def fragment_terms(text: str, kinds: str = "ptn") -> list[str]:
+    """FTS5 terms for the numbers of these kinds of which the text may be a part."""
+    key = compact_number(text).lower()
+    if not _PART.fullmatch(key) or re.search(r"[.,:/]", text):  # an amount, a time or a date
+        return []
+    key = key.replace("o", "0")
+    return [f'"{start}" *' for kind in kinds for start in (f"zq{kind}{key}", f"zqm{kind}{key}", f"zqe{kind}{key[::-1]}")]
+
+
+def initial_tokens(text: str) -> list[str]:
+    """The tokens for the surnames in a text that stand beside an initial."""
+    if not _ANY_INITIAL.search(text):
+        return []
+    matches = [match for pattern in _INITIALS for match in pattern.finditer(text)]
+    return [token for match in matches for token in name_tokens(match["surname"], match["initial"])]
+
+
+def name_tokens(surname: str, first_name: str) -> list[str]:
+    """The tokens for a surname with the initial of a first name. Джасур has two initials: D and J."""
+    initials = dict.fromkeys(coarse(start)[:1] for start in (first_name, first_name[:1]))
+    return [f"zqf{key}0{initial}" for key in sounds(fold(surname)) for initial in initials]
