@@ -14,7 +14,7 @@ import re
 from typing import Final
 
 from ledger.search.folding import coarse, fold
-from ledger.search.selectors import compact_number
+from ledger.search.selectors import compact_number, phone_written, plates
 from ledger.search.sounds import sounds
 
 _TAILS: Final = re.compile(r"(?:(?<=\d)(?=\D)|(?<=\D)(?=\d))(?=(.{3,}))").findall
@@ -49,8 +49,11 @@ def fragment_terms(text: str, kinds: str = "ptn") -> list[str]:
     key = compact_number(text).lower()
     if not _PART.fullmatch(key) or re.search(r"[.,:/]", text):  # an amount, a time or a date
         return []
+    more = "" if plates(text) == [key.upper()] else " *"  # A123BC77 is not a part of A123BC777
+    kinds = kinds.replace("t", "") if phone_written(text) else kinds
     key = key.replace("o", "0")
-    return [f'"{start}" *' for kind in kinds for start in (f"zq{kind}{key}", f"zqm{kind}{key}", f"zqe{kind}{key[::-1]}")]
+    starts = [start for kind in kinds for start in (f"zq{kind}{key}", f"zqm{kind}{key}", f"zqe{kind}{key[::-1]}")]
+    return [f'"{start}"{more}' for start in starts]
 
 
 def initial_tokens(text: str) -> list[str]:

@@ -1,6 +1,7 @@
 """Parses dates and times as people write them into spans of time.
 
-Any time that hamkor shows can be typed back: `since:`, `until:`, `--since` and `as-of` parse it here.
+This is the only reader of dates. `moments` takes what means the same on any day, as imports need it. `typed_moments`
+also takes what counts from now, for forms and arguments. `span` serves `since:`, `until:`, `--since` and `as-of`.
 """
 
 import re

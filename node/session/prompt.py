@@ -5,11 +5,11 @@ import os
 import select
 import stat
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from contextvars import ContextVar
 from textwrap import wrap
-from typing import Final, Protocol
+from typing import Final, Protocol, TypeAlias
 
 from keys.errors import UsageError
 from node.i18n import _, language
@@ -113,6 +113,15 @@ def agreed(question: str, *, default: bool = True) -> bool:
             return meaning
 
 
+Choose: TypeAlias = Callable[[str, Sequence[str]], int]  # a question and its answers -> which of them
+
+
+class Unranked(tuple[str, ...]):
+    """Options of which none is the likeliest: Enter takes none of them."""
+
+    __slots__ = ()
+
+
 def choose(question: str, options: Sequence[str]) -> int:
     """Which of the options is meant, by its number; Enter is the first. Raises UsageError where nobody can be asked."""
     if (prompter := PROMPTER.get()) is not None:
@@ -126,10 +135,14 @@ def choose(question: str, options: Sequence[str]) -> int:
         for part in wrap(whole, room() - 8):  # between the options only
             note("    " + part.replace("\xa0", " "))
         question = listed = ""
+    ranked = not isinstance(options, Unranked)
     while True:
-        said = line("  " + "  ".join(part for part in (question, listed) if part) + " [1] > ")
+        said = line("  " + "  ".join(part for part in (question, listed) if part) + (" [1] > " if ranked else " > "))
         if not said:
-            return 0
+            if ranked:
+                return 0
+            note("  " + _("type a number from 1 to {count}").format(count=len(options)))
+            continue
         if said.isdigit() and 1 <= int(said) <= len(options):
             return int(said) - 1
         found = [at for at, option in enumerate(options) if option.casefold().startswith(said.casefold())]

@@ -64,7 +64,7 @@ def test_words_of_many_entries_are_those_of_each(entries: list[list[str]]) -> No
         assert words_of(exact)[: len(words_of(fold(" ".join(texts))))] == words_of(fold(" ".join(texts)))
         parts = [word for text in texts for word in (*words_of(fold(text)), *words_of(fold(text.replace("-", ""))))]
         parts += [word for text in texts for word in respellings(text)]
-        tokens = {part for token in exact.split() if re.fullmatch("zq[ptn].+", token) for part in fragment_tokens(token)}
+        tokens = {part for token in re.findall(r"zq[ptn]\S+", exact) for part in fragment_tokens(token)}
         tokens |= {token for text in texts for token in initial_tokens(text)}
         assert set(rough.split()) <= {key for word in parts for key in sounds(word)} | tokens
 

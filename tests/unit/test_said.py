@@ -3,7 +3,8 @@
 import pytest
 
 from keys.errors import UsageError
-from node.commands.records.parse_words import item_of, place_of, plate_of, readings, time_of
+from node.commands.records.amounts import readings
+from node.commands.records.parse_words import item_of, place_of, plate_of, time_of
 from node.i18n import use
 from node.values import item_text
 

@@ -65,7 +65,7 @@ def add(
     now_ms = wall_ms()
     records: list[tuple[Mapping[str, Value], Draft]] = []
     for where, values in given_fields(empty=False, fields=fields, file=file):
-        filled = whole_ids(session, type_, fill_record(type_, values, owner, now_ms))
+        filled = whole_ids(session, type_, fill_record(type_, values, owner, now_ms, typed=not where))
         problems = record_problems(type_, filled)
         if problems and where:
             note(f"{where}:")

@@ -8,8 +8,7 @@ names it. What is derived says from what: a mass in grams beside the amount as w
 import re
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
-from datetime import datetime, timedelta
-from decimal import Decimal
+from datetime import datetime
 from functools import cache
 from itertools import zip_longest
 from typing import Any, Final
@@ -18,24 +17,30 @@ from keys.keyfile import KeyOwner
 from ledger.records.workflow import decimal
 from ledger.search.folding import fold
 from ledger.search.gazetteer import country_of, region_of
+from ledger.search.moments import Tense
 from ledger.search.selectors import phone_written
+from node.commands.records.amounts import GRAMS, amount_written
 from node.commands.records.parse_words import (
-    Choose,
     date_written,
     form_written,
     item_of,
-    number_written,
     plate_written,
     substance_written,
     time_written,
     unit_written,
 )
-from node.session.prompt import choose
+from node.session.prompt import Choose, choose
 from protocol.codec import Value
 from protocol.schema import Schema, resolve, step_schemas, type_schema
 from protocol.zone import ZONE
 
-_GRAMS: Final = {"kg": Decimal(1000), "g": Decimal(1), "mg": Decimal("0.001")}
+_TENSES: Final[Mapping[str, Tense]] = {  # where a field's time lies if its day or year is left out; others: the past
+    **dict.fromkeys(("valid_until", "deadline", "expires_at", "due_at", "until", "window.to"), "future"),
+    **dict.fromkeys(("next_service", "review_at", "handling.review_at"), "future"),
+    **dict.fromkeys(("at", "from", "to", "in_force_from", "window.from", "period.to"), "nearest"),
+}
+_NEED_A_YEAR: Final = ("date_of_birth", "issued", "expires")
+_FROM_NOW: Final = re.compile(r"now|\+\d+[hd]", re.IGNORECASE)  # programs write these into files, too
 _OWN_UNIT: Final = {"intel": "reporting_unit", "operation": "lead_unit", "sitrep": "unit", "asset": "holder_unit"}
 AS_WRITTEN: Final = "_as_written"  # ends the name of the field that keeps the words given for another one's codes
 _CODED: Final = ("substance", "form", "unit")
@@ -54,10 +59,11 @@ _YES: Final = {"yes": True, "true": True, "no": False, "false": False}
 
 
 def fill_record(
-    type_name: str, fields: Mapping[str, Value], owner: KeyOwner, now_ms: int, choose: Choose = choose
+    type_name: str, fields: Mapping[str, Value], owner: KeyOwner, now_ms: int, choose: Choose = choose, *,
+    typed: bool = True,
 ) -> dict[str, Value]:  # fmt: skip
     """The fields of a new record, fitted and completed. Raises UsageError on an unknown type, and as `fit` does."""
-    filled = fit(type_schema(type_name), fields, now_ms, choose)
+    filled = fit(type_schema(type_name), fields, now_ms, choose, typed=typed)
     if type_name == "seizure":
         filled.setdefault("counting_agency", owner.agency)
     own = _OWN_UNIT.get(type_name)
@@ -79,9 +85,9 @@ def _with_mass(item: dict[str, Value]) -> dict[str, Value]:
     amount = decimal(item.get("amount"))
     unit = str(item.get("unit"))
     derived = str(item.get("mass_from", "")).startswith("amount in ")
-    if amount is None or unit not in _GRAMS or ("mass_g" in item and not derived):
+    if amount is None or unit not in GRAMS or ("mass_g" in item and not derived):
         return item
-    grams = f"{amount * _GRAMS[unit]:f}"
+    grams = f"{amount * GRAMS[unit]:f}"
     grams = grams.rstrip("0").rstrip(".") if "." in grams else grams
     return item | {"mass_g": grams or "0", "mass_from": f"amount in {unit}"}
 
@@ -92,13 +98,18 @@ def fill_step(type_name: str, step: str, fields: Mapping[str, Value], now_ms: in
     return fit(schema, fields, now_ms) if schema is not None else dict(fields)
 
 
-def fit(schema: Schema, fields: Mapping[str, Value], now_ms: int, choose: Choose = choose) -> dict[str, Value]:
+def fit(
+    schema: Schema, fields: Mapping[str, Value], now_ms: int, choose: Choose = choose, *, typed: bool = True,
+    within: str = "",
+) -> dict[str, Value]:  # fmt: skip
     """The fields of an object in the forms that its schema asks for, and beside each code the word that was given.
 
     choose: asks which of two readings is meant. Raises UsageError where nobody can be asked.
+    typed: False for a file, of which nobody knows the day or the language: there «вчера» is no date.
+    within: the field of which these are parts.
     """
     properties = schema.get("properties", {})
-    fitted = _Fitting(now_ms, choose).object(schema, fields, "")
+    fitted = _Fitting(now_ms, choose, typed).object(schema, fields, within)
     for name in fields:
         beside, value = name + AS_WRITTEN, fitted[name]
         if beside not in properties:
@@ -178,6 +189,7 @@ class _Fitting:
 
     now_ms: int
     choose: Choose
+    typed: bool
 
     def object(self, schema: Schema, fields: Mapping[str, Value], where: str) -> dict[str, Value]:
         properties, others = schema.get("properties", {}), schema.get("additionalProperties")
@@ -190,11 +202,16 @@ class _Fitting:
         if isinstance(unit, str) and properties.get("unit", {}).get("words") == "unit":
             ask = self.about(f"{where}.unit")
             fitted["unit"] = unit = unit_written(unit, str(fitted.get("form", "")), ask) or unit
-        for name, value in fitted.items():  # after the unit, which says whether there are thousandths
+        for name, value in list(fitted.items()):  # after the unit, which says whether there are thousandths
             kind = _reference(properties.get(name, rest))
             if kind in ("amount", "decimal") and isinstance(value, str) and not _CANONICAL.fullmatch(value):
                 ask = self.about(f"{where}.{name}".lstrip("."))
-                fitted[name] = number_written(value, str(unit or ""), ask) or value
+                wanted = "g" if name.endswith("_g") else str(unit or "") if name == "amount" else ""
+                number, named = amount_written(value, wanted, ask, typed=self.typed) or (value, wanted)
+                if named == wanted:
+                    fitted[name] = number
+                elif name == "amount":
+                    fitted |= {name: number, "unit": named}
         return fitted
 
     def about(self, where: str) -> Choose:
@@ -226,16 +243,17 @@ class _Fitting:
         """One of many. Of a value with named parts a person may give the only part that is needed, or say it whole."""
         needed: list[str] = resolve(schema).get("required", [])
         if isinstance(value, str) and "substance" in needed:
-            return item_of(value, self.about(where))
+            return item_of(value, self.about(where), typed=self.typed)
         return self.value(schema, {needed[0]: value} if isinstance(value, str) and len(needed) == 1 else value, where)
 
     def text(self, schema: Schema, reference: str, text: str, where: str) -> str:
         if schema.get("format") == "date-time":
-            return local_time(text, self.now_ms, self.about(where))
+            return local_time(text, self.now_ms, self.about(where), _TENSES.get(where, "past"), typed=self.typed)
         if reference == "plate" and text:
             return plate_written(text) or text
         if reference == "date" and text:
-            return date_written(text, self.about(where)) or text
+            now_ms = self.now_ms if self.typed and where not in _NEED_A_YEAR else None
+            return date_written(text, self.about(where), now_ms, _TENSES.get(where, "past")) or text
         if reference in _BY_NAME:
             return _BY_NAME[reference](text) or text
         words: Any = schema.get("words")
@@ -273,15 +291,10 @@ def _reference(schema: Schema) -> str:
     return str(schema.get("$ref", "")).rpartition("/")[2]
 
 
-def local_time(text: str, now_ms: int, choose: Choose = choose) -> str:
-    """RFC 3339 of a time as people write it: "now", "2026-03-14 22:40", "14.03.2026 22:40", with a zone or in ours."""
-    if text.casefold() == "now":
-        return datetime.fromtimestamp(now_ms // 1000, ZONE).isoformat()
-    if text[:1] == "+" and text[1:-1].isdigit() and text[-1:] in ("h", "d") and len(text) < 8:
-        hours = int(text[1:-1]) * (24 if text[-1] == "d" else 1)
-        return (datetime.fromtimestamp(now_ms // 1000, ZONE) + timedelta(hours=hours)).isoformat()
-    written = time_written(text, choose)
-    if written is not None and "." not in text[19:]:  # RFC 3339 may have parts of a second, which stay
+def local_time(text: str, now_ms: int, choose: Choose = choose, tense: Tense = "nearest", *, typed: bool = True) -> str:
+    """RFC 3339 of a time as people write it, with a zone or in ours; any other text as it is. typed: see `fit`."""
+    written = time_written(text, choose, now_ms if typed or _FROM_NOW.fullmatch(text) else None, tense)
+    if written is not None and not re.match(r"\d{4}-.{14}\.\d", text):  # fractions of a second stay
         return written
     try:
         found = datetime.fromisoformat(text)

@@ -11,10 +11,10 @@ from typing import Any, Final
 from keys.errors import UsageError
 from node.commands.records.fields import put_field
 from node.commands.records.fit_to_type import AS_WRITTEN, fit
-from node.commands.records.parse_words import item_of, place_of, place_text, plate_of, time_of
+from node.commands.records.parse_words import checked_item, place_of, place_text, plate_of, time_of
 from node.i18n import _, noted
 from node.session.prompt import choose
-from node.values import item_text, item_told, time_text
+from node.values import item_text, item_told, value_text
 from protocol.codec import Value
 from protocol.schema import resolve, type_schema
 
@@ -81,9 +81,10 @@ class Answers:
 def questions_of(type_name: str, now_ms: int) -> list[Question]:
     """The questions for a type, in the order in which they are asked."""
     if type_name == "seizure":
-        items: Callable[[str], Value] = partial(item_of, choose=choose)
+        items: Callable[[str], Value] = partial(checked_item, choose=choose)
+        when = partial(time_of, now_ms=now_ms, or_day=True)
         return [
-            Question("seized_at", noted("When?"), partial(time_of, now_ms=now_ms), time_text, needed=True),
+            Question("seized_at", noted("When?"), when, value_text, needed=True),
             Question("place", noted("Where?"), partial(place_of, choose=choose), place_text, needed=True),
             Question("vehicles", noted("Plate?"), plate_of, many=True, about="plate"),
             Question("suspects", noted("People?"), str, many=True, about="name"),
@@ -117,7 +118,7 @@ def _question(schema: Mapping[str, Any], name: str, prefix: str, now_ms: int, *,
     about = kind if kind in ("plate", "phone") else "name" if name in ("names", "suspects", "persons") else ""
 
     def read(text: str) -> Value:
-        found = fit(schema, {name: [text] if many else text}, now_ms)[name]
+        found = fit(schema, {name: [text] if many else text}, now_ms, within=prefix.rstrip("."))[name]
         return found[0] if many and isinstance(found, list) and found else found
 
     title = _(str(full.get("description", name)))

@@ -4,11 +4,11 @@ What can be read in two ways is asked about (`Choose`), never guessed; what cann
 """
 
 import re
-from collections.abc import Callable, Sequence
-from datetime import datetime, timedelta
+from collections.abc import Sequence
+from decimal import Decimal
 from difflib import get_close_matches
 from functools import cache
-from typing import Final, TypeAlias
+from typing import Final
 
 from keys.errors import UsageError
 from ledger.search.folding import fold
@@ -23,17 +23,14 @@ from ledger.search.gazetteer import (
     substance_of,
     unit_of,
 )
-from ledger.search.moments import moments
-from ledger.search.selectors import plate_key, plates
+from ledger.search.moments import Tense, moments, typed_moments
+from ledger.search.selectors import plain_gaps, plate_key, plates
+from node.commands.records.amounts import COUNTED, NUMBER, in_one_unit, number_written
 from node.i18n import _, language, noted
-from node.session.prompt import choose
-from node.values import unit_text
+from node.session.prompt import Choose, Unranked, choose
+from node.values import unit_text, value_text
 from protocol.codec import Value
-from protocol.zone import ZONE
 
-Choose: TypeAlias = Callable[[str, Sequence[str]], int]  # a question and its answers -> which of them
-_NUMBER: Final = re.compile(r"\d{1,3}(?:[ '\u00a0\u202f]\d{3})+(?!\d)(?:[.,]\d+)*|\d+(?:[.,]\d+)*")
-_COUNTED: Final = ("tablet", "plant", "package")
 UNITS: Final = ("g", "kg", "mg", "l", "ml", "tablet", "plant", "package")
 _PIECES: Final = frozenset(fold(word) for word in (
     "dona", "дона", "ta", "та", "шт", "штук", "штука", "штуки", "piece", "pieces", "pcs", "pc",
@@ -53,59 +50,14 @@ _FORM_OF_UNIT: Final = {"tablet": "tablet", "plant": "plant", "l": "liquid", "ml
 _USUAL: Final = {  # offered first where no form was said
     "hashish": "plant", "cannabis": "plant", "poppy": "plant", "poppy_straw": "plant", "khat": "plant",
     "ephedra": "plant", "methamphetamine": "crystal", "alpha_pvp": "crystal", "lsd": "blotter", "mdma": "tablet",
+    "heroin": "powder", "cocaine": "powder", "amphetamine": "powder", "mephedrone": "powder", "tramadol": "tablet",
 }  # fmt: skip
-_DAYS: Final = {
-    0: ("today", "bugun", "бугун", "сегодня"), 1: ("yesterday", "kecha", "кеча", "вчера"),
-}  # fmt: skip
-_NOW: Final = ("now", "hozir", "ҳозир", "сейчас")
-_DAY: Final = re.compile(r"(\d{1,2})\.(\d{1,2})(?:\.(\d{4}|\d{2}))?\.?$")  # day, month, year, as written here
 _LESS: Final = re.compile(
     r"(?:(?P<month>\d{1,2})[./-])?(?P<year>\d{4})(?: ?(?:yil|йил|года?|г|y|й)\b\.?)?(?: ?(?:р|т|t)\.?)?"
 )
 _MISSPELT: Final = 0.8  # how alike a word and a name are where one is probably the other
-_HOUR: Final = re.compile(r"(\d{1,2})[:.](\d{2})$")
-# -- numbers ------------------------------------------------------------------------------------------
-
-
-def readings(number: str, *, counted: bool = False) -> list[str]:
-    """The decimal numbers that digits with marks between may stand for. counted: of things that have no thousandths.
-
-    >>> readings("24,35"), readings("1 250,5"), readings("24,350"), readings("1,200", counted=True)
-    (['24.35'], ['1250.5'], ['24.350', '24350'], ['1200'])
-    """
-    grouped = re.search(r"[ '\u00a0\u202f]", number) is not None
-    plain = re.sub(r"[ '\u00a0\u202f]", "", number)
-    marks = [letter for letter in plain if letter in ".,"]
-    if not marks:
-        return [plain]
-    groups = re.split("[.,]", plain)
-    thousands = 1 <= len(groups[0]) <= 3 and groups[0][0] != "0" and all(len(group) == 3 for group in groups[1:])
-    if len(marks) > 1:
-        if len(set(marks)) == 1:
-            return ["".join(groups)] if thousands else []
-        regular = len(set(marks[:-1])) == 1 and marks[-1] not in marks[:-1]
-        regular = regular and len(groups[0]) <= 3 and all(len(group) == 3 for group in groups[1:-1])
-        return ["".join(groups[:-1]) + "." + groups[-1]] if regular else []
-    decimal = ".".join(groups)
-    if not thousands or grouped:
-        return [decimal]
-    return ["".join(groups)] if counted else [decimal, "".join(groups)]
-
-
-def _amount(number: str, unit: str, choose: Choose) -> str:
-    found = number_written(number, unit, choose)
-    if found is None:
-        raise UsageError(_("{number} is no number; write 24.35 or 1250").format(number=number))
-    return found
-
-
-def number_written(text: str, unit: str, choose: Choose) -> str | None:
-    """The one number that digits with marks between stand for; None where they are none. unit: of which, if known."""
-    found = readings(text, counted=unit in _COUNTED) if _NUMBER.fullmatch(text) else []
-    if len(found) < 2:
-        return found[0] if found else None
-    told = [f"{one} {unit_text(unit)}".strip() for one in found]
-    return found[choose(_("{number}: which is it?").format(number=text), told)]
+_DOUBTED_KG: Final = 500  # from here on a form asks whether grams were meant
+_PLATE_WITH_O: Final = re.compile(r"([\dO]{2})([A-Z])([\dO]{3})([A-Z]{2})")
 
 
 # -- what was seized ----------------------------------------------------------------------------------
@@ -134,7 +86,7 @@ def form_written(text: str, choose: Choose) -> str | None:
 
 def _asked(question: str, codes: Sequence[str], choose: Choose) -> str | None:
     try:
-        return codes[choose(question, [_(code) for code in codes])]
+        return codes[choose(question, Unranked(map(_, codes)))]
     except UsageError:
         return None
 
@@ -143,17 +95,18 @@ def unit_written(text: str, form: str, choose: Choose) -> str | None:
     """The unit that a word stands for, asked about as forms are. Pieces are of what the form says, else it is asked."""
     if fold(text.strip(" .")) not in _PIECES:
         return unit_of(text) or _asked(_("{column}: in which unit?").format(column=text), UNITS, choose)
-    return form if form in _COUNTED else _pieces(text, choose)
+    return form if form in COUNTED else _pieces(text, choose)
 
 
 def _pieces(text: str, choose: Choose) -> str:
     options = ("tablet", "package", "plant")
-    return options[choose(_("{text} of what?").format(text=text), list(map(unit_text, options)))]
+    return options[choose(_("{text} of what?").format(text=text), Unranked(map(unit_text, options)))]
 
 
-def item_of(text: str, choose: Choose) -> dict[str, Value]:
+def item_of(text: str, choose: Choose, *, typed: bool = True) -> dict[str, Value]:
     """One substance: what, how much, in what form. Raises UsageError with what is not understood."""
-    found = list(_NUMBER.finditer(text))
+    text, joined = in_one_unit(text)
+    found = list(NUMBER.finditer(text))
     if len(found) != 1:
         told = _("{text}: say one substance with one amount a line, such as: geroin 24,35 kg kukun")
         raise UsageError(told.format(text=repr(text)))
@@ -161,7 +114,7 @@ def item_of(text: str, choose: Choose) -> dict[str, Value]:
     before, after = text[: number.start()].split(), text[number.end() :].split()
     known = _forms()
     said = {known.get(fold(word.strip(".,;:"))) for word in (*before, *after)}
-    unit, used = _unit(after, number[0], [form for form in _COUNTED if form in said], choose)
+    unit, used = _unit(after, number[0], [form for form in COUNTED if form in said], choose)
     rest = [word.strip(".,;:") for word in (*before, *after[used:])]
     forms = {known[fold(word)] for word in rest if fold(word) in known}
     name = " ".join(word for word in rest if fold(word) not in known).strip(" ,;:-")
@@ -169,9 +122,22 @@ def item_of(text: str, choose: Choose) -> dict[str, Value]:
     form = forms.pop() if len(forms) == 1 else _FORM_OF_UNIT.get(unit, "") if not forms else ""
     if not form:
         asked = _("{name}: in what form?").format(name=substance_name(substance, language()))
-        forms_here = sorted(_FORMS, key=lambda one: one != _USUAL.get(substance))
+        forms_here = sorted(_FORMS, key=lambda one: one != _USUAL.get(substance, "unspecified"))
         form = forms_here[choose(asked, [_(one) for one in forms_here])]
-    return {"substance": substance, "form": form, "amount": _amount(number[0], unit, choose), "unit": unit}
+    amount = number[0].replace(" ", "") if joined else number_written(number[0], unit, choose, typed=typed)
+    if amount is None:
+        raise UsageError(_("{number} is no number; write 24.35 or 1250").format(number=number[0]))
+    return {"substance": substance, "form": form, "amount": amount, "unit": unit}
+
+
+def checked_item(text: str, choose: Choose) -> dict[str, Value]:
+    """Like `item_of`, for a form: it asks before it takes half a tonne or more."""
+    item = item_of(text, choose)
+    if item["unit"] == "kg" and Decimal(str(item["amount"])) >= _DOUBTED_KG:
+        units = ("kg", "g")
+        options = Unranked(f"{item['amount']} {unit_text(unit)}" for unit in units)
+        item["unit"] = units[choose(_("That is very much. Which is right?"), options)]
+    return item
 
 
 def _unit(after: Sequence[str], number: str, counted: Sequence[str], choose: Choose) -> tuple[str, int]:
@@ -188,7 +154,7 @@ def _unit(after: Sequence[str], number: str, counted: Sequence[str], choose: Cho
     if counted == ["tablet"] and number.isdecimal():  # "1200 tramadol tabletka"
         return "tablet", 0
     units = ("kg", "g", "mg", "tablet", "package", "plant", "l", "ml")
-    return units[choose(_("{number} of which unit?").format(number=number), list(map(unit_text, units)))], 0
+    return units[choose(_("{number} of which unit?").format(number=number), Unranked(map(unit_text, units)))], 0
 
 
 def _substance(name: str, text: str, choose: Choose) -> str:
@@ -202,11 +168,14 @@ def _substance(name: str, text: str, choose: Choose) -> str:
     ):
         return found
     near = [spelled[word] for word in get_close_matches(fold(name), spelled, 4, 0.6)]
-    codes = list(dict.fromkeys([*([found] if found else []), *near]))[:4]
+    likely = [found] if found else [code for code in concepts(fold(name)) if code in substance_codes()]
+    likely = likely or [spelled[word] for word in get_close_matches(fold(name), spelled, 1, _MISSPELT)]
+    codes = list(dict.fromkeys([*likely, *near]))[:4]
     own = re.sub(r"[^a-z0-9]+", "_", fold(name)).strip("_")[:40]
     asked = _("{name} is no drug that is known here; is it one of these?").format(name=name)
     options = [substance_name(code, language()) for code in codes]
-    at = choose(asked, [*options, _("none: keep the word {word}").format(word=own)])
+    options.append(_("none: keep the word {word}").format(word=own))
+    at = choose(asked, options if len(likely) == 1 or not codes else Unranked(options))
     if at == len(codes) and not re.fullmatch("[a-z][a-z0-9_]{1,39}", own):
         raise UsageError(_("{text}: which substance?").format(text=repr(text)))
     return codes[at] if at < len(codes) else own
@@ -247,7 +216,7 @@ def place_of(text: str, choose: Choose) -> dict[str, Value]:
         )
         codes = found or list(region_codes())
         names = [region_name(code, language()) for code in codes]
-        region = codes[0] if len(codes) == 1 else codes[choose(_("in which region?"), names)]
+        region = codes[0] if len(codes) == 1 else codes[choose(_("in which region?"), Unranked(names))]
     found_place: dict[str, Value] = {"region": region}
     return found_place | ({"place": place} if place else {})
 
@@ -260,60 +229,39 @@ def place_text(fields: Value) -> str:
     return f"{fields['place']}, {region}" if fields.get("place") else region
 
 
-def time_of(text: str, now_ms: int, choose: Choose = choose) -> str:
-    """RFC 3339 of "now", "22:40" (the last time it was so), "kecha 22:40", "14.03 22:40" or 2026-03-14 22:40."""
-    now = datetime.fromtimestamp(now_ms // 1000, ZONE)
-    words = text.casefold().replace(",", " ").split()
-    if words in [[word] for word in _NOW]:
-        return now.isoformat()
-    hour = _HOUR.fullmatch(words[-1]) if words else None
-    if hour is None or len(words) > 2 or int(hour[1]) > 23 or int(hour[2]) > 59:
-        return _written(text, choose)
-    at = now.replace(hour=int(hour[1]), minute=int(hour[2]), second=0)
-    if len(words) == 1:
-        return (at if at <= now else at - timedelta(days=1)).isoformat()
-    back = next((days for days, names in _DAYS.items() if words[0] in names), None)
-    if back is not None:
-        return (at - timedelta(days=back)).isoformat()
-    day = _DAY.fullmatch(words[0])
-    if day is None:
-        return _written(text, choose)
-    year = int(day[3] or now.year) + (2000 if day[3] and len(day[3]) == 2 else 0)
-    try:
-        at = at.replace(year=year, month=int(day[2]), day=int(day[1]))
-        return (at if day[3] or at <= now else at.replace(year=year - 1)).isoformat()
-    except ValueError:
-        raise UsageError(_("{text} is no day").format(text=words[0])) from None
+def time_of(text: str, now_ms: int, choose: Choose = choose, *, or_day: bool = False) -> str:
+    """RFC 3339 of a past time as it is typed. or_day: a day without an hour will do. Raises UsageError."""
+    time = time_written(text, choose, now_ms)
+    if time is None or not (or_day or "T" in time):
+        problem = _("{text} is no time; write now, 22:40, yesterday 22:40, 14.03 22:40 or 2026-03-14 22:40")
+        raise UsageError(problem.format(text=repr(text)))
+    return time
 
 
-def time_written(text: str, choose: Choose) -> str | None:
-    """The one time, or day, that a date as written stands for; None where it is no date."""
-    found = moments(text)
-    if len(found) < 2:
-        return found[0] if found else None
-    return found[choose(_("{text}: which is it?").format(text=text), found)]
+def time_written(text: str, choose: Choose, now_ms: int | None = None, tense: Tense = "past") -> str | None:
+    """The one time, or day, that a text stands for; None if it is no date. Without now_ms it must be a whole date."""
+    times = moments(text) if now_ms is None else typed_moments(text, now_ms, tense)
+    if len(times) < 2:
+        return times[0] if times else None
+    options = Unranked(value_text(time) if time.endswith(":00+05:00") else time for time in times)
+    return times[choose(_("{text}: which is it?").format(text=text), options)]
 
 
-def date_written(text: str, choose: Choose) -> str | None:
+def date_written(text: str, choose: Choose, now_ms: int | None = None, tense: Tense = "past") -> str | None:
     """A date, or as much of it as is known: 1990, 1990-05, 1990-05-17; None where it is none."""
     found = _LESS.fullmatch(" ".join(text.split()))
     if found is not None:
         year, month = found["year"], found["month"]
         return f"{year}-{int(month):02}" if month and 1 <= int(month) <= 12 else None if month else year
-    day = time_written(text, choose)
+    day = time_written(text, choose, now_ms, tense)
     return None if day is None else day[:10]
-
-
-def _written(text: str, choose: Choose) -> str:
-    found = time_written(text, choose)
-    if found is None or len(found) <= 10:
-        told = _("{text} is no time; write now, 22:40, yesterday 22:40, 14.03 22:40 or 2026-03-14 22:40")
-        raise UsageError(told.format(text=repr(text)))
-    return found
 
 
 def plate_written(text: str) -> str | None:
     """The plate in a plate's own field; None where it is none, or more than that stands there."""
+    text = " ".join(plain_gaps(text).split())
+    if (key := plate_key(text)) and "O" in key and not plates(key) and (match := _PLATE_WITH_O.fullmatch(key)):
+        return match[1].replace("O", "0") + match[2] + match[3].replace("O", "0") + match[4]
     found = plates(text)
     if len(found) == 1 and len(re.sub(r"[\W_]", "", text)) == len(found[0]):
         return found[0]

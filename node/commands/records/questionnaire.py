@@ -120,7 +120,7 @@ def _hint(question: Question, offered: str) -> str:
 
 def _check(question: Question, type_name: str, value: Value) -> None:
     """Raise UsageError where the value does not fit the type's schema."""
-    if question.name == "photos":
+    if question.name in ("photos", "seized_at"):  # their readers have checked them; a day gets its hour later
         return
     fields: dict[str, Value] = {}
     if question.name == "place" and isinstance(value, dict):
@@ -148,7 +148,7 @@ def _offered(session: Session, answers: Answers) -> dict[str, str]:
     found = {"seized_at": _("now")}
     owner = session.key[1]
     hits = answer_rows(answer_map(session.ask("find", words=f'type:seizure by:"{owner.name}"', limit=1))["hits"])
-    if hits and not hits[0].get("masked"):
+    if hits and not (hits[0].get("masked") or hits[0].get("retracted") or "import_id" in hits[0]["fields"]):
         fields = hits[0]["fields"]
         found["place"] = place_text(fields)
         found["vehicles"] = next(iter(fields.get("vehicles") or ()), "")

@@ -28,7 +28,7 @@ def record_named(session: Session, given: str) -> str:
         return given  # whoever wants an id says what is wrong with it
     with open_reading(session) as node:
         answer = answer_map(node.ask("find", words=words[0], limit=_SHOWN, **session.purpose()))
-        hits = answer_rows(answer["hits"])
+        hits = [hit for hit in answer_rows(answer["hits"]) if not hit.get("alike")]
     if not hits:
         tell_unread(answer)
         tell_left_out(answer)

@@ -58,7 +58,7 @@ def op_add(
         participants=list(participant),
     )  # fmt: skip
     now_ms = wall_ms()
-    begin, end = (time_ms(local_time(text, now_ms)) for text in (from_time, to_time))
+    begin, end = time_ms(local_time(from_time, now_ms)), time_ms(local_time(to_time, now_ms, tense="future"))
     if begin is not None and end is not None and end < begin:
         raise UsageError(_("the operation ends before it begins: {begin} – {end}").format(
             begin=from_time, end=to_time))  # fmt: skip

@@ -101,7 +101,7 @@ def due(session: Session, *, all_: bool, limit: int) -> int:
 def keep(session: Session, *, until: str | None, ids: list[str], reason: str) -> int:
     """`review keep`: they are looked at again, and stay until the next time."""
     now_ms, agency = wall_ms(), session.key[1].agency
-    until_ms = span("until", until, now_ms)[0] if until else None
+    until_ms = span("until", until, now_ms, "future")[0] if until else None
     if until_ms is not None and until_ms <= now_ms:
         raise UsageError(_("{day} is no day to come").format(day=until))
     targets = [target_of(session, known) for known in ids]

@@ -1,0 +1,86 @@
+"""Amounts as people type them: "24,35", "1 250,5", «2 кг 350 гр». For forms, `add`, imports and evidence."""
+
+import re
+from decimal import Decimal
+from typing import Final
+
+from ledger.search.gazetteer import unit_of
+from ledger.search.selectors import plain_gaps
+from node.i18n import _, language
+from node.session.prompt import Choose, Unranked
+from node.values import unit_text
+
+NUMBER: Final = re.compile(r"\d{1,3}(?:[ '\u00a0\u202f]\d{3})+(?!\d)(?:[.,]\d+)*|\d+(?:[.,]\d+)*")
+COUNTED: Final = ("tablet", "plant", "package")
+GRAMS: Final = {"kg": Decimal(1000), "g": Decimal(1), "mg": Decimal("0.001")}
+_THOUSANDTHS: Final = (("kg", "g"), ("g", "mg"), ("l", "ml"))
+_TWO_UNITS: Final = re.compile(
+    r"(?<![\d.,])(\d{1,9}) ?([^\W\d]+)[.,]? ?(?:(?:и|va|and) )?(\d{1,3})(?:[.,](\d{1,2}))? ?([^\W\d]+)\.?"
+)
+_WITH_UNIT: Final = re.compile(rf"({NUMBER.pattern}) ?([^\W\d]+)\.?")
+
+
+def readings(number: str, *, counted: bool = False) -> list[str]:
+    """The decimal numbers that digits with marks between may stand for. counted: of things that have no thousandths.
+
+    >>> readings("24,35"), readings("1 250,5"), readings("24,350"), readings("1,200", counted=True)
+    (['24.35'], ['1250.5'], ['24.350', '24350'], ['1200'])
+    """
+    grouped = re.search(r"[ '\u00a0\u202f]", number) is not None
+    plain = re.sub(r"[ '\u00a0\u202f]", "", number)
+    marks = [letter for letter in plain if letter in ".,"]
+    if not marks:
+        return [plain]
+    groups = re.split("[.,]", plain)
+    thousands = 1 <= len(groups[0]) <= 3 and groups[0][0] != "0" and all(len(group) == 3 for group in groups[1:])
+    if len(marks) > 1:
+        if len(set(marks)) == 1:
+            return ["".join(groups)] if thousands else []
+        regular = len(set(marks[:-1])) == 1 and marks[-1] not in marks[:-1]
+        regular = regular and len(groups[0]) <= 3 and all(len(group) == 3 for group in groups[1:-1])
+        return ["".join(groups[:-1]) + "." + groups[-1]] if regular else []
+    decimal = ".".join(groups)
+    if not thousands or grouped:
+        return [decimal]
+    return ["".join(groups)] if counted else [decimal, "".join(groups)]
+
+
+def number_written(text: str, unit: str, choose: Choose, *, typed: bool = False) -> str | None:
+    """The one number that digits with marks between stand for; None if they are none. unit: of which, if known.
+
+    typed: by the person who runs the command. In Uzbek and Russian their comma never parts thousands.
+    """
+    numbers = readings(text, counted=unit in COUNTED) if NUMBER.fullmatch(text) else []
+    if len(numbers) < 2 or (typed and "," in text and language() != "en"):
+        return numbers[0] if numbers else None
+    options = [f"{number} {unit_text(unit) if unit else ''}".strip() for number in numbers]
+    rarely_thousands = unit in ("kg", "l")
+    question = _("{number}: which is it?").format(number=text)
+    return numbers[choose(question, options if rarely_thousands else Unranked(options))]
+
+
+def in_one_unit(text: str) -> tuple[str, bool]:
+    """(the text with «2 кг 350 гр» as "2.350 kg", whether it had such an amount)."""
+    text = plain_gaps(text)
+    match = _TWO_UNITS.search(text)
+    if match is None or (unit_of(match[2]), unit_of(match[5])) not in _THOUSANDTHS:
+        return text, False
+    amount = f"{match[1]}.{match[3]:0>3}{match[4] or ''} {unit_of(match[2])}"
+    return text[: match.start()] + amount + text[match.end() :], True
+
+
+def amount_written(text: str, unit: str, choose: Choose, *, typed: bool = False) -> tuple[str, str] | None:
+    """(number, unit) of an amount that may name its unit; None if it is none, or cannot be brought to `unit`."""
+    text, joined = in_one_unit(text)
+    match = _WITH_UNIT.fullmatch(text)
+    digits, named = (match[1], unit_of(match[2])) if match else (text, unit)
+    if named is None or (match and named in COUNTED):  # pieces of what? the unit's own field asks that
+        return None
+    number = digits.replace(" ", "") if joined and match else number_written(digits, named, choose, typed=typed)
+    if number is None:
+        return None
+    if unit in ("", named):
+        return number, named
+    if named in GRAMS and unit in GRAMS:
+        return f"{(Decimal(number) * GRAMS[named] / GRAMS[unit]).normalize():f}", unit
+    return None
