@@ -12,8 +12,9 @@ from typing import Final
 
 from keys.errors import UsageError
 from ledger.search.moments import moments
+from node.commands.import_export.cells import unguarded
 from node.i18n import _
-from node.session.prompt import can_ask, choose
+from node.session.prompt import Unranked, can_ask, choose
 
 ORDERS: Final = ("dmy", "mdy")
 _EMPTY: Final = frozenset((
@@ -32,13 +33,13 @@ _SPAN: Final = re.compile(r"(.*[ ,]\d{1,2}:\d{2}) ?([-\u2013\u2014]) ?(\d{1,2}):
 _WEST_MAX: Final = 12  # hours that a time zone is behind UTC
 _SHORTENED: Final = re.compile(r"\d([.,]\d+)?E[+-]?\d+", re.IGNORECASE)  # to what fitted into its column
 _COUNTED: Final = re.compile(r"[1-9]\d{4}([.,]\d+)?")  # from 1900 on, or from 1904
-_TYPED: Final = re.compile(r"'(?=[=+@\t\r-])")  # which keeps a spreadsheet from running what follows
+
 
 
 def cleaned(text: str) -> str:
     """A cell without what is no part of its value: spaces around it, and the mark before what is no formula."""
     text = text.replace("\u00a0", " ").strip(" \t\r\n\ufeff\u200b")
-    return _TYPED.sub("", text, count=1) if text[:1] == "'" else text
+    return unguarded(text)
 
 
 def is_empty(text: str) -> bool:
@@ -111,7 +112,8 @@ class Column:
         values = dict.fromkeys(readings.values())
         if len(values) > 1 and can_ask():
             asked = _("{text}: which is it?").format(text=f"{self.name}: {text}")
-            way = list(readings)[choose(f"{asked} {_('It holds for the whole column.')}", list(readings.values()))]
+            options = list(readings.values()) if self.kind == "date" else Unranked(readings.values())
+            way = list(readings)[choose(f"{asked} {_('It holds for the whole column.')}", options)]
             self.ways = {way}
             return readings[way]
         return next(iter(values)) if len(values) == 1 else text

@@ -6,6 +6,7 @@ region = { column = "Обл.", values = { Сурх = "UZ-SU" }, default = "UZ-TK
 place = { columns = ["Район", "Село"], with = ", " }
 suspects = { column = "Задержанные", split = "," }
 "items[0].form" = { value = "powder" }             # the same in all rows
+"items[0].amount" = { column = "кг", grams = "гр" } # a weight in two columns; the unit is then kg
 
 [options]
 encoding = "cp866"      # where it is neither UTF-8, UTF-16 nor Windows-1251
@@ -15,6 +16,7 @@ header = false          # the table begins with its first row; columns are "#1",
 decimal = ","           # what stands before a fraction, where the column does not show it
 dates = "dmy"           # or "mdy", likewise
 key = "№"               # a column that names each record, whatever else changes in its row
+ignore = ["#5"]         # columns of numbers that are left out on purpose
 group = "№ протокола"   # rows in which it is the same, or empty, are one record with several items
 """
 
@@ -33,12 +35,14 @@ from node.i18n import _
 from node.texts import decoded
 from protocol.schema import Schema, resolve, type_schema
 
+AMOUNT: Final = "items[0].amount"
+UNIT: Final = "items[0].unit"
 _BYTES_MAX: Final = 1024 * 1024
 _OPTIONS: Final = {
     "delimiter": str, "encoding": str, "sheet": str, "header": bool, "decimal": str, "dates": str, "key": str,
-    "group": str,
+    "group": str, "ignore": list,
 }  # fmt: skip
-_SOURCE: Final = frozenset({"column", "columns", "with", "value", "values", "default", "split"})
+_SOURCE: Final = frozenset({"column", "columns", "with", "value", "values", "default", "split", "grams"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,6 +56,7 @@ class FieldSource:
     default: str = ""
     joined: str = " "
     split: str = ""
+    grams: str = ""  # the column of grams, where `columns` has the kilograms
 
     def of(self, texts: Sequence[str]) -> str:
         """The field's text, from what its columns have in a row; empty where there is none."""
@@ -75,7 +80,7 @@ class Map:
 
     def wanted(self) -> tuple[str, ...]:
         """The columns that it names, each once."""
-        named = [column for source in self.sources for column in source.columns]
+        named = [column for source in self.sources for column in (*source.columns, source.grams) if column]
         return tuple(dict.fromkeys([*named, *filter(None, (self.option("key"), self.option("group")))]))
 
 
@@ -104,7 +109,11 @@ def parse_map(text: str, name: str) -> Map:
     if wrong or options.get("decimal", ".") not in (".", ",") or options.get("dates", "dmy") not in ORDERS:
         told = _("{file}: [options] may have: {names}")
         raise UsageError(told.format(file=name, names=", ".join(_OPTIONS)))
-    return Map(tuple(_source(name, one, given) for one, given in fields.items()), options, name)
+    sources = {one: _source(name, one, given) for one, given in fields.items()}
+    for source in [source for source in sources.values() if source.grams]:
+        unit = source.field.removesuffix("amount") + "unit"
+        sources[unit] = FieldSource(unit, value="kg")
+    return Map(tuple(sources.values()), options, name)
 
 
 def _source(file: str, name: str, given: object) -> FieldSource:
@@ -112,14 +121,14 @@ def _source(file: str, name: str, given: object) -> FieldSource:
         return FieldSource(name, (given,))
     if isinstance(given, dict) and not set(given) - _SOURCE and len({"column", "columns", "value"} & set(given)) == 1:
         columns, values = given.get("columns", [given["column"]] if "column" in given else []), given.get("values", {})
-        texts = [given.get(word, "") for word in ("value", "default", "split")]
+        texts = [given.get(word, "") for word in ("value", "default", "split", "grams")]
         joined = given.get("with", " ")
         if (
             isinstance(columns, list) and isinstance(values, dict)
             and all(isinstance(text, str) for text in (*columns, *texts, joined))
         ):  # fmt: skip
             meant = {str(key): str(value) for key, value in values.items()}
-            return FieldSource(name, tuple(columns), texts[0], meant, texts[1], joined, texts[2])
+            return FieldSource(name, tuple(columns), texts[0], meant, texts[1], joined, texts[2], texts[3])
     raise UsageError(
         _('{file}: {field} is "COLUMN", or a table with column, values, default, or with value alone').format(
             file=file, field=name
@@ -132,7 +141,12 @@ def written_map(found: Map) -> str:
     lines = ["[fields]"]
     for source in found.sources:
         name = source.field if re.fullmatch("[A-Za-z0-9_-]+", source.field) else _quoted(source.field)
-        if source.columns:
+        if source.grams:
+            lines.append(f"{name} = {{ column = {_quoted(source.columns[0])}, grams = {_quoted(source.grams)} }}")
+        elif source.values:
+            values = ", ".join(f"{_quoted(text)} = {_quoted(value)}" for text, value in source.values.items())
+            lines.append(f"{name} = {{ column = {_quoted(source.columns[0])}, values = {{ {values} }} }}")
+        elif source.columns:
             lines.append(f"{name} = {_quoted(source.columns[0])}")
         else:
             lines.append(f"{name} = {{ value = {_quoted(source.value)} }}")

@@ -17,13 +17,14 @@ from ledger.search import Search, wanted_authors
 from ledger.search.query import Query, parse_query
 from node.client.direct import up_to_date
 from node.clock import wall_ms
+from node.commands.import_export.cells import cell_text
 from node.commands.import_export.write_workbook import (
     HEAD,
-    cell_text,
     columned,
     text_into,
     write_excel,
     write_i2,
+    write_i2_xlsx,
     write_xlsx,
 )
 from node.i18n import _
@@ -45,6 +46,7 @@ def export_table(session: Session, *, file: Path, words: list[str], format_: str
     """
     home = session.home
     check_target(file)
+    write = write_i2_xlsx if (format_, file.suffix.lower()) == ("i2", ".xlsx") else _WRITERS[format_]
     text, now_ms = " ".join(words), wall_ms()
     query = replace(parse_query(text, now_ms), marked=bool(session.purpose())) if text.strip() else None
     with open_reader(home) as ledger:
@@ -56,9 +58,11 @@ def export_table(session: Session, *, file: Path, words: list[str], format_: str
         try:
             with written_file(file, mode=0o600 if marked else 0o666) as stream:
                 rows = _standing(ledger, search, _chosen(ledger, search, query, now_ms), frozenset(marked))
-                count, left_out = _WRITERS[format_](rows, stream, file.resolve().parent)
+                count, left_out = write(rows, stream, file.resolve().parent)
         except OSError as error:
             raise LocalError("{file} cannot be written: {why}", file=file, why=error) from None
+    if count + left_out >= ROWS_MAX:
+        note(_("only the newest {count} records were taken; export the others with until:").format(count=ROWS_MAX))
     if session.json:
         print_json({"file": str(file), "records": count, "left_out": left_out})
     else:

@@ -13,7 +13,7 @@ from typing import Final
 
 from keys.errors import UsageError
 from node.cli.arguments import Parser, runs
-from node.commands.import_export.column_maps import FieldSource, Map, parse_map, read_map, written_map
+from node.commands.import_export.column_maps import AMOUNT, UNIT, FieldSource, Map, parse_map, read_map, written_map
 from node.commands.import_export.import_rows import (
     ImportOptions,
     add_import_options,
@@ -24,16 +24,17 @@ from node.commands.import_export.import_rows import (
     write_all,
 )
 from node.commands.import_export.own_exports import exported_objects, exported_rows, is_export, with_records
-from node.commands.import_export.propose_map import Proposal, likeliest
+from node.commands.import_export.propose_map import HEADER_ROWS, likeliest, with_one_header
 from node.commands.import_export.sheet import Sheet, is_workbook, sheet_of
 from node.commands.import_export.table_rows import Brought, Table, same_name
+from node.commands.import_export.unread_columns import settle_agencies, settle_numbers
 from node.commands.records.fields import read_json, without_nothing
 from node.commands.records.parse_words import UNITS
 from node.i18n import _
 from node.render import note, print_json, say
 from node.session import Session
 from node.session.officer_files import own_file, read_own, write_own
-from node.session.prompt import agreed, can_ask, choose
+from node.session.prompt import Unranked, agreed, can_ask, choose
 from node.session.purpose import to_write
 from node.texts import decoded
 from protocol.body import encode_step
@@ -43,9 +44,8 @@ from protocol.frame import Draft
 from protocol.schema import type_schema
 
 _MAPS_MAX: Final = 100  # kept
-_HEADER_ROWS: Final = 20  # among which the header is looked for
 _TOGETHER: Final = 5000
-_AMOUNT: Final = "items[0].amount"
+
 
 
 def declare(parser: Parser) -> None:
@@ -140,15 +140,20 @@ def _table(session: Session, path: Path, name: str, *, options: ImportOptions) -
     given = read_map(options.map) if options.map is not None else None
     sheet = sheet_of(path, name, *([given.option(one) for one in ("encoding", "delimiter", "sheet")] if given else []))
     check_rows(sheet)
+    sheet = with_one_header(sheet, given)
     header = _header(sheet, options.type or "")
     if is_export(header) and given is None:
         return take(session, exported_rows(sheet), (), sum(1 for _row in sheet.rows()) - 1, name, options=options)
     type_name, found, sure = _map(session, header, given, name, options=options)
     table = Table(sheet, found, type_name, by_0_1=True)
     options.type = type_name
-    if (unit := _missing_unit(table, found)) is not None:
-        found, sure = replace(found, sources=(*found.sources, unit)), False
-        table = Table(sheet, found, type_name, by_0_1=True)
+    table = table.with_map(settle_numbers(table, own_map=given is not None))
+    if (unit := _missing_unit(table, table.map)) is not None:
+        table = table.with_map(replace(table.map, sources=(*table.map.sources, unit)))
+    if given is None:
+        table = table.with_map(settle_agencies(table, session))
+        _tell(table)
+    found, sure = table.map, sure and (table.map == found or not can_ask())
     if not sure and not options.dry_run:
         show_first(session, table, name, options=options)
         if not session.yes:
@@ -159,23 +164,27 @@ def _table(session: Session, path: Path, name: str, *, options: ImportOptions) -
                 note(_("nothing was written; change the map, and give it with --map:"))
                 say(written_map(found).rstrip())
                 return 1
+    status = take(session, with_records(table), table.names, table.rows, name, left_out=table.total, options=options)
+    if not sure and not options.dry_run and given is None:
         _keep(session, header, type_name, found)
-    return take(session, with_records(table), table.names, table.rows, name, left_out=table.total, options=options)
+    return status
 
 
 def _missing_unit(table: Table, found: Map) -> FieldSource | None:
     """The unit of the amounts, asked for once where neither the header nor the first amount says it."""
-    column = next((source.columns[0] for source in found.sources if source.field == _AMOUNT and source.columns), None)
+    column = next((source.columns[0] for source in found.sources if source.field == AMOUNT and source.columns), None)
     first = next((items[0] for one in table if isinstance(items := one.fields.get("items"), list) and items), None)
     if column is None or not isinstance(first, dict) or "amount" not in first or "unit" in first or not can_ask():
         return None
-    at = choose(_("{column}: in which unit?").format(column=column), [_(unit) for unit in UNITS])
-    return FieldSource("items[0].unit", value=UNITS[at])
+    if any(map(str.isalpha, str(first["amount"]))):
+        return None
+    at = choose(_("{column}: in which unit?").format(column=column), Unranked(map(_, UNITS)))
+    return FieldSource(UNIT, value=UNITS[at])
 
 
 def _header(sheet: Sheet, type_name: str) -> list[str]:
     """The names of the columns: the row, among the first ones, in which the most columns are known."""
-    first = [row.cells for row in islice(sheet.rows(), _HEADER_ROWS)]
+    first = [row.cells for row in islice(sheet.rows(), HEADER_ROWS)]
     if not first:
         raise UsageError(_("{file} has no rows").format(file=sheet.name))
 
@@ -197,7 +206,7 @@ def _map(
     found = likeliest(header, options.type or "")
     if options.type is None and len(found) > 1:
         names = [one.type for one in found]
-        found = [found[choose(_("which type of record is it?"), names)]]
+        found = [found[choose(_("which type of record is it?"), Unranked(names))]]
     if given is not None:
         type_name = options.type or (found[0].type if found else "")
         if not type_name:
@@ -206,7 +215,6 @@ def _map(
     if not found:
         told = _("{file}: no column is known here: {columns}; say which is which field with --map")
         raise UsageError(told.format(file=name, columns=", ".join(filter(None, header))[:200]))
-    _tell(found[0])
     return found[0].type, found[0].map, False
 
 
@@ -220,13 +228,14 @@ def _keep(session: Session, header: Sequence[str], type_name: str, found: Map) -
     write_own(path, dict(list(kept.items())[-_MAPS_MAX:]))
 
 
-def _tell(found: Proposal) -> None:
-    """The proposed map, a column a line."""
-    note(_("these seem to be records of type {type}:").format(type=found.type))
-    for source in found.map.sources:
-        note(f"    {source.columns[0] if source.columns else '-'}  ->  {source.field} {source.value}".rstrip())
-    if found.unknown:
-        note(_("left out: {columns}").format(columns=", ".join(found.unknown)))
+def _tell(table: Table) -> None:
+    """The map, a column a line, and the columns that it leaves out."""
+    note(_("these seem to be records of type {type}:").format(type=table.type))
+    for source in table.map.sources:
+        columns = " + ".join(filter(None, (*source.columns, source.grams)))
+        note(f"    {columns or '-'}  ->  {source.field} {source.value}".rstrip())
+    if unread := [name for at in table.unread() if (name := table.names[at].strip())]:
+        note(_("left out: {columns}").format(columns=", ".join(unread)))
 
 
 # -- back ---------------------------------------------------------------------------------------------

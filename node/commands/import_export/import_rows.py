@@ -14,7 +14,6 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from hashlib import sha256
-from io import TextIOWrapper
 from itertools import islice
 from pathlib import Path
 from typing import Final, TextIO
@@ -26,10 +25,11 @@ from node.cli.arguments import add_key
 from node.client import resubmit
 from node.clock import wall_ms
 from node.commands.access.plain_text_rules import never_plain
+from node.commands.import_export.cells import guarded, unguarded, workbook_rows
 from node.commands.import_export.export_table import ROWS_MAX
 from node.commands.import_export.sheet import Sheet
 from node.commands.import_export.table_rows import FROM, WHY, Brought
-from node.commands.import_export.write_workbook import cell_text
+from node.commands.import_export.write_workbook import text_into
 from node.commands.records.already_known import LOOKED_UP_MAX, tell_known
 from node.commands.records.fit_to_type import fill_record
 from node.field_lines import lines_of
@@ -68,7 +68,7 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--dry-run", action="store_true", help=_("check every row, write nothing"))
     parser.add_argument(
         "--refused", type=Path, metavar="FILE",
-        help=_("write refused rows there: as a table to mend and import where it ends with .csv, else as JSON lines"),
+        help=_("write refused rows there: as a table to mend and import (.xlsx, .csv), else as JSON lines"),
     )  # fmt: skip
     add_key(parser)
 
@@ -176,7 +176,7 @@ class _Taking:
         type_name = one.type or self._options.type or ""
         import_id = _import_id(self._owner, type_name, one)
         try:
-            filled = fill_record(type_name, one.fields, self._owner, self._now_ms, self._choose)
+            filled = fill_record(type_name, one.fields, self._owner, self._now_ms, self._choose, typed=False)
             filled |= {"import_id": import_id, "import_file": _file_of(one) or self._name}
             if tlp := never_plain(filled):
                 return _("TLP {tlp} is not written in plain: write it with hamkor add").format(tlp=tlp)
@@ -252,13 +252,18 @@ def _refused_rows(path: Path | None, header: Sequence[str]) -> Iterator[Callable
         yield lambda _one, _why: None
         return
     check_target(path)
-    table = path.suffix.lower() == ".csv"
     try:
         with written_file(path, mode=0o666) as file:
-            out = TextIOWrapper(file, encoding="utf-8-sig" if table else "utf-8", newline="")
-            yield _as_table(out, header) if table else _as_lines(out)
-            out.flush()
-            out.detach()
+            if path.suffix.lower() == ".xlsx":
+                with workbook_rows(file, path.resolve().parent) as append:
+                    yield _as_table(append, header)
+            elif path.suffix.lower() == ".csv":
+                with text_into(file, "utf-8-sig") as out:
+                    writer = csv.writer(out, delimiter=";")
+                    yield _as_table(lambda cells: writer.writerow(map(guarded, cells)), header)
+            else:
+                with text_into(file) as out:
+                    yield _as_lines(out)
     except OSError as error:
         raise LocalError("{refused}: {strerror}", refused=path, strerror=error) from None
 
@@ -270,15 +275,14 @@ def _as_lines(out: TextIO) -> Callable[[Brought, str], None]:
     return refuse
 
 
-def _as_table(out: TextIO, header: Sequence[str]) -> Callable[[Brought, str], None]:
+def _as_table(append: Callable[[Sequence[str]], object], header: Sequence[str]) -> Callable[[Brought, str], None]:
     """The rows as they were, with why before them, and at the end what they are known by when they return."""
     kept = [at for at, name in enumerate(header) if name not in (WHY, FROM)]
-    writer = csv.writer(out, delimiter=";")
-    writer.writerow([WHY, *(cell_text(header[at]) for at in kept), FROM])
+    append([WHY, *(unguarded(header[at]) for at in kept), FROM])
 
     def refuse(one: Brought, why: str) -> None:
         cells = [one.cells[at] if at < len(one.cells) else "" for at in kept] if one.cells else [""] * len(kept)
-        writer.writerow([cell_text(cell) for cell in [why, *cells, *one.cells[len(header) :], one.known_as]])
+        append([unguarded(cell) for cell in [why, *cells, *one.cells[len(header) :], one.known_as]])
 
     return refuse
 

@@ -5,10 +5,11 @@ from dataclasses import replace
 from typing import Any, Final
 
 from keys.errors import UsageError
+from node.commands.import_export.cells import join_long
 from node.commands.import_export.column_formats import cleaned
 from node.commands.import_export.sheet import Sheet
 from node.commands.import_export.table_rows import Brought, Table
-from node.commands.import_export.write_workbook import HEAD
+from node.commands.import_export.write_workbook import HEAD, field_kind
 from node.commands.records.fields import put_field
 from node.i18n import _
 from protocol.codec import Value
@@ -39,12 +40,13 @@ def exported_rows(sheet: Sheet) -> Iterator[Brought]:
     rows = sheet.rows()
     names = [cleaned(name) for name in next(rows).cells]
     for row in rows:
-        cells = dict(zip(names, map(cleaned, row.cells), strict=False))
+        cells = {name: cleaned(text) for name, text in join_long(zip(names, row.cells, strict=False)).items()}
         fields: dict[str, Value] = {}
         try:
             for name in names[len(HEAD) :]:
                 if cells.get(name):
-                    put_field(fields, name, cells[name])
+                    comma = sheet.separator == ";" and field_kind(name) == "number"  # as `write_excel` has it
+                    put_field(fields, name, cells[name].replace(",", ".") if comma else cells[name])
             yield _record(row.line, row.cells, cells, fields, row.problem)
         except UsageError as error:
             yield Brought(row.line, row.cells, problem=str(error))

@@ -3,18 +3,23 @@
 import json
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cache
 from importlib import resources
+from itertools import islice, pairwise, zip_longest
 from typing import Final
 
 from ledger.search.folding import fold, words_of
 from ledger.search.gazetteer import unit_of
-from node.commands.import_export.column_maps import FieldSource, Map
+from node.commands.import_export.column_maps import AMOUNT, UNIT, FieldSource, Map
+from node.commands.import_export.sheet import Row, Sheet
+from node.commands.records.amounts import GRAMS
 from protocol.schema import resolve, type_schema
 
 _SURE: Final = 3  # of how it was found: exactly that name
 _UNIT_AFTER: Final = re.compile(r"[,(]\s*([^\W\d]{1,12})\.?\s*\)?\s*$")
+_LAST_WORD: Final = re.compile(r"(?:^|[\s,(]+)([^\W\d]{1,12})\.?\s*\)?\s*$")
+HEADER_ROWS: Final = 20  # among which the header is looked for
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,8 +66,9 @@ def _plain(name: str) -> str:
 def _found(type_name: str, column: str) -> tuple[str, int, int] | None:
     """(field, how sure, how early) for a column's name: all of it, all but the unit after it, or the words before."""
     names = _names(type_name)
-    whole, short = _plain(column), _plain(_UNIT_AFTER.sub("", column))
-    for said, sure in ((whole, _SURE), (short, _SURE - 1)):
+    whole, short = _plain(column), _plain(_UNIT_AFTER.sub("", split_unit(column)[0]))
+    lower = _plain(split_unit(column)[0].partition(" / ")[2])  # of two header rows
+    for said, sure in ((whole, _SURE), (short, _SURE - 1), (lower, _SURE - 1)):
         if said in names:
             return names[said][0], sure, names[said][1]
     words = short.split()
@@ -83,7 +89,7 @@ def proposed(type_name: str, header: Sequence[str]) -> Proposal:
     known = [field for field in _columns(type_name) if field in places]
     sources = [FieldSource(field, (header[places[field]].strip(),)) for field in known]
     if type_name == "seizure":
-        sources += _implied(header, places, used)
+        sources = _with_grams([*sources, *_implied(header, places, used)], header, used)
     needed = {re.split(r"[.\[]", field.field)[0] for field in sources} & set(type_schema(type_name)["required"])
     unknown = tuple(column.strip() for at, column in enumerate(header) if column.strip() and at not in used)
     return Proposal(type_name, Map(tuple(sources)), unknown, len(needed))
@@ -92,21 +98,85 @@ def proposed(type_name: str, header: Sequence[str]) -> Proposal:
 def _implied(header: Sequence[str], places: Mapping[str, int], used: set[int]) -> list[FieldSource]:
     """What a seizure's header says without a column: the unit of its amounts; and a form that no column has."""
     found: list[FieldSource] = []
-    if "items[0].amount" not in places:  # a column that is called "kg"
+    if AMOUNT not in places:  # a column that is called "kg"
         for at, column in enumerate(header):
             if at not in used and (unit := unit_of(column)) is not None:
-                found.append(FieldSource("items[0].amount", (column.strip(),)))
+                found.append(FieldSource(AMOUNT, (column.strip(),)))
                 used.add(at)
-                if "items[0].unit" not in places:
-                    found.append(FieldSource("items[0].unit", value=unit))
+                if UNIT not in places:
+                    found.append(FieldSource(UNIT, value=unit))
                 break
-    elif "items[0].unit" not in places:
-        after = _UNIT_AFTER.search(header[places["items[0].amount"]])
-        unit = unit_of(after[1]) if after else None
-        found += [FieldSource("items[0].unit", value=unit)] if unit else []
+    elif UNIT not in places:
+        unit = split_unit(header[places[AMOUNT]])[1]
+        found += [FieldSource(UNIT, value=unit)] if unit else []
     if "items[0].form" not in places:
         found.append(FieldSource("items[0].form", value="unspecified"))
     return found
+
+
+def split_unit(column: str) -> tuple[str, str]:
+    """(a column's name without the unit at its end, that unit or ""): «Вес, кг» is ("Вес", "kg")."""
+    last = _LAST_WORD.search(column[:200])
+    unit = unit_of(last[1]) if last else None
+    return (column[: last.start()], unit) if last and unit else (column, "")
+
+
+def is_mass_beside(amounts: str, column: str) -> bool:
+    """Whether a column has the same weight as the column of amounts, in another unit."""
+    (name, unit), (other_name, other_unit) = split_unit(amounts), split_unit(column)
+    return other_unit in GRAMS and other_unit != unit and _plain(other_name) in ("", _plain(name))
+
+
+def _with_grams(sources: list[FieldSource], header: Sequence[str], used: set[int]) -> list[FieldSource]:
+    """The sources with the amount read from two columns, if one has kilograms and one grams."""
+    by_field = {source.field: source for source in sources}
+    if AMOUNT not in by_field or UNIT not in by_field:
+        return sources
+    amounts = by_field[AMOUNT].columns[0]
+    for at, column in enumerate(header):
+        pair = {by_field[UNIT].value: amounts, split_unit(column)[1]: column.strip()}
+        if at not in used and pair.keys() == {"kg", "g"} and is_mass_beside(amounts, column):
+            used.add(at)
+            by_field[AMOUNT] = FieldSource(AMOUNT, (pair["kg"],), grams=pair["g"])
+            by_field[UNIT] = FieldSource(UNIT, value="kg")
+            break
+    return list(by_field.values())
+
+
+def with_one_header(sheet: Sheet, given: Map | None = None) -> Sheet:
+    """The sheet with a header of two rows as one: «Вес» above «кг» and «гр» gives «Вес, кг» and «Вес, гр».
+
+    A map that names the columns of a single row gets the sheet as it is.
+    """
+    for upper, lower in pairwise(islice(sheet.rows(), HEADER_ROWS)):
+        if sum(map(_is_column_name, upper.cells)) > 1:
+            names = _joined_names(upper.cells, lower.cells)
+            wanted = {_plain(name) for name in given.wanted() if name[0] != "#"} if given else set()
+            if names and wanted <= set(map(_plain, names)):
+                return replace(sheet, two_headers=(upper, lower, Row(upper.line, names)))
+            break
+    return sheet
+
+
+def _is_column_name(text: str) -> bool:
+    return any(_found(type_name, text) for type_name in _headers())
+
+
+def _joined_names(upper: Sequence[str], lower: Sequence[str]) -> list[str]:
+    """The names that two rows give together; none if the lower row may be a record."""
+    pairs = [(above.strip(), below.strip()) for above, below in zip_longest(upper, lower, fillvalue="")]
+    parts = [below for above, below in pairs if below not in ("", above)]
+    known = [part for part in parts if unit_of(part) or _is_column_name(part)]
+    spanned = any(below and not above for above, below in pairs) and len(known) > 1
+    only_units = bool(parts) and all(map(unit_of, parts))
+    if not (spanned or only_units) or any(map(str.isdigit, "".join(parts))):
+        return []
+    names, group = [], ""
+    for above, below in pairs:
+        group = (above or group) if below else ""
+        joint = ", " if unit_of(below) else " / "
+        names.append(group + joint + below if group not in ("", below) else below or above)
+    return names
 
 
 def likeliest(header: Sequence[str], type_name: str = "") -> list[Proposal]:

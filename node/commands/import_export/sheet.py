@@ -45,11 +45,16 @@ class Sheet:
     encoding: str = ""  # of text
     separator: str = ""
     sheet: str = ""  # of a workbook
+    two_headers: tuple[Row, ...] = ()  # (the upper row, the lower row, the one row that stands for both)
 
     def rows(self) -> Iterator[Row]:
         """All rows that are not empty, from the first one on, each time anew. Raises UsageError, LocalError."""
         found = starmap(Row, rows_of(self.path, self.sheet)) if self.sheet else _lines(self)
-        return (row for row in found if row.problem or any(cell.strip() for cell in row.cells))
+        rows = (row for row in found if row.problem or any(cell.strip() for cell in row.cells))
+        if not self.two_headers:
+            return rows
+        upper, lower, both = (row.cells for row in self.two_headers)  # they may come again on each page
+        return (Row(row.line, both) if row.cells == upper else row for row in rows if row.cells != lower)
 
 
 def is_workbook(path: Path) -> bool:

@@ -14,6 +14,7 @@ from itertools import islice
 from typing import Final
 
 from keys.errors import UsageError
+from ledger.records.workflow import decimal
 from node.commands.import_export.column_formats import Column, cleaned, is_empty, is_total
 from node.commands.import_export.column_maps import FieldSource, Map, schema_of
 from node.commands.import_export.sheet import Row, Sheet
@@ -59,6 +60,7 @@ class _Taken:
     coded: bool = False  # which have no comma within
     beside: str = ""  # the field that keeps the words for it
     words: bool = False  # a drug, of which it is something to say that it is not known
+    grams: "_Taken | None" = None  # where the rest of a weight in kilograms stands
 
 
 class _Repeats:
@@ -116,19 +118,23 @@ class Table:
         self._by_0_1 = by_0_1
         self.header, self.names = self._header()
         self._fields = [self._taken(source) for source in found.sources]
+        self._read = [*self._fields, *(taken.grams for taken in self._fields if taken.grams)]
         self._key = self._place(found.option("key")) if found.option("key") else None
         self._group = self._place(found.option("group")) if found.option("group") else None
         self._from = self._named(FROM)
         self._repeats, self._repeats_then = _Repeats(), _Repeats()
         self.rows, self.total = 0, 0  # total: the line of one that adds up the others, left out
+        self._blank = {at for at, name in enumerate(self.names) if not name.strip()}
         last: Row | None = None
         for row in self._below():
             self.rows += 1
             last = row
+            if self._blank:
+                self._blank = {at for at in self._blank if not self._cell(row, at)}
             self._repeats.note(self._said(row))
             if by_0_1:
                 self._repeats_then.note(sha256(self._said_then(row).encode()).digest())
-            for taken in self._fields:
+            for taken in self._read:
                 if taken.column is not None:
                     text = cleaned(row.cells[taken.places[0]]) if taken.places[0] < len(row.cells) else ""
                     if not is_empty(text):
@@ -137,6 +143,29 @@ class Table:
             self.total, self.rows = last.line, self.rows - 1
 
     # -- shape ------------------------------------------------------------------------------------
+
+    def with_map(self, other: Map) -> "Table":
+        """The same table under another map."""
+        return self if other == self.map else Table(self.sheet, other, self.type, by_0_1=self._by_0_1)
+
+    def place_of(self, field_name: str) -> int | None:
+        """The column from which a field is read; None if there is none."""
+        places = [at for taken in self._fields if taken.source.field == field_name for at in taken.places]
+        return next((at for at in places if at < len(self.names)), None)
+
+    def unread(self) -> list[int]:
+        """The columns under a header that the map neither reads nor ignores."""
+        read = {self._key, self._group, *(at for taken in self._read for at in taken.places)}
+        ignored = {same_name(str(name)) for name in self.map.options.get("ignore", ())}
+        return [
+            at for at, name in enumerate(self.names)
+            if self.header and at not in read and ignored.isdisjoint((f"#{at + 1}", same_name(name)))
+        ]  # fmt: skip
+
+    def column(self, at: int) -> Iterator[str]:
+        """The cells of a column. Cost: reads the table once more, unless the column is nameless and empty."""
+        if at not in self._blank:
+            yield from (self._cell(row, at) for row in self._below() if row.line != self.total)
 
     def _header(self) -> tuple[int, list[str]]:
         """(line, names) of the header: the first row that has all columns of the map; line 0: there is none."""
@@ -185,7 +214,8 @@ class Table:
         head, mark, rest = source.field.partition("[")
         beside = head + AS_WRITTEN if len(places) == 1 and coding else ""
         beside = beside + mark + rest if beside in type_schema(self.type)["properties"] else ""
-        return _Taken(source, places, column, many, coded, beside, full.get("words") == "substance")
+        grams = self._taken(FieldSource(source.field, (source.grams,))) if source.grams else None
+        return _Taken(source, places, column, many, coded, beside, full.get("words") == "substance", grams)
 
     def _below(self) -> Iterator[Row]:
         """The rows under the header; a header that comes again on a new page is left out."""
@@ -237,7 +267,10 @@ class Table:
         fields: dict[str, Value] = {}
         try:
             for taken in self._fields:
-                if value := self._value(taken, row):
+                if taken.grams is not None:
+                    if weight := _kilograms(self._value(taken, row), self._value(taken.grams, row)):
+                        put_field(fields, taken.source.field, weight)
+                elif value := self._value(taken, row):
                     put_field(fields, taken.source.field, value)
                     if taken.beside and (said := self._said_for(taken, row, value)):
                         put_field(fields, taken.beside, said)
@@ -298,6 +331,20 @@ class Table:
             return ""
         said = self._said_then(row)
         return sha256(f"{said}\n{self._repeats_then.nth(sha256(said.encode()).digest())}".encode()).hexdigest()[:32]
+
+
+def _kilograms(kilograms: Value, grams: Value) -> str:
+    """A weight from two columns: 2 and 350, one of them, or the same twice, as 2.35 and 2350. Raises UsageError."""
+    if not grams:
+        return str(kilograms)
+    whole, rest = decimal(kilograms or 0), decimal(grams)
+    if whole is not None and rest is not None and min(whole, rest) >= 0:
+        if rest in (0, whole * 1000):
+            return f"{whole:f}"
+        if not whole or (whole == int(whole) and rest < 1000):
+            return f"{whole + rest.scaleb(-3):f}"
+    problem = _("{kilograms} kg and {grams} g are not one weight; write it in one column")
+    raise UsageError(problem.format(kilograms=kilograms or 0, grams=grams))
 
 
 def _says_nothing(text: str, taken: _Taken) -> bool:

@@ -8,27 +8,32 @@ import csv
 import json
 import re
 import tempfile
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from datetime import datetime
-from decimal import Decimal, InvalidOperation
+from decimal import Decimal
 from functools import cache
 from io import TextIOWrapper
 from pathlib import Path
 from typing import IO, Any, Final, TextIO
 
+from ledger.records.workflow import decimal, time_ms
+from node.commands.import_export.cells import Cell, cell_text, guarded, split_long, workbook_rows, would_change
 from node.commands.import_export.column_maps import schema_of
 from node.field_lines import lines_of
-from node.i18n import language
+from node.i18n import _, language
+from node.render import note
 from protocol.charter import exercise_name
 from protocol.schema import resolve, type_names
-from protocol.zone import ZONE
+from protocol.zone import local as local_time
 
 Rows = Iterator[dict[str, Any]]
 Waiting = Iterator[tuple[list[Any], dict[str, str]]]  # the columns that every record has, and its fields
 HEAD: Final = ("id", "type", "time_ms", "agency", "unit", "author", "retracted", "conflicts", "tags", "marked")
 _NUMBERS: Final = ("amount", "decimal", "count")
 _DIGITS_MAX: Final = 15  # of a number that a spreadsheet keeps whole
+_COLUMNS_MAX: Final = 10_000  # a sheet has 16,384; further fields share one column, and long texts need more
+_PLAIN: Final = re.compile(r"-?[0-9]+(\.[0-9]+)?")
 _LINKED: Final = {  # field -> (what it names, how that is tied to the record)
     "suspects": ("Person", "suspect"), "names": ("Person", "name"), "owner": ("Person", "owner"),
     "vehicles": ("Vehicle", "vehicle"), "plate": ("Vehicle", "plate"), "phones": ("Phone", "phone"),
@@ -40,28 +45,43 @@ _I2: Final = (
 )  # fmt: skip
 
 
-def columned(rows: Rows, folder: Path, put: Callable[[list[str], Waiting], None]) -> int:
+def columned(rows: Rows, folder: Path, put: Callable[[list[str], Waiting], None], *, sheet: bool = False) -> int:
     """Hand `put` the names of all columns, which are known only at the end, and then the rows; returns how many.
 
     Until then they wait in a file of that folder.
+    sheet: keep to the size of cells and the number of columns that a spreadsheet holds.
     """
     columns: dict[str, None] = {}
     count = 0
     with tempfile.TemporaryFile("w+", encoding="utf-8", dir=folder) as waiting:
         for row in rows:
             fields = dict(lines_of(row["fields"], ""))
-            columns.update(dict.fromkeys(fields))
             more = [" ".join(row["conflicts"]), " ".join(row["tags"]), row["marked"]]
-            waiting.write(json.dumps([[row[name] for name in HEAD[:7]] + more, fields]) + "\n")
+            head = [row[name] for name in HEAD[:7]] + more
+            if sheet:
+                head, fields = _within_limits(head, fields, columns)
+            columns.update(dict.fromkeys(fields))
+            waiting.write(json.dumps([head, fields]) + "\n")
             count += 1
         waiting.seek(0)
         put([*HEAD, *columns], (tuple(json.loads(line)) for line in waiting))
     return count
 
 
-_FORMULA: Final = re.compile(  # where an apostrophe goes: before what begins a formula, and is no number
-    r"""^(?=[\t\r])|(?:^|(?<=[;\t\r\n]))(?="*(?:[=@]|[+-](?!(?:\d+\.?\d*|\.\d+)(?:[;\t\r\n]|$))))"""
-)
+def _within_limits(
+    head: list[Any], fields: dict[str, str], columns: Mapping[str, None]
+) -> tuple[list[str], dict[str, str]]:  # fmt: skip
+    """A row with its long texts cut into several columns. columns: those of the rows before."""
+    new = [name for name in fields if name not in columns]
+    if crowded := [name for at, name in enumerate(new, len(columns)) if at >= _COLUMNS_MAX or len(name) > 255]:
+        fields["other fields"] = "\n".join(f"{name}: {fields.pop(name)}" for name in crowded)
+    cells: dict[str, str] = {}
+    for name, cell in zip(HEAD, head, strict=True):
+        cells |= split_long(name, "" if cell is None else str(cell))
+    first = [cells.pop(name) for name in HEAD]
+    for name, text in fields.items():
+        cells |= split_long(name, text)
+    return first, cells
 
 
 @contextmanager
@@ -72,16 +92,8 @@ def text_into(out: IO[bytes], encoding: str = "utf-8") -> Iterator[TextIO]:
     file.detach()  # which writes what waits
 
 
-def cell_text(value: object) -> str:
-    """Text that a spreadsheet takes for text: what would begin a formula gets an apostrophe before it.
-
-    Also within: where a spreadsheet takes ";" or a tab for what separates cells, another one begins after it.
-    """
-    return _FORMULA.sub("'", "" if value is None else str(value))
-
-
 @cache
-def _kind(name: str) -> str:
+def field_kind(name: str) -> str:
     """date, number or text: what the types say of a field, all that have it."""
     found = set()
     for schema in filter(None, (schema_of(type_name, name) for type_name in type_names())):
@@ -91,43 +103,25 @@ def _kind(name: str) -> str:
     return found.pop() if len(found) == 1 else "text"
 
 
-def _value(name: str, text: str) -> str | datetime | Decimal:
+def _value(name: str, text: str) -> Cell:
     """What a cell has: a time in the zone in which times are shown, a number, or text."""
-    kind = _kind(name)
-    try:
-        if kind == "date":
-            return datetime.fromisoformat(text).astimezone(ZONE).replace(tzinfo=None)
-        if kind == "number" and sum(map(str.isdigit, text)) <= _DIGITS_MAX:
-            return Decimal(text)
-    except (ValueError, InvalidOperation):
-        pass
-    return text
+    kind = field_kind(name)
+    if kind == "date" and (at_ms := time_ms(text)) is not None and at_ms == local_time(at_ms).timestamp() * 1000:
+        return local_time(at_ms).replace(tzinfo=None)
+    number = decimal(text) if kind == "number" and _PLAIN.fullmatch(text) else None
+    return text if number is None or sum(map(str.isdigit, text)) > _DIGITS_MAX else number
 
 
 def write_xlsx(rows: Rows, out: IO[bytes], folder: Path) -> tuple[int, int]:
     """A workbook with one sheet. Memory: a row."""
-    import xlsxwriter  # only for this
+    with workbook_rows(out, folder) as append:
 
-    with xlsxwriter.Workbook(out, {"constant_memory": True, "tmpdir": str(folder)}) as book:
-        sheet, dated = book.add_worksheet("hamkor"), book.add_format({"num_format": "yyyy-mm-dd hh:mm"})
+        def put(columns: list[str], waiting: Waiting) -> None:
+            append(columns)
+            for head, fields in waiting:
+                append(head + [_value(name, fields[name]) if name in fields else "" for name in columns[len(HEAD) :]])
 
-        def put(columns: list[str], found: Waiting) -> None:
-            sheet.freeze_panes(1, 0)
-            for at, name in enumerate(columns):
-                sheet.write_string(0, at, name)
-            for line, (head, fields) in enumerate(found, 1):
-                for at, cell in enumerate(head):
-                    sheet.write_string(line, at, "" if cell is None else str(cell))
-                for at, name in enumerate(columns[len(HEAD) :], len(HEAD)):
-                    value = _value(name, fields[name]) if name in fields else ""
-                    if isinstance(value, datetime):
-                        sheet.write_datetime(line, at, value, dated)
-                    elif isinstance(value, Decimal):
-                        sheet.write_number(line, at, value)
-                    elif value:
-                        sheet.write_string(line, at, value)
-
-        return columned(rows, folder, put), 0
+        return columned(rows, folder, put, sheet=True), 0
 
 
 def write_excel(rows: Rows, out: IO[bytes], folder: Path) -> tuple[int, int]:
@@ -137,8 +131,10 @@ def write_excel(rows: Rows, out: IO[bytes], folder: Path) -> tuple[int, int]:
     def shown(name: str, text: str) -> str:
         value = _value(name, text)
         if isinstance(value, datetime):
-            return value.strftime("%d.%m.%Y %H:%M" if local else "%Y-%m-%d %H:%M")
-        return text.replace(".", ",") if isinstance(value, Decimal) and local else cell_text(text)
+            return value.strftime("%d.%m.%Y %H:%M:%S" if local else "%Y-%m-%d %H:%M:%S").removesuffix(":00")
+        if isinstance(value, Decimal):
+            return text.replace(".", ",") if local else text
+        return guarded(text)
 
     with text_into(out, "utf-8-sig") as file:
         writer = csv.writer(file, delimiter=";" if local else ",")
@@ -147,42 +143,73 @@ def write_excel(rows: Rows, out: IO[bytes], folder: Path) -> tuple[int, int]:
             writer.writerow(map(cell_text, columns))
             for head, fields in found:
                 more = [shown(name, fields[name]) if name in fields else "" for name in columns[len(HEAD) :]]
-                writer.writerow([*map(cell_text, head), *more])
+                writer.writerow([*map(guarded, head), *more])
 
-        return columned(rows, folder, put), 0
+        return columned(rows, folder, put, sheet=True), 0
 
 
 def write_i2(rows: Rows, out: IO[bytes], _folder: Path) -> tuple[int, int]:
     """One row for each thing that a record names: entity, link, entity, as IBM i2 Analyst's Notebook imports them."""
-    count = 0
+    at_risk = ""
     with text_into(out, "utf-8-sig") as file:
         writer = csv.writer(file)
-        writer.writerow(_I2)
-        for row in rows:
-            count += 1
-            fields = row["fields"]
-            own = _ITSELF.get(row["type"], "")
-            named = _texts(fields.get(own)) if own else []
-            entity = (_LINKED[own][0], named[0]) if named else ("Event", f"{row['type']} {row['id'][:10]}")
-            about = [str(_happened(row)), " ".join(str(fields.get("narrative") or "").split())]
-            marks = (exercise_name(str(fields.get("exercise", ""))), row["marked"])
-            ends = [row["agency"], row["id"][:10], " · ".join(filter(None, marks))]
-            for name, (kind, link) in _LINKED.items():
-                for text in _texts(fields.get(name)):
-                    if (kind, text) != entity:
-                        writer.writerow(map(cell_text, [*entity, link, *about, kind, text, *ends]))
-            for link in row["links"]:
-                if isinstance(link, dict) and link.get("to"):
-                    other = ("Event", f"record {str(link['to'])[:10]}")
-                    writer.writerow(map(cell_text, [*entity, link.get("relation") or "link", *about, *other, *ends]))
+
+        def append(cells: Sequence[str]) -> None:
+            nonlocal at_risk  # i2 would take ="…" for a part of the name, so these cells stay bare
+            at_risk = at_risk or next(filter(would_change, (cells[1], cells[4], cells[6])), "")
+            writer.writerow(map(cell_text, cells))
+
+        count = _i2_rows(rows, append)
+    if at_risk:
+        warning = _("This file is for i2. A spreadsheet would change {text}; for that, name a file that ends in .xlsx")
+        note(warning.format(text=at_risk))
     return count, 0
+
+
+def write_i2_xlsx(rows: Rows, out: IO[bytes], folder: Path) -> tuple[int, int]:
+    """The same rows as a workbook of text cells. The rest of a long text follows after the last column."""
+    with workbook_rows(out, folder) as append:
+
+        def append_whole(cells: Sequence[str]) -> None:
+            texts = [list(split_long("", cell).values()) for cell in cells]
+            append([parts[0] for parts in texts] + [part for parts in texts for part in parts[1:]])
+
+        return _i2_rows(rows, append_whole), 0
+
+
+def _i2_rows(rows: Rows, append: Callable[[Sequence[str]], None]) -> int:
+    count = 0
+    append(_I2)
+    for row in rows:
+        count += 1
+        fields = row["fields"]
+        own = _ITSELF.get(row["type"], "")
+        named = _texts(fields.get(own)) if own else []
+        entity = (_LINKED[own][0], named[0]) if named else ("Event", f"{row['type']} {row['id'][:10]}")
+        about = [str(_happened(row)), " ".join(str(fields.get("narrative") or "").split())]
+        marks = (exercise_name(str(fields.get("exercise", ""))), row["marked"])
+        ends = [row["agency"] or "", _short_id(row["id"]), " · ".join(filter(None, marks))]
+        for name, (kind, link) in _LINKED.items():
+            for text in _texts(fields.get(name)):
+                if (kind, text) != entity:
+                    append([*entity, link, *about, kind, text, *ends])
+        for link in row["links"]:
+            if isinstance(link, dict) and link.get("to"):
+                other = ("Event", f"record {str(link['to'])[:10]}")
+                append([*entity, str(link.get("relation") or "link"), *about, *other, *ends])
+    return count
+
+
+def _short_id(whole: str) -> str:
+    """Ten digits of an id, or as many more as keep a spreadsheet from taking it for a number, like 2101406e90."""
+    return next((whole[:size] for size in range(10, len(whole)) if not re.fullmatch(r"\d+e?\d*", whole[:size])), whole)
 
 
 def _happened(row: Mapping[str, Any]) -> str:
     from protocol.schema import happened
 
     told = happened(row["fields"])
-    return told if isinstance(told, str) else datetime.fromtimestamp(row["time_ms"] // 1000, ZONE).isoformat()
+    return told if isinstance(told, str) else local_time(row["time_ms"]).isoformat()
 
 
 def _texts(value: object) -> list[str]:
