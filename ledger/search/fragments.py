@@ -13,8 +13,9 @@ KIND is `p`, `t` or `n`, as in `index_terms.py`. In these tokens the letter O is
 import re
 from typing import Final
 
+from ledger.records.lookalikes import compact_number
 from ledger.search.folding import coarse, fold
-from ledger.search.selectors import compact_number, phone_written, plates
+from ledger.search.selectors import phone_written, plates
 from ledger.search.sounds import sounds
 
 _TAILS: Final = re.compile(r"(?:(?<=\d)(?=\D)|(?<=\D)(?=\d))(?=(.{3,}))").findall

@@ -3,6 +3,7 @@
 from keys.errors import UsageError
 from node.cli.arguments import Parser, add_fields_from, add_id, list_of, runs
 from node.clock import wall_ms
+from node.commands.records.custody import check_holder
 from node.commands.records.fields import given_fields
 from node.commands.records.fit_to_type import fill_step
 from node.commands.records.write import check, target_of, tell_ids, write_step, write_steps
@@ -28,6 +29,8 @@ def step(session: Session, *, id_: str, step: str, fields: list[str], file: str 
     target = target_of(session, id_)
     if step in ("amend", "accept", "tag", "link", "retract", "attach"):
         raise UsageError(_("this step has its own command: hamkor {step} --help").format(step=step))
+    if (target.type, step) == ("evidence", "give"):
+        check_holder(session, target)
     given = given_fields(empty=True, fields=fields, file=file)
     if len(given) == 1:
         return write_step(session, target, step, given[0][1])

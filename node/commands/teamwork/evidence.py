@@ -1,15 +1,17 @@
 """`hamkor evidence`: exhibits and their handovers, confirmed by both sides."""
 
 from keys.errors import UsageError
-from ledger.records.workflow import decimal
 from node.cli.arguments import Parser, add_id, add_key, add_why, command, subcommands
+from node.clock import wall_ms
+from node.commands.records.custody import check_holder, difference_lines, moves_of
+from node.commands.records.fit_to_type import fill_step
 from node.commands.records.write import target_of, write_step
 from node.commands.teamwork.boards import given_values, read_board
 from node.i18n import _
-from node.render import fit, masked_text, note, red, room, say_row, when, who_of
+from node.render import alarm, fit, masked_text, note, red, room, say_row, when, who_of
 from node.session import Session
-from node.session.answers import answer_rows, tell_missing
-from node.session.purpose import ask_to_write
+from node.session.answers import tell_missing
+from node.session.prompt import agreed, can_ask
 
 
 def declare(parser: Parser) -> None:
@@ -48,18 +50,15 @@ def evidence_give(
 ) -> int:
     """`evidence give`: pending until the other side takes it."""
     values = given_values(fields, to=to, seal_no=seal, net_mass_g=mass, reason=reason)
-    return write_step(session, target_of(session, id_, "evidence"), "give", values)
+    target = target_of(session, id_, "evidence")
+    check_holder(session, target)
+    return write_step(session, target, "give", values)
 
 
 def evidence_take(session: Session, *, id_: str, remark: str | None, seal: str, mass: str, fields: list[str]) -> int:
     """`evidence take`: the receiver confirms a handover."""
     target = target_of(session, id_, "evidence")
-    if target.mine is not None:
-        moves = answer_rows(target.mine.desk.look_up({"op": "moves", "record": target.record}))
-    else:
-        with session.node() as node:
-            moves = answer_rows(ask_to_write(session, node, "moves", record=target.record))
-    pending = [move for move in moves if move["take"] is None]
+    pending = [move for move in moves_of(session, target) if move["take"] is None]
     if len(pending) != 1:
         named = [move for move in pending if move["give"]["id"] == target.named]
         if not named:
@@ -68,11 +67,14 @@ def evidence_take(session: Session, *, id_: str, remark: str | None, seal: str, 
         pending = named
     give = pending[0]["give"]
     values = given_values(fields, give=give["id"], seal_no=seal, net_mass_g=mass, remark=remark)
-    status = write_step(session, target, "take", values)
-    difference = (decimal(mass) or 0) - (decimal(give.get("net_mass_g")) or 0)
-    if difference and not session.json:
-        note(_("the mass differs by {grams} g from what was given; both are kept").format(grams=f"{difference:+f}"))
-    return status
+    values = fill_step("evidence", "take", values, wall_ms())
+    if not session.json and (lines := difference_lines(give, values)):
+        for line in lines:
+            alarm(line)
+        if can_ask() and not session.yes and not agreed(_("Take it over with this difference on record?")):
+            note(_("nothing was changed; nothing was written"))
+            return 1
+    return write_step(session, target, "take", values)
 
 
 def evidence_list(session: Session) -> int:
@@ -95,9 +97,7 @@ def evidence_list(session: Session) -> int:
                 to = f" → {side['to']}" if "to" in side else ""
                 say_row(f"    {side['short']}  {when(side['time_ms'])}  {name}{to}  {who_of(side)}  " + _(
                     "seal {seal}, {grams} g").format(seal=side["seal_no"], grams=side["net_mass_g"]))  # fmt: skip
-            if move["difference_g"] not in (None, "0") and decimal(move["difference_g"]):
-                say_row("        " + red(_("the mass differs by {grams} g").format(grams=move["difference_g"])))
-            if move["take"] is not None and move["seal_differs"]:
-                say_row("        " + red(_("the seal differs")))
+            for line in difference_lines(move["give"], move["take"]) if move["take"] else ():
+                say_row("        " + red(line))
     tell_missing(answer.get("not_heard") if rows else None)
     return 0 if rows else 1

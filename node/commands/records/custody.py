@@ -1,0 +1,64 @@
+"""Who holds an exhibit, and what differs between giving and taking. For `evidence` and `step`."""
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from keys.errors import UsageError
+from ledger.records.workflow import differences
+from node.commands.records.write import Target
+from node.i18n import _
+from node.session import Session
+from node.session.answers import answer_map, answer_rows
+from node.session.purpose import ask_to_write
+from protocol.codec import Value
+
+
+def moves_of(session: Session, target: Target) -> list[dict[str, Any]]:
+    """The handovers of an exhibit, the oldest first."""
+    if target.mine is not None:
+        return answer_rows(target.mine.desk.look_up({"op": "moves", "record": target.record}))
+    with session.node() as node:
+        return answer_rows(ask_to_write(session, node, "moves", record=target.record))
+
+
+def holders(origin: Mapping[str, Any], moves: Sequence[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
+    """The authors whose unit has received the exhibit more often than it has handed it on. origin: who recorded it.
+
+    Counting needs no clocks. A pending handover leaves the exhibit with the giver.
+    """
+    done = [move for move in moves if move["take"] is not None]
+    receivers = [origin, *(move["take"]["author"] for move in done)]
+    held = Counter(map(_unit_of, receivers))
+    held.subtract(_unit_of(move["give"]["author"]) for move in done)
+    if min(held.values()) < 0:  # an older program let somebody give what they did not hold
+        return receivers[-1:]
+    return [author for author in receivers if held[_unit_of(author)] > 0]
+
+
+def _unit_of(author: Mapping[str, Any]) -> str:
+    return str(author["unit"] or author["agency"])
+
+
+def check_holder(session: Session, target: Target) -> None:
+    """Raise UsageError unless the officer's unit holds the exhibit."""
+    owner = session.key[1]
+    origin = answer_map(answer_map(session.ask("show", prefix=target.record.hex()))["author"])
+    holding = holders(origin, moves_of(session, target))
+    if not any(one["key"] == owner.public.hex() or _unit_of(one) == (owner.unit or owner.agency) for one in holding):
+        problem = _("{unit} ({name}) holds this exhibit. To pass it on, first take it over: hamkor evidence take {id}")
+        last = holding[-1]
+        raise UsageError(problem.format(unit=_unit_of(last), name=last["name"], id=target.record.hex()[:7]))
+
+
+def difference_lines(given: Mapping[str, Value], taken: Mapping[str, Value]) -> list[str]:
+    """A sentence for the seal and one for the mass, each only if it differs."""
+    grams, seal_differs = differences(given, taken)
+    lines = []
+    if seal_differs:
+        line = _("the seal differs: given {given}, taken {taken}")
+        lines.append(line.format(given=given.get("seal_no"), taken=taken.get("seal_no")))
+    if grams:
+        line = _("the mass differs by {grams} g: given {given} g, taken {taken} g")
+        lines.append(line.format(grams=f"{grams:+f}", given=given["net_mass_g"], taken=taken["net_mass_g"]))
+    return lines
