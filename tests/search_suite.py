@@ -140,6 +140,12 @@ class SearchSuite:
         office.link(office.scc, office.same, office.first)
         office.follow(index)
         assert index.same_events() == ([frozenset(pair)], [])
+        assert index.repeated() == {max(pair)}
+        office.step(office.mia, office.first, "amend", set={"vehicles": ["01A777BC"]})
+        office.follow(index)
+        [facts] = index.seizure_facts(parse_query("since:2026-01-05 until:2026-01-05", 0), 9, now_ms=0)
+        assert (facts.record, facts.agency, facts.plates) == (office.first, "mia", ["01A777BC"])
+        assert facts.amounts == [("heroin", "g", 1500), ("opium", "piece", 3)]
         [heroin, opium] = index.totals("substance", Query(), now_ms=0)
         assert (heroin.key, heroin.count, heroin.mass_g) == ("heroin", 1, 1500)
         assert (opium.key, opium.other) == ("opium", {"piece": Decimal(3)})

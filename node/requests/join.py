@@ -71,7 +71,7 @@ def _chain(alert: _Row) -> list[str]:
 
 
 def _join_of(request: _Map) -> Join | None:
-    place = row_of(request.get("op")).join
+    place = "" if request.get("plain") is True else row_of(request.get("op")).join  # plain: without sealed records
     return cast("Join", load(place)) if place else None
 
 
@@ -228,11 +228,15 @@ def _hits(plain: list[_Row], opened: list[_Row]) -> list[_Row]:
     rest = []
     for row in opened:
         on = known.get(row.get("record"))
-        if on is None:
+        if on is None or "fits" in on:
             rest.append(row)
         else:
             on["matched"] = [*on["matched"], row["id"]]
-    return list(merge(plain, rest, key=lambda row: -int(row["arrival"])))
+    return list(merge(plain, rest, key=_best_first))
+
+
+def _best_first(hit: _Row) -> tuple[object, ...]:
+    return "fits" in hit, bool(hit.get("weak")), -(hit.get("fit") or 0), -int(hit["arrival"])
 
 
 def _by_time(plain: list[_Row], opened: list[_Row]) -> list[_Row]:
@@ -263,7 +267,7 @@ def _totals(request: Mapping[str, Value], plain: _Map, opened: _Map) -> _Row:
     order: Callable[[_Row], Any] = lambda row: (-Decimal(row["mass_g"]), -row["count"], row["key"])  # noqa: E731
     if request.get("by") == "month":
         order = lambda row: row["key"]  # noqa: E731
-    counted = _sums(plain, opened, "same", "possibly", "counted", "marked_left_out")
+    counted = _sums(plain, opened, "same", "possibly", "alike", "repeated", "compared", "counted", "marked_left_out")
     return counted | {"rows": sorted(rows.values(), key=order)}
 
 

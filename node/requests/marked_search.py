@@ -11,12 +11,14 @@ from typing import Final
 from ledger.entries.ledger import Ledger
 from ledger.records.view import short_id
 from ledger.search import Hit, Index
+from ledger.search.likeness import CHECKED_MAX, OTHER_EVENT, alike_pairs
 from ledger.search.query import Query
 from protocol.codec import Value
 from protocol.entry import EntryId
 
 _ASKED_AT_ONCE: Final = 50_000  # records, in a request of 2 MB
 Marks = Callable[[Collection[EntryId]], Mapping[EntryId, str]]
+Pair = tuple[bytes, bytes]
 Authors = frozenset[bytes] | None
 
 
@@ -57,7 +59,7 @@ class Searched:
             return 0
         return self._search.marked() or int(self._marks is not None)
 
-    def stats(self, query: Query, by: str, authors: Authors) -> dict[str, Value]:
+    def stats(self, query: Query, by: str, authors: Authors, *, twins: bool = False) -> dict[str, Value]:
         """The figures. "counted" lists the marked records in them, for the reading log and not for the caller."""
         search, now_ms = self._search, self._now_ms()
         every = search.counted(Query(), now_ms=now_ms, marked_only=False) if self._marks is not None else []
@@ -65,6 +67,17 @@ class Searched:
         elsewhere = self.elsewhere(query.marked)
         hidden = elsewhere if query.marked else since | elsewhere
         groups, possible = search.same_events(hidden, marked=query.marked)
+        repeated = (search.repeated(hidden, marked=query.marked) if groups else set()) | elsewhere
+        if repeated or possible:  # only those that the query is about
+            fitting = set[bytes](search.counted(query, now_ms=now_ms, authors=authors, marked_only=False))
+            denied = self._denied()
+            possible = [pair for pair in possible if fitting.issuperset(pair) and pair not in denied]
+            repeated &= fitting
+        more: dict[str, Value] = {}
+        if twins:
+            alike, cut = self.alike(query, authors, repeated | hidden)
+            more = {"alike": self._short(alike), "compared": CHECKED_MAX if cut else 0}
+            more["repeated"] = [record.hex() for record in sorted(repeated)]
         totals = search.totals(by, query, now_ms=now_ms, authors=authors, hidden=hidden)
         counted: set[EntryId] = set()
         if query.marked:
@@ -76,14 +89,29 @@ class Searched:
              "other": {unit: f"{amount.normalize():f}" for unit, amount in sorted(total.other.items())}}
             for total in totals
         ]  # fmt: skip
-        pairs: list[Value] = [[short_id(self._ledger, one), short_id(self._ledger, other)] for one, other in possible]
         return {
-            "by": by, "rows": rows, "same": sum(len(group) - 1 for group in groups) + len(elsewhere),
-            "possibly": pairs, "marked_left_out": 0 if query.marked else search.marked("seizure") + len(since),
+            "by": by, "rows": rows, "same": len(repeated), "possibly": self._short(possible), **more,
+            "marked_left_out": 0 if query.marked else search.marked("seizure") + len(since),
             "counted": list(sorted(counted)),  # noqa: C413  # of plain values
             "erased": self._ledger.erased_records(),
             "searched": search.marked("seizure") + len(since) if query.marked else 0,
         }  # fmt: skip
+
+    def alike(self, query: Query, authors: Authors, left_out: Collection[bytes]) -> tuple[list[Pair], bool]:
+        """(pairs of seizures that look like one and that nobody has linked, whether older ones were not compared)."""
+        reports = self._search.seizure_facts(query, CHECKED_MAX + 1, now_ms=self._now_ms(), authors=authors)
+        counted = [report for report in reports[:CHECKED_MAX] if report.record not in left_out]
+        return alike_pairs(counted, [*self._search.said_same(), *self._denied()]), len(reports) > CHECKED_MAX
+
+    def _denied(self) -> set[Pair]:
+        """The pairs of which the agency of one of the two reports says that they are two seizures."""
+        return {
+            pair for pair, agencies in self._search.said_same(OTHER_EVENT).items()
+            if any(document.agency in agencies for _, _, document in list(self._search.documents(self._ledger, pair)))
+        }  # fmt: skip
+
+    def _short(self, pairs: Sequence[Pair]) -> Value:
+        return [[short_id(self._ledger, record) for record in pair] for pair in pairs]
 
     def _marked_by_now(self, records: Sequence[EntryId]) -> frozenset[EntryId]:
         """In a view of the past, those of `records` that are marked now."""

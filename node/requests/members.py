@@ -45,6 +45,11 @@ def cannot(sources: Sources, request: Request) -> Value:
     ]  # fmt: skip
 
 
+def agencies(sources: Sources, _: Request) -> Value:
+    """The title of each agency, by its code."""
+    return {one.agency: one.name for one in sources.ledger.authority.standings.values() if one.rank == "agency"}
+
+
 def teams(sources: Sources, _: Request) -> Value:
     """The joint teams."""
     return teams_view(sources.ledger)

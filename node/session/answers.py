@@ -4,6 +4,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any
 
+from keys.errors import UsageError
 from node.client import Node
 from node.errors import not_understood
 from node.i18n import _
@@ -74,6 +75,19 @@ def open_reading(session: Session) -> Iterator[Node]:
     """The home's node, for reading commands."""
     with session.node() as node:
         yield _Reading(session, node)
+
+
+def agency_titles(node: Node) -> dict[str, str]:
+    """The title of each agency, by its code; none from a node that still runs the program before an upgrade."""
+    try:
+        return {code: str(title) for code, title in answer_map(node.ask("agencies")).items()}
+    except UsageError:
+        return {}
+
+
+def fit_text(hit: Mapping[str, Any]) -> str:
+    """Which words a record fits that does not fit the query as it was typed."""
+    return _("matches «{words}»").format(words=" ".join(hit["fits"]))
 
 
 def tell_unread(answer: Mapping[str, Value]) -> None:

@@ -5,6 +5,7 @@ Everything else is news until `mark_read`.
 """
 
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any, Final, cast
 
@@ -44,6 +45,7 @@ class Gathered:
     others: list[NewsRow] = field(default_factory=list)
     units: list[str] = field(default_factory=list)  # that wrote, the latest first
     awaited: list[NewsRow] = field(default_factory=list)  # our alerts and questions that some unit owes a word
+    same: list[list[NewsRow]] = field(default_factory=list)  # [ours, theirs]: seizures that another agency calls one
     unlisted: int = 0  # rows beyond what the node lists
     closed: int = 0  # entries sealed for the officer, whose key is not open
 
@@ -80,6 +82,10 @@ def gathered(session: Session, node: Node, status: Mapping[str, Value], *, since
     watched = _watched(session, node, cast("int", answer.get("start", after)))
     for row in fresh.values():
         _sort_in(inbox, row, watched, unit)
+    me = status.get("node")
+    with suppress(UsageError):  # the node is not certified yet, or still runs the program before an upgrade
+        agency = officer[1].agency if officer else me.get("agency") if isinstance(me, dict) else ""
+        inbox.same = cast("list[Any]", answer_map(node.ask("seizure_questions", agency=agency))["pairs"])
     writers = [str(row["author"]["unit"]) for row in [*inbox.questions, *rows]]
     inbox.units = [name for name in dict.fromkeys(writers) if name and name != unit]
     return inbox

@@ -143,6 +143,8 @@ def questions(marked: Marked) -> dict[str, list[dict[str, Value]]]:
         "who": [{"name": "officer"}], "forks": [{}], "status": [{}], "acts": [{}], "sealed": [{}],
         "prepare": [{"key": key}], "signed": [], "cannot": [{"can": "sealed", "keys": [key]}],
         "teams": [{}], "units": [{}], "same": [{}, {"records": ids}], "erasure": each, "void": [],
+        "agencies": [{}], "seizure_facts": [{"days": [*range(20_000, 21_000)]}], "seizure_briefs": [{"records": ids}],
+        "seizure_questions": [{"agency": agency, "alike": True} for agency in ("mia", "scc")],
         "gone": [{"ids": ids}], "review": [{"agency": "*"}],
         "waiting": [{"unit": "imt-1", "by": key, "exhibits": True}], "progress": [{"records": ids}],
         "news": [{"after": -1}, {"since": "30d"}],
@@ -168,7 +170,9 @@ def test_no_guess_about_a_marked_record_is_answered(marked: Marked, true: str, f
     """Whatever is asked with a word that is in them is answered as with one that is not."""
     found = [marked.ask("find", words=words, limit=1000) for words in (true, false)]
     assert found[0] == found[1]
-    counted = [marked.ask("stats", words=words, by="region") for words in (true, false)]
+    found = [marked.ask("find", words=f"{words} nowhere", partly=True) for words in (true, false)]
+    assert found[0] == found[1]
+    counted = [marked.ask("stats", words=words, by="region", twins=True) for words in (true, false)]
     assert counted[0] == counted[1]
     for command in ("find", "stats"):
         past = [marked.run("node-1", marked.then, command, "--json", *words.split(" ")) for words in (true, false)]

@@ -10,7 +10,7 @@ import pytest
 from keys.errors import UsageError
 from ledger.search.folding import fold
 from ledger.search.index_terms import SearchText, hyphened, index_words, selector_tokens
-from ledger.search.query import parse_query
+from ledger.search.query import Query, parse_query
 from ledger.search.sounds import sounds
 
 NOW = 1_797_600_000_000
@@ -43,9 +43,13 @@ class Index:
 
     def find(self, text: str) -> Iterator[int]:
         """Which of the texts are found: first those that are written so."""
-        query = parse_query(text, NOW)
+        return self.matching(parse_query(text, NOW))
+
+    def matching(self, query: Query) -> Iterator[int]:
         found: set[int] = set()
         for expression, column in ((query.exact, "text"), (query.coarse, "{text coarse}")):
+            if not expression:
+                continue
             for (row,) in self._db.execute(
                 "SELECT rowid FROM words WHERE words MATCH ?", (f"{column} : ({expression})",)
             ):

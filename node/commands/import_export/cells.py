@@ -45,7 +45,7 @@ def cell_text(value: object) -> str:
 def would_change(text: str) -> bool:
     """Whether a spreadsheet may take a text in CSV for a number or a date, and write it differently."""
     if not _VALUE.fullmatch(text) or _HARMLESS.fullmatch(text):
-        return False
+        return len(text) < 7 and text.lower() in ("true", "false", "истина", "ложь")
     return all(word in _VALUE_WORDS or month_number(word) for word in _LETTERS.findall(text.lower()))
 
 

@@ -32,6 +32,7 @@ from node.commands.import_export.table_rows import FROM, WHY, Brought
 from node.commands.import_export.write_workbook import text_into
 from node.commands.records.already_known import LOOKED_UP_MAX, tell_known
 from node.commands.records.fit_to_type import fill_record
+from node.commands.records.same_seizure import TwinCheck
 from node.field_lines import lines_of
 from node.i18n import _, spoken
 from node.progress import ProgressBar
@@ -166,6 +167,7 @@ class _Taking:
         self._now_ms = wall_ms()
         self._said = session.memory.choices
         self._begun = False
+        self._twins = TwinCheck(session, ask=not options.dry_run)
         self._look_up = LOOKED_UP_MAX
         self._shown = 0 if preview else _SHOWN
 
@@ -216,7 +218,7 @@ class _Taking:
                 known.update(str(item) for item in (answer if isinstance(answer, list) else []))
         new = [one for one in waiting if known.isdisjoint(one.ids)]
         self._look_up = tell_known(self._session, [one.fields for one in new], self._look_up)
-        fresh = [one.draft for one in new]
+        fresh = [draft for _fields, draft in self._twins.linked([(one.fields, one.draft) for one in new])]
         self._counts.known += len(waiting) - len(fresh)
         self._counts.fresh += len(fresh)
         if fresh and not self._options.dry_run:

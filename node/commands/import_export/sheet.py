@@ -25,6 +25,7 @@ _BLOCK: Final = 1 << 20
 _SEPARATORS: Final = (",", ";", "\t", "|")
 _LOOKED_AT: Final = 200  # rows
 _WORKBOOKS: Final = (b"PK\x03\x04", b"\xd0\xcf\x11\xe0")  # xlsx and ods; xls
+_EXPORT: Final = re.compile(r"\ufeff?id([,;])type\1time_ms")  # its long texts may have more separators than its rows
 _SEP: Final = re.compile(r"\ufeff?\"?sep=(.)\"?\s*")  # by which Excel is told the separator
 
 
@@ -122,7 +123,7 @@ def _told_separator(path: Path, encoding: str) -> str:
     """The separator that the first line names, if it does."""
     try:
         with path.open(encoding=encoding, newline="") as file:
-            found = _SEP.fullmatch(file.readline(16))
+            found = _SEP.fullmatch(start := file.readline(16)) or _EXPORT.match(start)
     except (OSError, UnicodeError, LookupError):
         return ""
     return found[1] if found else ""

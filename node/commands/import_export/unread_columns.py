@@ -16,7 +16,7 @@ from node.commands.import_export.table_rows import Table
 from node.i18n import _
 from node.render import note
 from node.session import Session
-from node.session.answers import answer_map
+from node.session.answers import agency_titles
 from node.session.prompt import Unranked, can_ask, choose
 
 _NUMBER: Final = re.compile(r"\d[\d\s.,]*(?:[^\W\d]{1,7}\.?)?")
@@ -93,12 +93,13 @@ def settle_agencies(table: Table, session: Session) -> Map:
     if table.type != "seizure" or at is None:
         return table.map
     source = known or FieldSource("counting_agency", (table.names[at].strip(),))
-    agencies = {code: str(title) for code, title in answer_map(session.ask("agencies")).items()}
+    with session.node() as node:
+        agencies = agency_titles(node)
     codes = {fold(name): code for code, title in agencies.items() for name in (code, title)}
     names = [name for name in dict.fromkeys(table.column(at)) if not is_empty(name) and name not in source.values]
     values = {name: codes[fold(name)] for name in names if fold(name) in codes}
     unknown = [name for name in names if name not in values]
-    if unknown and (not can_ask() or len(unknown) > _AGENCIES_MAX):
+    if unknown and (not agencies or not can_ask() or len(unknown) > _AGENCIES_MAX):
         if known is None:
             warning = _("column {column} is left out: all rows count for {agency}")
             note(warning.format(column=source.columns[0], agency=session.key[1].agency))

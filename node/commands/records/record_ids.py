@@ -7,10 +7,12 @@ from keys.errors import UsageError
 from ledger.search.selectors import phones, plates
 from node.client import Node
 from node.i18n import _
-from node.render import fit, gist, when
+from node.record_state import days_of, state_word
+from node.render import fit, gist
 from node.session import Session
 from node.session.answers import answer_map, answer_rows, open_reading, tell_left_out, tell_unread
 from node.session.prompt import choose
+from node.values import type_label
 from protocol.codec import Value
 from protocol.schema import Schema, resolve, type_names, type_schema
 
@@ -33,7 +35,9 @@ def record_named(session: Session, given: str) -> str:
         tell_unread(answer)
         tell_left_out(answer)
         raise UsageError(_("{what}: not known here").format(what=given))
-    options = [f"{hit['short']} {hit['type']} {when(hit['time_ms'])[:10]} {fit(gist(hit), 40)}" for hit in hits]
+    hits = [hit for hit in hits if not hit.get("retracted")] or hits
+    parts = [(hit["short"], state_word(hit), type_label(hit["type"]), days_of(hit)[0], gist(hit)) for hit in hits]
+    options = [fit(" ".join(filter(None, words)), 68) for words in parts]
     asked = _("{what}: which record?").format(what=given)
     return str(hits[0 if len(hits) == 1 else choose(asked, options)]["id"])
 

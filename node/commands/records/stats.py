@@ -1,8 +1,10 @@
 """`hamkor stats`: count seizures and add up masses, each event once."""
 
+from collections.abc import Mapping
 from decimal import Decimal
-from typing import cast
+from typing import Any, Final
 
+from ledger.search.query import with_period
 from node.cli.arguments import Parser, add_own_key, add_why, list_of, runs
 from node.i18n import _
 from node.render import note, print_json, table
@@ -18,6 +20,8 @@ from node.session.answers import (
 )
 from node.values import code_text, unit_text
 
+_PAIRS_SHOWN: Final = 5
+
 
 def declare(parser: Parser) -> None:
     """The arguments of `stats`."""
@@ -31,7 +35,9 @@ def declare(parser: Parser) -> None:
 def stats(session: Session, *, words: list[str], by: str) -> int:
     """`stats`: seizures by substance, region, month or agency, each event once."""
     with open_reading(session) as node:
-        answer = answer_map(node.ask("stats", words=" ".join(words), by=by, **session.purpose()))
+        query = with_period(" ".join(words))
+        answer = answer_map(node.ask("stats", words=query, by=by, twins=True, **session.purpose()))
+        answer.pop("repeated", None)
         rows = answer_rows(answer["rows"])
         if session.json:
             print_json(answer)
@@ -49,10 +55,23 @@ def stats(session: Session, *, words: list[str], by: str) -> int:
         other = ", ".join(f"{amount} {unit_text(unit)}" for unit, amount in row["other"].items())
         shown.append((code_text(by, row["key"] or "?"), row["count"], Decimal(row["mass_g"]), other))
     table((_(by), _("seizures"), _("grams"), _("beside")), shown)
-    if answer["same"]:
-        note(_("{count} reports left out: the same event is counted once").format(count=answer["same"]))
-    for one, other in cast("list[list[str]]", answer["possibly"]):
-        note(_("possibly the same, counted twice until both agencies say so: {one} and {other}").format(
-            one=one, other=other))  # fmt: skip
+    for line in double_count_lines(answer):
+        note(line)
+    if answer["possibly"] or answer.get("alike"):
+        note(_("They count twice until both sides answer: hamkor same"))
     tell_missing(answer.get("not_heard"))
     return 0
+
+
+def double_count_lines(answer: Mapping[str, Any]) -> list[str]:
+    """What the figures count once though it was reported twice, and what they may count twice."""
+    pairs = [*answer["possibly"], *answer.get("alike", ())]
+    doubt = _("possibly the same, counted twice: {one} and {other}")
+    counts = (
+        (_("and {count} more"), len(pairs[_PAIRS_SHOWN:])),
+        (_("Only the latest {count} seizures were checked for double reports."), answer.get("compared")),
+    )
+    once = _("{count} reports left out: the same event is counted once").format(count=answer["same"])
+    lines = [once] if answer["same"] else []
+    lines += [doubt.format(one=one, other=other) for one, other in pairs[:_PAIRS_SHOWN]]
+    return lines + [text.format(count=count) for text, count in counts if count]

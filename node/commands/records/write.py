@@ -94,6 +94,10 @@ def write_records(
     """Write new records, (fields, draft), in plain or sealed as `--to` and their handling say; returns their ids."""
     if type_name in ADDRESSED:
         session.memory.addressees.update(unit for fields, _draft in records for unit in names(fields.get("to")))
+    if type_name == "seizure":
+        from node.commands.records.same_seizure import TwinCheck  # not above: it loads the search index
+
+        records = TwinCheck(session, readers=readers).linked(records)
     sealed = [is_sealed(fields, readers=readers) for fields, _draft in records]
     if not any(sealed):
         return session.write("record", [draft for _fields, draft in records])

@@ -90,10 +90,18 @@ def pressing_sections(inbox: Gathered) -> list[tuple[str, list[list[str]]]]:
         (_("questions to you"), [news_lines(row, now_ms, named=False) for row in inbox.questions]),
         (_("you wait for"), [awaited_lines(row, now_ms) for row in inbox.awaited]),
         (_("sealed for you"), [news_lines(row, now_ms) for row in inbox.others if row.get("sealed")]),
+        (_("counted twice"), [_same_lines(inbox.same)] if inbox.same else []),
         (_("on what you wrote"), [news_lines(row, now_ms) for row in inbox.mine]),
         (_("what you watch"), [news_lines(row, now_ms) for _name, row in inbox.watched]),
     ]
     return [(title, blocks) for title, blocks in sections if blocks]
+
+
+def _same_lines(pairs: Sequence[Sequence[NewsRow]]) -> list[str]:
+    """That other units wait to hear whether a seizure of theirs is one of ours."""
+    units = ", ".join(dict.fromkeys(sender(theirs) for _ours, theirs in pairs))
+    text = _("{units}: the same seizure as yours? Questions: {count}").format(units=units, count=len(pairs))
+    return [*hanging("  ", text, 6), " " * 6 + bold("hamkor same")]
 
 
 def closed_sentence(inbox: Gathered) -> str:

@@ -1,0 +1,151 @@
+"""Forms, `add`, searches and imports read what people type in the same way; imports take nothing relative."""
+
+from contextlib import suppress
+from datetime import datetime
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from keys.errors import UsageError
+from ledger.search.best_fit import best_fits
+from ledger.search.index import Hit
+from ledger.search.moments import span, typed_moments
+from ledger.search.query import parse_query, with_period
+from node import i18n
+from node.commands.records.fit_to_type import fill_record, fill_step
+from node.commands.records.parse_words import checked_item, item_of, place_of, plate_of, time_of
+from node.session import prompt
+from protocol.schema import record_problems
+from tests.unit.test_filling import ITEM, NOW, OWNER, nobody, seizure  # NOW: Friday, 2026-12-18 18:20
+from tests.unit.test_names import Index
+
+
+@pytest.mark.parametrize(
+    ("texts", "time", "whole"),
+    [
+        ("23:40|вчера в 23:40|kecha soat 23:40 da|Кеча 23.40|yesterday at 11:40 pm", "2026-12-17T23:40", False),
+        ("17.12 23:40|17 декабря в 23 ч. 40 мин.|23:40 17-dekabr|в четверг 23-40", "2026-12-17T23:40", False),
+        ("15 декабря|15-dekabr|December 15th|seshanba", "2026-12-15T00:00", False),
+        ("25 дек.|25.12", "2025-12-25T00:00", False),
+        ("2 часа назад|2 soat oldin|120 minutes ago", "2026-12-18T16:20", False),
+        ("2025-yil 12-yanvar|2025 йил 12 январь|«12» января 2025 г.|12.01.2025й.", "2025-01-12T00:00", True),
+        ("2025-yil 12-yanvar soat 9:05|12 января 2025 года в 9.05|12.01.2025г. в 09:05", "2025-01-12T09:05", True),
+    ],
+)  # fmt: skip
+def test_a_time_means_the_same_everywhere(texts, time, whole):
+    right = time + ":00+05:00"
+    for text in texts.split("|"):
+        assert seizure(seized_at=text)["seized_at"] == right, text
+        assert right.startswith(time_of(text, NOW, nobody, or_day=True))
+        query = parse_query(f"since:{text} denov", NOW)
+        assert query.since_ms == datetime.fromisoformat(right).timestamp() * 1000, text
+        assert query.exact == parse_query("denov", NOW).exact
+        imported = fill_record("seizure", seizure() | {"seized_at": text}, OWNER, NOW, nobody, typed=False)
+        assert imported["seized_at"] == (right if whole else text)
+        assert bool(record_problems("seizure", imported)) != whole
+
+
+def test_a_deadline_lies_ahead_and_a_birthday_needs_its_year():
+    assert fill_step("rfi", "delay", {"until": "09:00"}, NOW)["until"] == "2026-12-19T09:00:00+05:00"
+    window = fill_record("operation", {"window": {"from": "18:00", "to": "04:00"}}, OWNER, NOW)["window"]
+    assert window == {"from": "2026-12-18T18:00:00+05:00", "to": "2026-12-19T04:00:00+05:00"}
+    assert fill_record("person", {"date_of_birth": "15 мая"}, OWNER, NOW)["date_of_birth"] == "15 мая"
+
+
+def test_figures_are_asked_for_by_a_period_alone():
+    assert parse_query(with_period("вчера"), NOW) == parse_query("since:2026-12-17 until:2026-12-17", NOW)
+    assert parse_query(with_period("март 2025"), NOW) == parse_query("since:2025-03 until:2025-03", NOW)
+    assert [with_period(word) for word in ("marixuana", "2026")] == ["marixuana", "2026"]
+
+
+@pytest.mark.parametrize(
+    ("read", "text"),
+    [
+        (lambda text, choose: time_of(text, NOW, choose, or_day=True), "05.12"), (place_of, "граница с Афганистаном"),
+        (item_of, "марихуана 2 стакана"), (item_of, "geroin 2,350 g kukun"), (checked_item, "geroin 2350 kg kukun"),
+    ],
+)  # fmt: skip
+def test_enter_takes_nothing_where_nothing_is_likeliest(read, text, monkeypatch):
+    enters = iter([""] * 9)
+    monkeypatch.setattr(prompt, "can_ask", lambda: True)
+    monkeypatch.setattr(prompt, "line", lambda _prompt: next(enters))
+    with pytest.raises(StopIteration):
+        read(text, prompt.choose)
+
+
+def test_enter_takes_the_drug_that_is_named():
+    assert item_of("гашиш плитка 200 г", lambda *_: 0)["substance"] == "hashish"
+
+
+@pytest.mark.parametrize(("text", "grams"), [("2 кг 350 гр", "2350"), ("2kg 50g", "2050"), ("2,350 кг", "2350")])
+def test_a_weight_means_the_same_everywhere(text, grams):
+    i18n.use("ru")
+    assert seizure(items=f"героин {text} порошок")["items"][0]["mass_g"] == grams
+    assert seizure(items=[ITEM | {"amount": text, "unit": "g"}])["items"][0]["mass_g"] == grams
+    assert fill_step("evidence", "take", {"net_mass_g": text}, NOW) == {"net_mass_g": grams}
+
+
+def test_a_file_does_not_share_the_language_of_who_imports_it():
+    i18n.use("ru")
+    with pytest.raises(UsageError, match="2350"):
+        fill_record("seizure", {"items": [ITEM | {"amount": "2,350"}]}, OWNER, NOW, nobody, typed=False)
+
+
+@pytest.mark.parametrize("text", ["70\u00a0В\u00a0403\u00a0КА", "\u200e70\u202fB\u2011403 KA\u200b", "7О В 4О3 КА"])
+def test_a_pasted_plate_is_a_plate(text):
+    assert plate_of(text) == seizure(vehicles=text)["vehicles"][0] == "70B403KA"
+
+
+PIECES = (
+    "12", "31", "0000", "9999", "99999", "24:00", "05.12", *"0²٣.,:-+\"'*(", "mart", "kecha", "yil", "hafta", "oldin",
+    "kg", "g", "geroin", "Karimov",
+    "o‘g‘li", "Д.", "ь", "Ş", "plate:", "phone:", "tag:", "since:", "NEAR", " ", " ", " ", " ",
+)  # fmt: skip
+
+
+@given(st.lists(st.sampled_from(PIECES) | st.text(max_size=2), max_size=10).map("".join))
+def test_any_text_is_read_or_refused(text):
+    for moment in typed_moments(text, NOW):
+        assert datetime.fromisoformat(moment)
+    with suppress(UsageError):
+        span("since", text, NOW)
+    with suppress(UsageError):
+        checked_item(text, lambda *_: 0)
+    with suppress(UsageError):
+        seizure(items=[ITEM | {"amount": text}], vehicles=text)
+    try:
+        parse_query(text, NOW)
+    except UsageError:
+        return
+    nearest(text)
+
+
+PEOPLE = [
+    "Норматов Шерзод", "Каримова Д.", "Иванов И.И.", "Normatov Sherzod Karim o‘g‘li", "Норматов Олим", "Каримова Т.",
+    "geroin, тел. 90 123 45 67", "Рустамов Камол Алиевич",
+]  # fmt: skip
+INDEX = Index([[text] for text in PEOPLE])
+
+
+def nearest(text):
+    def find(query, most):
+        return [Hit(at, bytes([at])) for at in INDEX.matching(query)][:most]
+
+    query = parse_query(text, NOW)
+    return [(fit.hit.arrival, " ".join(fit.words)) for fit in best_fits(text, query, find(query, 9), 9, find)]
+
+
+@pytest.mark.parametrize(
+    ("text", "fits"),
+    [
+        ("НОРМАТОВ ШЕРЗОД КАРИМОВИЧ", [(3, "НОРМАТОВ ШЕРЗОД КАРИМОВИЧ"), (0, "НОРМАТОВ ШЕРЗОД")]),
+        ("Rustamov Kamol Ali o'g'li", [(7, "Rustamov Kamol Ali o'g'li")]),
+        ("Karimova Dilnoza", [(1, "Karimova D.")]), ("Иван Иванов 1984 г.р.", [(2, "Иванов И.")]),
+        ("Рустамов К.А.", [(7, "Рустамов К.")]), ("Рустамов по кличке Кора", [(7, "Рустамов")]),
+        ("Норматов Олим phone:901234567", [(6, "901234567"), (4, "Норматов Олим")]),
+        ("hecnfvjd", [(7, "рустамов")]), ("Норматов Олим", []), ("geroin Toshpo‘latov", []),
+    ],
+)  # fmt: skip
+def test_more_words_never_hide_a_person(text, fits):
+    assert nearest(text) == fits
