@@ -57,7 +57,7 @@ footer { margin-top: 2rem; border-top: 1px solid #888; }
 """
 
 
-def whole_page(title: str, lang: str, parts: Iterable[str], mark: str = "", network: str = "") -> str:
+def whole_page(title: str, lang: str, parts: Iterable[str], mark: str = "", network: str = "", style: str = "") -> str:
     """The page. parts: HTML, the empty ones left out. mark: how it may be handled, shown above and on every sheet.
 
     network: the page's network; if it is an exercise, that is shown beside the mark.
@@ -77,7 +77,7 @@ def whole_page(title: str, lang: str, parts: Iterable[str], mark: str = "", netw
         '<meta http-equiv="Content-Security-Policy" '
         "content=\"default-src 'none'; style-src 'unsafe-inline'; img-src data:\">\n"
         '<meta name="viewport" content="width=device-width, initial-scale=1">\n'
-        f"<title>{escaped(title)}</title>\n<style>{STYLE}</style>\n</head>\n<body>\n"
+        f"<title>{escaped(title)}</title>\n<style>{STYLE}{style}</style>\n</head>\n<body>\n"
         + body + "\n</body>\n</html>\n"
     )  # fmt: skip
 

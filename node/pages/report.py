@@ -34,11 +34,11 @@ def render_report(report: Mapping[str, Any], translate: Translate, lang: str) ->
     """
     _ = translate
     missing = [_last_heard(item, _) for item in report.get("not_heard") or ()]
-    parts = [_head(report, _), _not_searched(report, _), _warning(missing, _), _left_out(report, _)]
+    parts = [_head(report, _), warning_not_searched(report, _), _warning(missing, _), _left_out(report, _)]
     parts.append(_figures(report, _))
     sections = (
-        (_("Seizures by region"), _map(report, _)),
-        (_("Seizures by month"), _timeline(report.get("months") or (), _)),
+        (_("Seizures by region"), map_figure(report, _)),
+        (_("Seizures by month"), month_figure(report.get("months") or (), _)),
         (_("Substances"), _substances(report.get("substances") or (), _)),
         (_("Agencies"), _agencies(report.get("agencies") or (), report.get("double") or {}, _)),
         (_("Open conflicts"), _conflicts(report.get("conflicts") or (), _)),
@@ -69,7 +69,8 @@ def _last_heard(item: Mapping[str, Any], _: Translate) -> str:
     return _("{name} last heard {time}").format(name=item.get("name") or "?", time=time)
 
 
-def _not_searched(report: Mapping[str, Any], _: Translate) -> str:
+def warning_not_searched(report: Mapping[str, Any], _: Translate) -> str:
+    """A box that says how many entries the search index lacks; empty if it lacks none."""
     if not report.get("not_searched"):
         return ""
     message = _("not all searched: the search index lacks {count} of the entries held here")
@@ -127,7 +128,8 @@ def _none(missing: Sequence[str], _: Translate) -> str:
 # -- pictures -----------------------------------------------------------------------------------------
 
 
-def _map(report: Mapping[str, Any], _: Translate) -> str:
+def map_figure(report: Mapping[str, Any], _: Translate) -> str:
+    """The map of regions with its caption."""
     given = report.get("regions") or {}
     regions = {code: _region(code, given.get(code) or {}, _) for code in MAP_REGIONS}
     drawn = region_map(regions, lambda mass: _mass(mass, _), _)
@@ -145,7 +147,7 @@ def _region(code: str, row: Mapping[str, Any], _: Translate) -> Region:
     return Region(name, count, mass, f"{name}: {message}, {_mass(mass, _)} ({_exact(mass, _)})")
 
 
-def _timeline(rows: Sequence[Mapping[str, Any]], _: Translate) -> str:
+def month_figure(rows: Sequence[Mapping[str, Any]], _: Translate) -> str:
     """A bar for each month by count, with the count above and the mass beneath; empty where there are no rows."""
     if not rows:
         return ""
@@ -306,10 +308,11 @@ def _pressing(row: Mapping[str, Any]) -> tuple[bool, int]:
 
 def _records(report: Mapping[str, Any], _: Translate) -> str:
     """The newest first."""
-    moments = sorted(((*_moment(row), at, row) for at, row in enumerate(report.get("records") or ())), reverse=True)
+    moments = sorted(((*record_time(row), at, row) for at, row in enumerate(report.get("records") or ())), reverse=True)
     cells = []
     for _ms, moment, _at, row in moments:
         marks = [_how_marked(row, _)] if row.get("marked") or row.get("sealed") else []
+        marks += [row["state"]] if row.get("state") else []
         marks += [_("conflict")] if row.get("conflicts") else []
         marks += [_told_code(row["status"], _)] if row.get("status") not in (None, "", "ok") else []
         mark = f' <span class="mark">[{escaped(", ".join(marks))}]</span>' if marks else ""
@@ -330,7 +333,7 @@ def _total(report: Mapping[str, Any]) -> int:
     return max(int(report.get("records_total") or 0), len(report.get("records") or ()))
 
 
-def _moment(row: Mapping[str, Any]) -> tuple[int, str]:
+def record_time(row: Mapping[str, Any]) -> tuple[int, str]:
     """(ms since 1970, text): when it happened, else when it was written. A time that cannot be read stays as it is."""
     given = str(row.get("time") or "")
     try:

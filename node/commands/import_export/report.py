@@ -1,6 +1,7 @@
 """`hamkor report`: one page to look at or print: map, timeline, tables."""
 
-from collections.abc import Mapping
+import re
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any, Final
 
@@ -8,16 +9,23 @@ from keys.errors import LocalError
 from keys.files import written_file
 from ledger.records.handling import strictest
 from ledger.records.workflow import names
-from ledger.search.gazetteer import centroid, region_codes, region_name, substance_name
-from node.cli.arguments import Parser, add_why, list_of, runs
+from ledger.search.gazetteer import centroid, region_codes, region_name, region_of, substance_name, substance_of
+from ledger.search.query import parse_query, split_query, with_period
+from node.cli.arguments import Parser, add_own_key, add_why, list_of, runs
+from node.client import Node
 from node.clock import wall_ms
 from node.i18n import _, language
-from node.render import fit, masked_text, print_json, say, when
+from node.pages.report import render_report
+from node.pages.report_paper import render_paper
+from node.record_state import message, state_word
+from node.render import fit, masked_text, note, print_json, say, when
+from node.requests.arguments import COUNTED_MAX
 from node.session import Session
-from node.session.answers import answer_map, answer_rows, open_reading
+from node.session.answers import agency_titles, answer_map, answer_rows, open_reading
 from node.session.files import check_target
+from node.session.officer_files import officer_of
 from node.session.purpose import tell_masked
-from node.values import gist
+from node.values import gist, label, type_label
 from protocol.codec import Value
 from protocol.schema import happened
 
@@ -33,44 +41,107 @@ def declare(parser: Parser) -> None:
     parser.add_argument(
         "-o", "--output", type=Path, metavar="FILE", help=_("the page (default: one named after the day and hour)")
     )
+    parser.add_argument("--sealed", action="store_true", help=_("include what is sealed; each sheet says for whom"))
+    parser.add_argument("--full", action="store_true", help=_("the working page, with ids, conflicts and requests"))
     add_why(parser)
+    add_own_key(parser)
 
 
-# -- a page to look at --------------------------------------------------------------------------------
-
-
-def report(session: Session, *, words: list[str], output: Path | None) -> int:
+def report(session: Session, *, words: list[str], output: Path | None, sealed: bool = False, full: bool = False) -> int:
     """`report`: one HTML file that needs nothing else."""
-    from node.pages.report import render_report
-
     output = output or Path(f"report-{when(wall_ms()).replace(' ', '-').replace(':', '')}.html")
     check_target(output)
-    query = " ".join(words)
-    with open_reading(session) as node:
-        status, why = answer_map(node.ask("status")), session.purpose()
-        found = answer_map(node.ask("find", words=query or "since:1970", limit=_REPORT_ROWS_MAX, **why))
-        counted = {by: answer_map(node.ask("stats", words=query, by=by, **why)) for by in COUNTED_BY}
-        conflicts = answer_rows(node.ask("conflicts", **why))
-        requests = answer_rows(answer_map(node.ask("requests", due=True, **why))["rows"])
-    hits = answer_rows(found["hits"])
-    lacking = max(int(str(answer.get("not_searched") or 0)) for answer in (found, *counted.values()))
-    left_out = max(int(str(answer.get("marked_left_out") or 0)) for answer in (found, *counted.values()))
-    told = _report(query, status, hits, counted, conflicts, requests) | {"not_searched": lacking}
-    shown = [row for row in (*hits, *conflicts, *requests) if not row.get("masked")]
-    told |= {"marked": strictest(*(row["marked"] for row in shown)), "marked_left_out": left_out}
-    told |= {"sealed": any(row.get("sealed") for row in shown)}
-    page = render_report(told, _, language())
+    content = gather_report(session, " ".join(words), sealed=sealed, full=full)
+    page = render_report(content, _, language()) if full else render_paper(content)
     try:
-        with written_file(output, mode=0o600 if told["marked"] or told["sealed"] else 0o666) as file:
+        with written_file(output, mode=0o600 if content["marked"] or content["sealed"] else 0o666) as file:
             file.write(page.encode())
     except OSError as error:
         raise LocalError("{file} cannot be written: {why}", file=output, why=error) from None
     if session.json:
-        print_json({"file": str(output), "records": len(hits)})
+        print_json({"file": str(output), "records": len(content["records"])})
     else:
-        say(_("{file}: {count} records").format(file=output, count=len(hits)))
-        tell_masked(hits)
+        say(_("{file}: {count} records").format(file=output, count=len(content["records"])))
+        tell_masked(content["masked"])
+        if content["cut"]:
+            note(content["cut"])
     return 0
+
+
+def gather_report(session: Session, words: str, *, sealed: bool, full: bool) -> dict[str, Any]:
+    """What the pages show. sealed: with sealed records. full: with all that only the working page shows."""
+    words = with_period(words)
+    scope: dict[str, Value] = session.purpose() | ({} if sealed else {"plain": True})
+    with open_reading(session) as node:
+        status, titles = answer_map(node.ask("status")), agency_titles(node)
+        listed = answer_map(node.ask("find", words=words or "since:1970", limit=_REPORT_ROWS_MAX, total=True, **scope))
+        counted: dict[str, Any] = {
+            by: node.ask("stats", words=words, by=by, twins=by == "region", **scope) for by in COUNTED_BY
+        }
+        conflicts = answer_rows(node.ask("conflicts", **scope)) if full else []
+        requests = answer_rows(answer_map(node.ask("requests", due=True, **scope))["rows"]) if full else []
+        doubles = {"repeated": [], "alike": [], "compared": 0} | counted["region"]  # an older node has none of them
+        every, repeated = answer_rows(listed["hits"]), set(doubles["repeated"])
+        hits = every if full else [hit for hit in every if _counts(hit) and hit["id"] not in repeated]
+        readers = {hit["id"]: _readers(node, hit["id"], titles) for hit in hits if hit.get("sealed")}
+    content = _report(words, status, hits, counted, conflicts, requests)
+    pairs = [*doubles["possibly"], *doubles["alike"]]
+    doubtful = tuple(short for pair in pairs for short in pair)
+    for row in content["records"]:
+        row["readers"], row["doubtful"] = readers.get(row["id"], ""), row["id"].startswith(doubtful)
+        row["agency_name"] = titles.get(row["agency"], row["agency"])
+    for row in content["agencies"]:
+        row["name"] = titles.get(row["agency"], row["agency"])
+    for name in ("not_searched", "marked_left_out"):
+        content[name] = max(int(str(answer.get(name) or 0)) for answer in (listed, *counted.values()))
+    shown = [row for row in (*hits, *conflicts, *requests) if not row.get("masked")]
+    total, query = int(str(listed.get("total", len(every)))), parse_query(words, wall_ms())
+    cut = _("The list has the newest {shown} of {total} records. The figures count all.")
+    cut = cut.format(shown=len(every), total=f"{total}{'+' * (total >= COUNTED_MAX)}") if total > len(every) else ""
+    officer = officer_of(session)
+    return content | {
+        "marked": strictest(*(row["marked"] for row in shown)), "masked": [hit for hit in every if hit.get("masked")],
+        "sealed": any(row.get("sealed") for row in shown) or (sealed and bool(cut)), "with_sealed": sealed,
+        "readers": _common_readers(set(readers.values()), cut=bool(cut)), "records_total": total, "cut": cut,
+        "since_ms": query.since_ms, "until_ms": query.until_ms, "selection": _selection(words, titles),
+        "maker": f"{officer[1].name}, {titles.get(officer[1].agency, officer[1].agency)}" if officer else "",
+        "double": {"same": len(repeated), "possibly": len(pairs), "compared": doubles["compared"]},
+    }  # fmt: skip
+
+
+def _counts(hit: Mapping[str, Any]) -> bool:
+    """Whether a record belongs on the paper. The figures, too, leave out what only sounds like the query."""
+    return hit["status"] == "ok" and not any(hit.get(flaw) for flaw in ("retracted", "masked", "alike"))
+
+
+def _readers(node: Node, record: str, titles: Mapping[str, Value]) -> str:
+    """For whom a record is sealed."""
+    compartment = answer_map(node.ask("show", prefix=record)).get("sealed")
+    rows = answer_rows(compartment["readers"]) if isinstance(compartment, dict) else []
+    names_ = [re.split("[/ ]", row["reader"], maxsplit=1) for row in rows]
+    return "; ".join(", ".join([str(titles.get(agency, agency)), *rest]) for agency, *rest in names_) or "?"
+
+
+def _common_readers(lists: set[str], *, cut: bool) -> str:
+    """For whom the whole paper is. A reader of one record need not be a reader of the others."""
+    return lists.pop() if len(lists) == 1 and not cut else _("those who may read every sealed record in it")
+
+
+def _selection(words: str, titles: Mapping[str, Value]) -> str:
+    """What a query asks for besides its period, with names in place of codes."""
+    typed, selectors = split_query(words)
+    parts = [f"«{' '.join(word for word, _phrase in typed)}»"] if typed else []
+    named: dict[str, Callable[[str], str]] = {
+        "type": type_label, "agency": lambda code: str(titles.get(code.casefold(), code)),
+        "region": lambda name: region_name(region_of(name) or name, language()),
+        "substance": lambda name: substance_name(substance_of(name) or name, language()),
+    }  # fmt: skip
+    for name, values in selectors:
+        if name in named:
+            parts.append(", ".join(map(named[name], values.split(","))))
+        elif name not in ("since", "until"):
+            parts.append(f"{label(name)} {values}")
+    return "; ".join(parts)
 
 
 def _report(
@@ -82,11 +153,10 @@ def _report(
     lang = language()
     regions = {row["key"]: row for row in by["region"]}
     node = status.get("node")
-    possibly = counted["region"]["possibly"]
     return {
         "query": words, "made_ms": wall_ms(), "network": status["network"], "entries": status["entries"],
         "node": node.get("name", "") if isinstance(node, dict) else "", "not_heard": status.get("not_heard") or [],
-        "records": [_report_row(hit) for hit in hits], "records_total": len(hits) if words else status["records"],
+        "records": [_report_row(hit) for hit in hits],
         "regions": {
             code: {
                 "name": region_name(code, lang), "centroid": centroid(code),
@@ -99,7 +169,6 @@ def _report(
         ],
         "months": [{"month": row["key"], **row} for row in by["month"]],
         "agencies": [{"agency": row["key"], **row} for row in by["agency"]],
-        "double": {"same": counted["region"]["same"], "possibly": len(possibly) if isinstance(possibly, list) else 0},
         "conflicts": [
             {
                 "id": row["id"], "short": row["short"], "type": row["type"], "field": field,
@@ -133,13 +202,14 @@ def _own_text(fields: Mapping[str, Value]) -> str:
 
 def _report_row(hit: dict[str, Any]) -> dict[str, Any]:
     fields = hit.get("fields") or {}
+    text = message(hit) or gist(fields | {"place": ""}) or _own_text(fields)
     author = hit["author"]
     return {
         "id": hit["id"], "short": hit["short"], "type": hit["type"], "time_ms": hit["time_ms"],
         "time": happened(fields) or "", "region": region_name(str(fields.get("region") or ""), language()),
         "place": fields.get("place", ""), "agency": author["agency"], "unit": author["unit"], "author": author["name"],
-        "summary": masked_text(hit) or gist(fields) or _own_text(fields) or hit.get("summary", ""),
-        "conflicts": len(hit.get("conflicts") or {}),
-        "status": "retracted" if hit.get("retracted") else hit["status"],
+        "summary": masked_text(hit) or text or hit.get("summary", ""),
+        "conflicts": len(hit.get("conflicts") or {}), "state": state_word(hit),
+        "status": hit["status"],
         "marked": "" if hit.get("masked") else hit["marked"], "sealed": bool(hit.get("sealed")),
     }  # fmt: skip
