@@ -66,7 +66,7 @@ def _decide(old: Map, at: int, name: str, example: str, *, of_weight: bool) -> M
     problem = problem.format(column=f"{column} {name}".strip(), example=example)
     if not can_ask():
         advice = _('Name it in the header or in the map; to leave it out: [options] ignore = ["{column}"]')
-        raise UsageError(f"{problem} {advice.format(column=column)}")
+        raise UsageError(" ".join((problem, advice.format(column=column))))
     sources = {source.field: source for source in old.sources}
     choices: dict[str, Map] = {}
     kilograms = FieldSource(UNIT, value="kg")
