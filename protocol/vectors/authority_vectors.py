@@ -1,6 +1,7 @@
 """Cases for `ledger.json` that each hold one sentence of SPEC.md 4.4 to its meaning. No code decides the outcomes."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from protocol.acts import Certify, Rekey, Revoke, Threshold, Unit
 from protocol.card import consent_bytes
@@ -140,6 +141,33 @@ def _disowned() -> Iterator[Case]:
     yield one.counts("a yes before the cutoff outlives its root key", {}, agency="mod, mia anew, sss")
 
 
+def _root_keys() -> Iterator[Case]:
+    """Votes by keys that are replaced, or are to be."""
+    one = Story()
+    _delay(one, "mia", 4)
+    one.approve("mia", one.propose("ncdc", admission("sss")))
+    one.pass_(one.rekey("mia", 5), "scc", "ncdc")
+    yield one.counts("a root key that is replaced by then has no vote, even below its cutoff", {}, agency="mia anew")
+
+    one = Story()
+    proposal = one.propose("mia", admission("sss"))
+    one.pass_(one.rekey("mia", 1), "scc", "ncdc")
+    one.approve("mia anew", proposal)
+    yield one.counts("two root keys of one agency are one vote", {}, agency="mia anew")
+
+    one = Story("mod")
+    one.approve("mia", one.propose("mod", admission("sss")))
+    impossible = replace(one.rekey("mia", 1), key=ROOTS["scc"].public)
+    one.pass_(impossible, "ncdc", "scc", "mia")
+    yield one.counts("a key does not disown its own yes", {}, agency="mod, sss")
+
+    one = Story("sss")
+    theft, rekey = _theft(one)
+    one.approve("sss", one.propose("ncdc", rekey, theft))
+    one.approve("ncdc", one.entries["ncdc"][0][0].id)
+    yield one.counts("a second yes does not undo a disowning", {"mia": 1}, agency="sss, mia anew", officer="ali")
+
+
 def _branches() -> Iterator[Case]:
     """Both branches of a fork in one bundle, and entries that are signed badly."""
     for endorsed in (False, True):
@@ -255,4 +283,5 @@ def all_ledgers() -> tuple[str, list[Case], list[Case]]:
         " Of a log with two branches, the first in the bundle is the one whose entries are numbered in `logs`."
         " `faults`: what an audit finds besides `fork` and `uncertified`."
     )
-    return about, [*cases, *_codes(), *_order(), *_changes(), *_disowned(), *_branches(), *_ranks(), *_units()], []
+    groups = _codes, _order, _changes, _disowned, _root_keys, _branches, _ranks, _units
+    return about, [*cases, *(case for group in groups for case in group())], []

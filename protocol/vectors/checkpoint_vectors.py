@@ -53,13 +53,18 @@ def checkpoints() -> tuple[str, list[Case], list[Case]]:
     valid = [_run_case(name, run, heads) for name, (run, heads) in runs.items()]
     leaves = [filler(f"own entry {number}") for number in range(5)]
     followed = sign_followed(node, NETWORK, parse_checkpoint(full[0]), len(leaves), tree_root(leaves))
-    valid.append(_run_case("a checkpoint that witnesses follow", [(4, full[0])], one) | {"followed": followed.hex()})
+    witnessed = {"followed": followed.hex(), "ids": [leaf.hex() for leaf in leaves]}
+    valid.append(_run_case("a checkpoint that witnesses follow", [(4, full[0])], one) | witnessed)
     broken: dict[str, tuple[list[tuple[int, bytes]], str]] = {
         "not full, and none before it": ([(0, grown[0])], "it is not full, and none comes before it"),
         "parts with an entry between": ([(4, parts[0]), (6, parts[1]), (7, parts[2])], "not one right after another"),
         "parts out of order": ([(4, parts[0]), (5, parts[2])], "rest goes down by one"),
         "parts that differ": ([(4, parts[0]), (5, _changed(parts[1], root=filler("b"))), (6, parts[2])], "same fields"),
         "parts whose heads go back": ([(4, _changed(parts[1], rest=1)), (5, _changed(parts[0], rest=0))], "ascending"),
+        "all heads, not full, and none before it": ([(0, _changed(full[0], full=False))], "the first one is full"),
+        "all parts, two of them exchanged": (
+            [(4, _changed(parts[1], rest=2)), (5, _changed(parts[0], rest=1)), (6, parts[2])], "ascending",
+        ),
         "does not add up": ([(0, full[0]), (1, shrunk[0])], "other numbers of logs and entries"),
     }
     refused: list[Case] = [
@@ -84,7 +89,7 @@ def checkpoints() -> tuple[str, list[Case], list[Case]]:
     about = (
         "SPEC.md 7.1. `bodies` are a node's checkpoint entries at `seqs` of its log; after the last its state is"
         " `state` ([key, size, id]). `note` is the file of the last one's note, `vkey` the key for verifiers of notes;"
-        " `followed` is what the node exports for witnesses."
+        " `followed` is what the node exports for witnesses, where its log has the `ids`."
         " Refused: the last of `bodies` is no checkpoint, or `note` is no note by `key`."
     )
     return about, valid, refused

@@ -152,8 +152,9 @@ def _sealed() -> list[Case]:
         "a record": contents("record", (), record),
         "a step": contents("step", IDS, b"\x80"),
         "of a kind that nobody knows yet": contents("later", (), b""),
-        "exactly 256 bytes of text": contents("record", (), bytes(243)),
-        "one byte more": contents("record", (), bytes(244)),
+        "exactly 256 bytes of text": contents("record", (), bytes(244)),
+        "one byte more": contents("record", (), bytes(245)),
+        "padded to 1,088 bytes": contents("record", (), bytes(1020)),
     }
     return [_sealed_case(name, _seal(content, number), content) for number, (name, content) in enumerate(found.items())]
 

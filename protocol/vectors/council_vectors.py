@@ -1,6 +1,6 @@
 """Ledgers whose council, or whose certificates, are easily misread: more cases for `ledger.json`.
 
-Each tells at least one wrong reading of SPEC.md 4.4 from the right one: `tests/conformance/test_misreadings.py` makes
+Each tells at least one wrong reading of SPEC.md 4.4 from the right one: `tests/interop/misreadings.txt` lists
 them. What is expected is written down by hand, as in `protocol/vectors/ledger_vectors.py`.
 """
 

@@ -80,10 +80,13 @@ from protocol.message import (
     encode_message,
 )
 from protocol.reconcile import ANSWER, FINGERPRINT, LIST, SKIP, Head, HeadIndex, HeadPrint, Range, cut
+from protocol.vectors.answer_vectors import answers
+from protocol.vectors.audit_vectors import audits
 from protocol.vectors.authority_vectors import all_ledgers
 from protocol.vectors.checkpoint_vectors import attesting_bodies, checkpoints, tree_proofs
 from protocol.vectors.compartment_vectors import compartments
 from protocol.vectors.document_vectors import documents
+from protocol.vectors.edge_vectors import EDGES
 from protocol.vectors.erasure_vectors import erasures
 from protocol.vectors.file_vectors import heads, key_files, marks, sealed_files
 from protocol.vectors.proof_vectors import proofs
@@ -539,6 +542,7 @@ def reconcile() -> tuple[str, list[Case], list[Case]]:
     spans: dict[str, tuple[bytes, bytes]] = {
         "everything": (b"", b""), "nothing": (b"\xff" * 32, b""), "first one": (b"", list(index)[1].key),
         "from 40 to c0": (b"\x40", b"\xc0"), "from 40 on": (b"\x40", b""),
+        "fewer keys than parts": (b"", bytes(31) + b"\x05"),
     }  # fmt: skip
     valid: list[Case] = [
         {
@@ -842,7 +846,8 @@ def bundles() -> tuple[str, list[Case], list[Case]]:
 
 
 FILES: Final[dict[str, Callable[[], tuple[str, list[Case], list[Case]]]]] = {
-    "act": acts, "body": bodies, "bundle": bundles, "card": cards, "chain": chains, "charter": charters,
+    "act": acts, "answer": answers, "audit": audits,
+    "body": bodies, "bundle": bundles, "card": cards, "chain": chains, "charter": charters,
     "checkpoint": checkpoints, "codec": codec, "compartment": compartments, "document": documents,
     "entry": entries, "erasure": erasures, "frame": frames, "heads": heads, "keyfile": key_files, "ledger": all_ledgers,
     "mark": marks, "merkle": merkle, "message": messages, "proof": proofs, "readers": readerships, "reading": readings,
@@ -896,7 +901,11 @@ def main(arguments: Sequence[str]) -> int:
     parser = argparse.ArgumentParser(prog=program, description="Make the test vectors.")
     parser.add_argument("--check", action="store_true", help="compare with the files that are there; write nothing")
     check = parser.parse_args(arguments).check
-    made = {FOLDER / f"{name}.json": render(*make()) for name, make in FILES.items()}
+    made = {}
+    for name, make in FILES.items():
+        about, valid, refused = make()
+        more_valid, more_refused = EDGES[name]() if name in EDGES else ([], [])
+        made[FOLDER / f"{name}.json"] = render(about, valid + more_valid, refused + more_refused)
     before, begin, rest = SPEC.read_text().partition(EXAMPLE_MARKS[0])
     _, end, after = rest.partition(EXAMPLE_MARKS[1])
     made[SPEC] = before + begin + example() + end + after

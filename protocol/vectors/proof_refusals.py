@@ -249,6 +249,7 @@ def _act_cases() -> list[Case]:
         "approved without a proposal": lambda t: [t.act("scc", Approve(EntryId(filler("proposal"))))],
         "approved before it is proposed": lambda t: t.decide(Threshold(1), "mia", "scc")[::-1],
         "an act twice": lambda t: t.acts[:1],
+        "a proposal twice": lambda t: 2 * [t.act("scc", Propose(Threshold(1)))],
         "a record among the acts": lambda t: [t.record.id],
         "an act whose body is none": lambda t: [t.write("scc", "act", b"\x80").id],
         "an act with a space": lambda t: [
@@ -402,7 +403,7 @@ def _checkpoint_cases() -> list[Case]:
         town = Town()
         checkpoint = town.attest("mia node")
         path = town.path(checkpoint, town.record, 0)
-        entry = town.write("mia node", "checkpoint", encode(value))
+        entry = town.write("scc node", "checkpoint", encode(value))  # whose note it has
         proof = town.proof(town.acts, [town.record])
         found.append(_no(name, "checkpoint", replace(proof, attestations=(Attestation(item(entry), (path,)),))))
     return found

@@ -34,3 +34,9 @@ def test_what_counts_in_a_ledger(case: Case) -> None:
     heard = voices(ledger)
     for asker, unit, agencies in case.get("speaks", ()):
         assert [one for one in sorted(ROOTS) if heard.hears(asker, unit, one)] == agencies, (asker, unit)
+
+
+@pytest.mark.parametrize("case", valid("audit"), ids=name_of)
+def test_what_an_audit_finds(case: Case) -> None:
+    report = audit_bundle(BytesIO(bytes.fromhex(case["hex"])), founded().charter)
+    assert (report.root.hex(), sorted(fault.kind for fault in report.faults)) == (case["root"], case["faults"])

@@ -29,7 +29,7 @@ from protocol.merkle import append, is_consistent, is_included, root, tree_root
 from protocol.message import Message, decode_message, encode_message
 from protocol.message import read_message as read_later_message
 from protocol.reading_signature import is_signed, parse_reading
-from protocol.reconcile import Head, HeadIndex, cut
+from protocol.reconcile import Head, HeadIndex, cut, reply
 from protocol.vectors import make_vectors
 from protocol.vectors.vector_cast import NETWORK, OFFICER, ROOTS, T0, founded
 from protocol.version import parse_version
@@ -225,12 +225,23 @@ def test_act_is_written_as_it_was_read(case: Case) -> None:
     assert encode_act(parse_act(raw_of(case))) == raw_of(case) == encode(value_of(case["value"]))
 
 
-@pytest.mark.parametrize("case", cases("reconcile", "valid"))
-def test_fingerprint_of_a_range(case: Case) -> None:
-    index = HeadIndex(
+def heads_of(case: Case) -> HeadIndex:
+    return HeadIndex(
         Head(PublicKey(bytes.fromhex(key)), size, EntryId(bytes.fromhex(last)) if last else None, forked)
         for key, size, last, forked in case["heads"]
     )
+
+
+@pytest.mark.parametrize("case", cases("answer", "valid"))
+def test_answer_to_ranges(case: Case) -> None:
+    asked = decode_message(raw_of(case))
+    answer, _ = reply(heads_of(case), asked.salt, asked.ranges, 1024, 4096)
+    assert (encode_message(replace(asked, ranges=tuple(answer))).hex() if answer else None) == case["answer"]
+
+
+@pytest.mark.parametrize("case", cases("reconcile", "valid"))
+def test_fingerprint_of_a_range(case: Case) -> None:
+    index = heads_of(case)
     lower, upper = bytes.fromhex(case["lower"]), bytes.fromhex(case["upper"])
     assert index.count(lower, upper) == case["count"]
     assert index.fingerprint(lower, upper).hex() == case["fingerprint"]

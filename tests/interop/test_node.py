@@ -13,7 +13,6 @@ from functools import cache
 from io import BytesIO
 from pathlib import Path
 from random import Random
-from shutil import which
 from typing import Any
 
 import pytest
@@ -33,6 +32,9 @@ from protocol.frame import Run, encode_frame
 from protocol.message import Fork, Frame
 from protocol.vectors import make_vectors
 from protocol.verify_proof import check as check_proof
+from tests.conformance import bundles as vectors
+from tests.conformance.bundles import imported, valid
+from tests.conformance.test_erasure_vectors import without_texts
 from tests.proofs import cases as made_proofs
 from tests.property import test_authority as authority
 from tests.property.test_standing import whole
@@ -40,28 +42,13 @@ from tests.unit import test_audit as tampering
 from tests.unit import test_audit_authority as fallen
 from tests.unit.test_audit import CHARTER, CHARTER_FILE, NETWORK, Log, World, bundle, expected_root, key, sound_world
 
-pytestmark = pytest.mark.interop
+pytestmark = [pytest.mark.interop, pytest.mark.usefixtures("nodejs")]
 
 HERE = Path(__file__).parent
 PROGRAM = HERE / "audit.mjs"
 SHARED = HERE.parents[2] / "shared" / "vectors"
 COUNT = int(os.environ.get("COUNT", "300"))
 Json = dict[str, Any]
-
-
-@pytest.fixture(scope="module", autouse=True)
-def _node() -> None:
-    """Node.js, and the one package that the program needs."""
-    if which("node") is None or which("npm") is None:
-        pytest.skip("node and npm are not installed")
-    version = subprocess.run(["node", "--version"], capture_output=True, text=True, check=True).stdout.strip()
-    if int(version.removeprefix("v").split(".")[0]) < 20:
-        pytest.skip(f"node 20 or newer is needed, this is {version}")
-    if not (HERE / "node_modules" / "@noble").is_dir():
-        words = ["npm", "ci", "--no-audit", "--no-fund"]
-        done = subprocess.run(words, cwd=HERE, capture_output=True, text=True, check=False)
-        if done.returncode:
-            pytest.skip(f"npm ci cannot bring the msgpack decoder: {done.stderr.strip().splitlines()[-1:]}")
 
 
 def asked(kind: str, cases: Iterable[Json]) -> list[Any]:
@@ -514,6 +501,23 @@ def test_bundle_of_both_branches_counts_as_a_node_that_took_them_in() -> None:
         for proof in proofs:
             ledger.apply(ledger.commit([proof]))
         assert report["root"] == fallen.settle(ledger, chains, rng).root().hex(), f"ledger {number}"
+
+
+def test_hostile_ledgers_have_one_root_after_one_import_in_the_auditor_and_in_node() -> None:
+    rng = Random(8)
+    cases, roots = [], []
+    for _ in range(COUNT):
+        world = Signed(*drawn(rng), rng)
+        raw = put(cut(world.sides(both=True), rng), world.forks()[: rng.randrange(9)], world.charter.network_id)
+        cases.append(case_of(world, raw))
+        roots.append({imported(raw, world.charter_file()).root().hex(), here(raw, world.charter)["root"]})
+    assert [number for number, report in enumerate(asked("bundle", cases)) if roots[number] != {report["root"]}] == []
+
+
+def test_missing_texts_are_excused_alike() -> None:
+    bundles = [without_texts(case) for case in valid("erasure")]
+    reports = audited(bundles, vectors.CHARTER_FILE)
+    assert [found(report) for report in reports] == [here(raw, vectors.CHARTER) for raw in bundles]
 
 
 def case_of(world: Signed, raw: bytes) -> Json:

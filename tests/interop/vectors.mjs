@@ -38,12 +38,16 @@ function readEntry(raw, { key, seq, prev, network_id: network, id, header }) {
   if (id) check(hex(entry.id) === id && hex(entry.header) === header, "another id or header");
 }
 
+const WHOLE = ["act", "address", "alarm", "checkpoint", "consultation", "erasure", "readers", "reading", "search", "team", "version"];
+
 function readChainCase({ key, seq, prev, rows, ids, network_id: network }) {
   let before = unhex(prev);
   let time = 0;
   const entries = rows.map((row, i) => {
     const entry = readRow(unhex(row), unhex(key), seq + i, before);
     check(entry.time >= time, "dates go back");
+    check(entry.body !== null || entry.space !== null || !WHOLE.includes(entry.kind), "this kind needs its body");
+    if (entry.kind === "act" || (entry.seq + 1) % 128 === 0) check(isSigned(entry, unhex(network)), "an anchor fails");
     [before, time] = [entry.id, entry.time];
     return entry;
   });
@@ -124,8 +128,8 @@ function teamsOf({ counting, standing }) {
 function readProof({ file, hex: digits, result, reason }, charterFile) {
   const found = checkProof(file === undefined ? unhex(digits) : Buffer.from(file), charterFile);
   if (result) check(same(Buffer.from(sorted(found)), Buffer.from(sorted(result))), `another result: ${sorted(found)}`);
-  if (reason && found.reason !== reason) throw new Error(`refused because of ${found.reason}, not ${reason}`);
-  check(found.verdict !== "refused", found.reason);
+  if (reason && found.reason !== reason) return { otherReason: `because of ${found.reason}, not ${reason}` };
+  return check(found.verdict !== "refused", found.reason);
 }
 
 /** JSON with the names of every object in order. */
@@ -193,6 +197,10 @@ function readers(charterFile) {
   const charter = readCharter(charterFile);
   return {
     act: (raw, one) => (readAct(raw), one.value && says(raw, one)),
+    audit: (raw, one) => {
+      const { root, faults } = auditBundle(raw, charter);
+      check(root === one.root && faults.map(({ kind }) => kind).sort().join() === one.faults.join(), "other findings");
+    },
     body: (raw, one) => readBody(one.kind, raw),
     bundle: (raw, one) => (one.kind === "invitation" ? null : readBundle(raw, { ...one, network: charter.network })),
     chain: (_, one) => readChainCase(one),
@@ -225,28 +233,30 @@ function readers(charterFile) {
   };
 }
 
-/** Run all vectors of the folder that are in a family that is read here; 0 when all passed. */
-export function runVectors(folder) {
+/** The vectors of these families, by default of all that are read here. `run` gives "valid", "refused: …" or else. */
+export function vectorsIn(folder, families) {
   const load = (family) => JSON.parse(readFileSync(join(folder, `${family}.json`), "utf8"));
   const read = readers(unhex(load("charter").valid[0].hex));
+  return (families ?? Object.keys(read)).flatMap((family) => {
+    const vectors = existsSync(join(folder, `${family}.json`)) ? load(family) : {};
+    return ["valid", "refused"].flatMap((title) => (vectors[title] ?? []).map((one) => ({
+      name: `${family}: ${one.name}`, title,
+      run: () => attempt(() => {
+        const found = read[family](one.hex && unhex(one.hex), one);
+        return found === null ? "skipped" : found?.otherReason ?? "valid";
+      }, (reason) => `refused: ${reason}`),
+    })));
+  });
+}
+
+/** Run all vectors of the folder that are in a family that is read here; 0 when all passed. */
+export function runVectors(folder) {
   const counts = { passed: 0, failed: 0, skipped: 0 };
-  for (const family of Object.keys(read)) {
-    if (!existsSync(join(folder, `${family}.json`))) continue;
-    const vectors = load(family);
-    for (const title of ["valid", "refused"]) {
-      for (const one of vectors[title] ?? []) {
-        let outcome = attempt(() => (read[family](one.hex && unhex(one.hex), one) === null ? "skipped" : "valid"),
-          (reason) => `refused: ${reason}`);
-        if (outcome === "skipped") {
-          counts.skipped++;
-        } else if (outcome.startsWith(title)) {
-          counts.passed++;
-        } else {
-          counts.failed++;
-          process.stderr.write(`${family}: ${one.name}: should be ${title}; ${outcome}\n`);
-        }
-      }
-    }
+  for (const { name, title, run } of vectorsIn(folder)) {
+    const outcome = run();
+    const result = outcome === "skipped" ? outcome : outcome.startsWith(title) ? "passed" : "failed";
+    counts[result]++;
+    if (result === "failed") process.stderr.write(`${name}: should be ${title}; ${outcome}\n`);
   }
   process.stdout.write(`${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped\n`);
   return counts.failed ? 1 : 0;

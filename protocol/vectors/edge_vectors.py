@@ -1,0 +1,148 @@
+"""Cases that break exactly one rule and keep all others, or lie exactly on a bound.
+
+A refused row whose signature fails as well tests nothing: a reader that forgot the rule refuses it too. So all here is
+signed well. Each function returns valid and refused cases for the file of its name in EDGES.
+"""
+
+from collections.abc import Callable
+from hashlib import sha256, sha512
+from typing import Final, TypeAlias
+
+from keys.signing import PublicKey
+from protocol.codec import encode, pack, unpack_row
+from protocol.entry import EntryId, Place, open_row, sign_row, signed_bytes
+from protocol.vectors.vector_cast import NETWORK, OFFICER, T0, Case, bad, filler, in_order, placed, plain
+
+_Cases: TypeAlias = tuple[list[Case], list[Case]]
+_ORDER: Final = 2**252 + 27742317777372353535851937790883648493  # of Ed25519's group (RFC 8032)
+_NEUTRAL: Final = (1).to_bytes(32, "little")  # the point of order 1; as a scalar, 1
+_BASE: Final = bytes.fromhex("58" + "66" * 31)
+_START: Final = Place(OFFICER.public, 0, None)
+
+
+def _valid(name: str, value: object) -> Case:
+    return {"name": name, "hex": encode(value).hex(), "value": plain(in_order(value))}
+
+
+def _codec() -> _Cases:
+    longer = {
+        "65535 in uint 32": "ce0000ffff", "2^32-1 in uint 64": "cf00000000ffffffff", "-32768 in int 32": "d2ffff8000",
+        "-2^31 in int 64": "d3ffffffff80000000",
+    }  # fmt: skip
+    refused = [bad(name, bytes.fromhex(digits), "the shortest form") for name, digits in longer.items()]
+    return [_valid("keys that UTF-16 would sort otherwise", {"\uff5e": 1, "\U00010000": 2})], refused
+
+
+def _acts() -> _Cases:
+    unit = {"act": "unit", "regions": [], "title": "Team", "unit": "imt-4"}
+    revoke = {"act": "revoke", "id": None, "reason": "x" * 2000, "seq": 0, "subject": OFFICER.public}
+    removal = {"cutoffs": [], "name": "scc"}
+    valid = [
+        _valid("a title of 200 bytes", unit | {"title": "ж" * 100}), _valid("a reason of 2,000 bytes", revoke),
+        _valid("a title with a soft hyphen and a joiner", unit | {"title": "a\u00ad\u200db"}),
+    ]  # fmt: skip
+    forbidden = (0x1F, 0x7F, 0x9F, 0x61C, 0x200E, 0x200F, 0x2028, 0x202E, 0x2066, 0x2069)
+    refused = {
+        "a title of 101 letters and 202 bytes": unit | {"title": "ж" * 101},
+        **{f"a title with U+{point:04X}": unit | {"title": f"a{chr(point)}"} for point in forbidden},
+        "a code with an underscore": unit | {"unit": "imt_4"}, "a code with a line feed": unit | {"unit": "imt\n"},
+        "propose threshold 65": {"act": "propose", "change": {"threshold": 65}},
+        "propose two sound changes": {"act": "propose", "change": {"remove": removal, "threshold": 2}},
+    }  # fmt: skip
+    return valid, [bad(name, encode(value), "the form of the field") for name, value in refused.items()]
+
+
+def _bodies() -> _Cases:
+    return [], [bad("a type that begins with a digit", encode({"fields": {}, "type": "4x4"}), "a word", kind="record")]
+
+
+def _scalar(raw: bytes) -> int:
+    return int.from_bytes(raw, "little")
+
+
+def _large_s(message: bytes) -> bytes:
+    signature = OFFICER.sign(message)
+    return signature[:32] + (_scalar(signature[32:]) + _ORDER).to_bytes(32, "little")
+
+
+def _small_r(message: bytes) -> bytes:
+    secret = _scalar(sha512(OFFICER.seed).digest()[:32]) & (2**254 - 8) | 2**254
+    challenge = _scalar(sha512(_NEUTRAL + OFFICER.public + message).digest())
+    return _NEUTRAL + (challenge * secret % _ORDER).to_bytes(32, "little")
+
+
+def _entries() -> _Cases:
+    def signed(name: str, sign: Callable[[bytes], bytes] | None = None, at: Place = _START, **changed: object) -> Case:
+        fields = {"refs": [], "kind": "record", "space": None, "size": 1, "hash": filler("body"), "time": T0} | changed
+        refs, kind, space, size, hashed, time_ms = fields.values()
+        signature = (sign or OFFICER.sign)(signed_bytes(NETWORK, encode([1, at.key, 0, at.prev, *fields.values()])))
+        row = encode([kind, time_ms, refs, space, [size, hashed], signature])
+        reason, error = ("strict verification", "admission") if sign else ("the form of the field", "format")
+        return bad(name, row, reason, error=error) | {"network_id": NETWORK.hex()} | placed(at)
+
+    ids = sorted(filler(f"ref {number}") for number in range(33))
+    return [], [
+        signed("signed, 33 refs", refs=ids), signed("signed, refs descend", refs=[ids[1], ids[0]]),
+        signed("signed, kind in capitals", kind="Record"), signed("signed, space of 31 bytes", space=bytes(31)),
+        signed("signed, body too large", size=262_145), signed("signed, time below 0", time=-1),
+        signed("signed, prev at seq 0", at=Place(OFFICER.public, 0, EntryId(ids[0]))),
+        signed("the equation holds, S is not reduced", _large_s),
+        signed("the equation holds, R has small order", _small_r),
+        signed(
+            "the equation holds, the key has small order", lambda _: _BASE + _NEUTRAL,
+            Place(PublicKey(_NEUTRAL), 0, None),
+        ),
+    ]  # fmt: skip
+
+
+def _chains() -> _Cases:
+    def run(name: str, kinds: list[str], *, unsigned: int = -1, bare: bool = False, space: bytes | None = None) -> Case:
+        place, rows, ids = _START, [], []
+        for seq, kind in enumerate(kinds):
+            fields = list(unpack_row(sign_row(OFFICER, NETWORK, place, kind=kind, body=b"", time_ms=0, space=space)))
+            row = bytes(pack([
+                *fields[:4], [0, sha256().digest()] if bare else b"", bytes(64) if seq == unsigned else fields[5],
+            ]))  # fmt: skip
+            entry = open_row(row, place)
+            rows.append(row.hex())
+            ids.append(entry.id.hex())
+            place = entry.after
+        return {"name": name, "network_id": NETWORK.hex(), **placed(_START), "rows": rows, "ids": ids}
+
+    valid = [
+        run("a record, a step and an unknown kind without their bodies", ["record", "step", "x"], bare=True),
+        run("an act with a space, without its body", ["act"], bare=True, space=filler("compartment")),
+    ]
+    whole = "act address alarm checkpoint consultation erasure readers reading search team version"
+    refused = [
+        run("an act is not signed", ["act", "record"], unsigned=0) | {"reason": "signature"},
+        run("the entry at seq 127 is not signed", ["x"] * 129, unsigned=127) | {"reason": "signature"},
+        *(run(f"{kind} without its body", [kind], bare=True) | {"reason": "body"} for kind in whole.split()),
+    ]
+    return valid, [case | {"error": "admission"} for case in refused]
+
+
+def _frames() -> _Cases:
+    runs = [[OFFICER.public, 0, None, [b""] * count] for count in (4096, 1)]
+    return [], [bad("4,097 rows in two runs", b"\x00" + encode(runs), "at most 4,096 rows in a frame")]
+
+
+def _messages() -> _Cases:
+    key = OFFICER.public
+    ranges = {
+        "two ranges end alike": [[b"\x40", 0], [b"\x40", 0]],
+        "a head at its range's upper": [[key, 3, [[key, 1, filler("head"), False]], b""]],
+    }
+    refused = [bad(name, encode(["ranges", bytes(8), parts]), "ranges ascend") for name, parts in ranges.items()]
+    return [_valid("a reason of 200 Cyrillic letters", ["bye", "ж" * 200])], refused
+
+
+def _trees() -> _Cases:
+    leaf = filler("leaf 0").hex()
+    return [], [{"name": "inclusion: leaf 1 of 1", "leaf": leaf, "index": 1, "size": 1, "root": leaf, "path": []}]
+
+
+EDGES: Final[dict[str, Callable[[], _Cases]]] = {
+    "act": _acts, "body": _bodies, "chain": _chains, "codec": _codec, "entry": _entries, "frame": _frames,
+    "merkle": _trees, "message": _messages,
+}  # fmt: skip

@@ -1,0 +1,124 @@
+"""Whoever misreads SPEC.md fails a vector: each row of `misreadings.txt` is planted, and must be caught."""
+
+import json
+import subprocess
+from collections.abc import Callable, Iterator
+from functools import partial, reduce
+from importlib import import_module
+from inspect import CO_OPTIMIZED
+from pathlib import Path
+from types import CodeType
+from typing import Any, NamedTuple
+
+import pytest
+
+from keys.errors import HamkorError
+from protocol.spoken_words import to_words
+from tests.conformance import test_document_vectors, test_file_vectors, test_vectors
+from tests.unit import test_text_form, test_visit
+
+HERE = Path(__file__).parent
+FOLDER = test_vectors.FOLDER
+
+
+class Misreading(NamedTuple):
+    file: str
+    families: list[str]
+    name: str
+    right: str
+    wrong: str
+
+    def source(self) -> str:
+        return (HERE / self.file if self.file.endswith(".mjs") else HERE.parents[1] / self.file).read_text()
+
+
+def misreadings(suffix: str = "") -> Iterator[Misreading]:
+    file = families = ""
+    for line in (HERE / "misreadings.txt").read_text().splitlines():
+        if line.startswith("["):
+            file, families = line.strip("[]").split(": ")
+        elif line and not line.startswith("#") and file.endswith(suffix):
+            yield Misreading(file, families.split(), *line.split("  ::  "))
+
+
+def test_every_misreading_quotes_a_line_that_exists() -> None:
+    assert [(one.file, one.right) for one in misreadings() if one.right not in one.source()] == []
+
+
+@pytest.mark.interop
+@pytest.mark.slow
+@pytest.mark.usefixtures("nodejs")
+def test_no_misreading_passes_in_node(tmp_path: Path) -> None:
+    planted = list(misreadings(".mjs"))
+    right = Misreading("codec.mjs", sorted({family for one in planted for family in one.families}), "right", "", "")
+    done = subprocess.run(
+        ["node", str(HERE / "plant.mjs"), str(FOLDER), str(tmp_path)], capture_output=True, text=True, check=False,
+        input=json.dumps([one._asdict() for one in (right, *planted)]),
+    )  # fmt: skip
+    assert done.returncode == 0, done.stderr
+    caught = zip((right, *planted), json.loads(done.stdout), strict=True)
+    assert [one.name for one, vector in caught if vector is None] == ["right"]
+
+
+def functions(code: CodeType) -> Iterator[CodeType]:
+    """The functions and methods that a module defines."""
+    for inner in code.co_consts:
+        if isinstance(inner, CodeType):
+            yield from [inner] if inner.co_flags & CO_OPTIMIZED else functions(inner)
+
+
+def plant(one: Misreading, patch: pytest.MonkeyPatch) -> None:
+    """Give the one function that the misreading changes its wrong code, wherever it was imported."""
+    sources = one.source(), one.source().replace(one.right, one.wrong, 1)
+    pairs = zip(*(functions(compile(source, one.file, "exec")) for source in sources), strict=True)
+    [code] = [wrong for right, wrong in pairs if right != wrong]
+    module = import_module(one.file.removesuffix(".py").replace("/", "."))
+    patch.setattr(reduce(getattr, code.co_qualname.split("."), module), "__code__", code)
+
+
+def check_text(case: Any) -> None:
+    if "words" in case:
+        assert to_words(bytes.fromhex(case["bytes"])) == case["words"]
+    else:
+        test_text_form.test_text_that_came_through_a_mail_is_the_file(case)
+
+
+CHECKS: dict[str, tuple[Callable[[Any], None], ...]] = {  # of the valid cases, and of the refused ones
+    **{
+        family: (
+            partial(test_vectors.test_valid_is_accepted, family),
+            partial(test_vectors.test_refused_is_refused_for_its_kind_of_reason, family),
+        )
+        for family in ("card", "message")
+    },
+    "answer": (test_vectors.test_answer_to_ranges,),
+    "document": (test_document_vectors.test_what_a_record_says,),
+    "reading": (test_vectors.test_reading_is_signed, test_vectors.test_reading_is_not_signed),
+    "reconcile": (test_vectors.test_fingerprint_of_a_range,),
+    "sealed_file": (test_file_vectors.test_chunk_of_a_sealed_file_opens, test_file_vectors.test_another_chunk_does_not),
+    "text": (check_text, test_text_form.test_damaged_text_is_refused),
+    "visit": (test_visit.test_vectors_open,),
+}
+
+
+def fails(family: str) -> bool:
+    vectors = json.loads((FOLDER / f"{family}.json").read_text())
+    try:
+        for title, check in zip(("valid", "refused"), CHECKS[family], strict=False):
+            for case in vectors[title]:
+                check(case)
+    except (AssertionError, HamkorError, pytest.fail.Exception):
+        return True
+    return False
+
+
+@pytest.mark.interop
+@pytest.mark.slow
+def test_no_misreading_passes_in_python() -> None:
+    assert [family for family in CHECKS if fails(family)] == []
+    passing = []
+    for one in misreadings(".py"):
+        with pytest.MonkeyPatch.context() as patch:
+            plant(one, patch)
+            passing += [] if any(map(fails, one.families)) else [one.name]
+    assert passing == []
