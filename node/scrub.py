@@ -28,7 +28,10 @@ def scrub(home: Home, ledger: Ledger, files_go: Callable[[set[bytes]], object] =
 def drop_sealed_files(home: Home, ledger: Ledger, files: Sequence[bytes]) -> None:
     """Delete the files of these lists, which steps attached that were sealed and are erased. Cost: 1 us an entry."""
     if files:
-        FileStore(home.files_path).drop(files, ledger.attached())
+        store = FileStore(home.files_path)
+        for list_hash in files:
+            store.unpin(list_hash)
+        store.drop(files, ledger.attached())
 
 
 def drop_copies(home: Home) -> None:

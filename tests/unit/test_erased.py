@@ -16,8 +16,11 @@ from ledger.proof.verdict import verify_proof
 from ledger.search.comparison import CheckpointComparison
 from ledger.search.projection import Projection
 from ledger.storage.layout import FORMAT, FORMAT_ERASED
+from node.files import FileStore
+from node.home import Home
 from node.requests.desk import Desk
 from node.requests.erasures import erasure_view
+from node.scrub import drop_sealed_files, scrub
 from protocol.acts import Certify
 from protocol.body import encode_address
 from protocol.entry import Entry, EntryId
@@ -294,3 +297,19 @@ def test_a_key_under_which_others_may_have_sealed_cannot_be_erased(office: Offic
     for chief in office.chiefs:
         office.erase(chief, known)
     assert entry_of(office.ledger, known).body == b"boxes"
+
+
+def test_reader_cannot_delete_a_sealed_file_by_attaching_and_erasing_it(office: Office, tmp_path: Path) -> None:
+    home = Home(tmp_path)
+    store = FileStore(home.files_path)
+    (tmp_path / "photo").write_bytes(b"another agency's")
+    sealed = store.add_file(tmp_path / "photo", bytes(32))[0]
+    borrowed = store.save(sealed + (store.read(sealed) or b""))  # a list of the same chunks
+    steps = [office.step(office.officer, office.kept, "attach", chunks=one.hex()) for one in (sealed, borrowed)]
+    for chief in office.chiefs:
+        office.erase(chief, *steps)
+    assert scrub(home, office.ledger)
+    assert store.is_whole(sealed)
+    assert not store.has(borrowed)
+    drop_sealed_files(home, office.ledger, [sealed])
+    assert not store.has(sealed)

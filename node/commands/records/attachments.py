@@ -30,6 +30,9 @@ class _AtNode(FileStore):
             raise not_understood()
         return known
 
+    def pin(self, list_hash: bytes) -> None:
+        self._node.ask("chunk", chunk=list_hash, pin=True)
+
 
 @contextmanager
 def open_chunks(home: Home) -> Iterator[FileStore]:
