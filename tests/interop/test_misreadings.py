@@ -7,6 +7,7 @@ from functools import partial, reduce
 from importlib import import_module
 from inspect import CO_OPTIMIZED
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from types import CodeType
 from typing import Any, NamedTuple
 
@@ -14,7 +15,8 @@ import pytest
 
 from keys.errors import HamkorError
 from protocol.spoken_words import to_words
-from tests.conformance import test_document_vectors, test_file_vectors, test_vectors
+from tests.conformance import test_document_vectors, test_vectors
+from tests.conformance import test_file_vectors as files
 from tests.unit import test_text_form, test_visit
 
 HERE = Path(__file__).parent
@@ -83,6 +85,14 @@ def check_text(case: Any) -> None:
         test_text_form.test_text_that_came_through_a_mail_is_the_file(case)
 
 
+def on_disk(*checks: Callable[[Any, Path], None]) -> tuple[Callable[[Any], None], ...]:
+    def run(check: Callable[[Any, Path], None], case: Any) -> None:
+        with TemporaryDirectory() as folder:
+            check(case, Path(folder))
+
+    return tuple(partial(run, check) for check in checks)
+
+
 CHECKS: dict[str, tuple[Callable[[Any], None], ...]] = {  # of the valid cases, and of the refused ones
     **{
         family: (
@@ -93,9 +103,12 @@ CHECKS: dict[str, tuple[Callable[[Any], None], ...]] = {  # of the valid cases, 
     },
     "answer": (test_vectors.test_answer_to_ranges,),
     "document": (test_document_vectors.test_what_a_record_says,),
+    "heads": on_disk(files.test_heads_file_says_what_is_held, files.test_heads_file_that_is_refused),
+    "keyfile": on_disk(files.test_key_file_holds_the_key, files.test_key_file_that_is_refused),
+    "mark": on_disk(files.test_mark_says_what_was_signed, files.test_mark_that_lets_nothing_be_signed),
     "reading": (test_vectors.test_reading_is_signed, test_vectors.test_reading_is_not_signed),
     "reconcile": (test_vectors.test_fingerprint_of_a_range,),
-    "sealed_file": (test_file_vectors.test_chunk_of_a_sealed_file_opens, test_file_vectors.test_another_chunk_does_not),
+    "sealed_file": (files.test_chunk_of_a_sealed_file_opens, files.test_another_chunk_does_not),
     "text": (check_text, test_text_form.test_damaged_text_is_refused),
     "visit": (test_visit.test_vectors_open,),
 }
