@@ -1,4 +1,4 @@
-"""The released program (commit b68b5eb), from the repository's history, for tests that run it beside today's.
+"""A released program (b68b5eb or 3799082), from the repository's history, for tests that run it beside today's.
 
 released = released_program(tmp_path_factory.getbasetemp())     # skips the test where there is no git, no history
 cluster.nodes[1].program = released                             # a node of a cluster that runs it
@@ -20,22 +20,22 @@ RELEASED = "b68b5eb"
 ROOT = Path(__file__).parents[1]
 
 
-def released_program(folder: Path) -> Path:
+def released_program(folder: Path, commit: str = RELEASED) -> Path:
     """A folder that holds the released program's source, made in `folder` when it is first asked for.
 
     To run it: this Python, `-m node.cli`, with that folder as working directory or alone on PYTHONPATH.
     """
     pytest.importorskip("fastecdsa", reason="released programs need fastecdsa, which is installed on x86-64 only")
-    program = folder / f"released-{RELEASED}"
+    program = folder / f"released-{commit}"
     if program.exists():
         return program
-    command = ["git", "-C", str(ROOT), "archive", "--format=tar", RELEASED]
+    command = ["git", "-C", str(ROOT), "archive", "--format=tar", commit]
     try:
         done = subprocess.run(command, capture_output=True, check=False)
     except FileNotFoundError:
         pytest.skip("git is not here, and with it the released program")
     if done.returncode:
-        pytest.skip(f"the history has no commit {RELEASED}, the released program: {done.stderr.decode().strip()}")
+        pytest.skip(f"the history has no commit {commit}, the released program: {done.stderr.decode().strip()}")
     with tarfile.open(fileobj=io.BytesIO(done.stdout)) as archive:
         archive.extractall(program, filter="data")
     return program

@@ -72,6 +72,21 @@ def test_released_node_and_todays_hold_the_same(two: Cluster) -> None:
     assert status == 0, out
 
 
+def test_node_of_the_second_release_and_todays_hold_the_same(two: Cluster, tmp_path_factory) -> None:
+    new, old = two.nodes
+    old.program = released_program(tmp_path_factory.getbasetemp(), "3799082")
+    released_store(old.program, old.home, bundle(old.home.path / "acts", *certified(new)))
+    two.start()
+    for number, node in enumerate(two.nodes):
+        two.write(node, two.officers[number], [seizure(number)])
+    until(lambda: {node.status()["records"] for node in two.nodes} == {2} and two.converged(), 30, "one ledger")
+    for node in two.nodes:
+        (peer,) = node.ask("peers")["peers"]
+        assert peer["up"]
+        assert not peer["refused"]
+        assert typed(node, "status")[0] == 0
+
+
 def test_released_node_gives_the_body_that_a_relay_kept_back(two: Cluster) -> None:
     new, old = two.nodes
     network_id, acts = certified(new)
