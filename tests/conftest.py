@@ -3,6 +3,7 @@
 With HAMKOR_CI=1, which .ci/run sets, a test that skips because git or the repository's history is missing fails.
 """
 
+import gc
 import os
 import re
 import time
@@ -18,6 +19,7 @@ from node.i18n import use
 
 os.environ["TZ"] = "UZT-5"  # where people are; elsewhere commands name the zone (tests/unit/test_times.py)
 time.tzset()
+gc.set_threshold(50_000)  # each full collection walks over thousands of collected tests
 _ACCOUNT = TemporaryDirectory(prefix="hk-")  # whoever runs the tests may have a key open: that is for them alone
 os.environ["XDG_RUNTIME_DIR"] = _ACCOUNT.name
 unlocked_key.gettempdir = lambda: _ACCOUNT.name
