@@ -18,9 +18,9 @@ _DUMPED = told("this system lets other programs of this account look into the pr
 
 
 def close_to_others() -> str:
-    """Let nobody but root look into this process, and the kernel dump nothing of it; returns why not, or "".
+    """Block debuggers (except root's) and core dumps for this process. Returns the reason if that fails, else "".
 
-    Holds until the next program is started in it.
+    It lasts until the process executes another program.
     """
     try:
         libc = ctypes.CDLL(None, use_errno=True)

@@ -22,7 +22,7 @@ def _is_closed(root: Path, place: str) -> bool:
     """Whether a swap device or file is safe from a thief of the disk. False if that cannot be determined."""
     with suppress(OSError):
         found = (root / place.lstrip("/")).stat()
-        number = found.st_rdev or found.st_dev  # of a file the disk that it is on
+        number = found.st_rdev or found.st_dev  # for a swap file, its device
         return _is_encrypted(root, (root / f"sys/dev/block/{major(number)}:{minor(number)}").resolve(strict=True))
     return False
 

@@ -36,7 +36,7 @@ def told(template: str, /, **values: object) -> Told:
 
 
 def either(choices: Iterable[str]) -> Told:
-    """Words of which one is meant, each a sentence of its own: "officer or admin"."""
+    """Join alternatives, each translated by itself: "officer or admin"."""
     return reduce(lambda said, word: told("{one} or {other}", one=said, other=word), map(told, choices))
 
 
@@ -53,7 +53,7 @@ def parted(text: str) -> object:
 
 
 def joined(parts: object) -> Told | None:
-    """The sentence that `parted` took apart, or None: they are text, or come from somewhere else."""
+    """Rebuild a sentence that `parted` took apart; None for plain text or any other value."""
     match parts:
         case [str() as template, dict() as values]:
             return told(template, **{str(name): joined(value) or str(value) for name, value in values.items()})

@@ -140,7 +140,7 @@ def _brings(outcome: Outcome) -> bool:
 
 @contextmanager
 def open_file(path: str) -> Iterator[BinaryIO]:
-    """A file that somebody else names: no pipe or device, which might never end. Raises LocalError."""
+    """Open a file that a client names, refusing pipes and devices, which might never end. Raises LocalError."""
     if "\0" in path:
         raise LocalError("{path} is no file", path=repr(path))
     try:

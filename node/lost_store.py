@@ -64,7 +64,7 @@ def forget_index(home: Home) -> None:
 
 
 def complete(home: Home) -> None:
-    """Nothing is waited for any more. Raises OSError."""
+    """Mark the refilled store as complete. Raises OSError."""
     _sign(home).unlink(missing_ok=True)
 
 

@@ -65,7 +65,7 @@ def say(text: str = "") -> None:
 
 
 def say_row(text: str) -> None:
-    """One row, whatever is in it: an end of line in what somebody wrote begins none of its own."""
+    """Print exactly one row: line breaks in users' text become spaces."""
     row = " ".join(_shown(text).split("\n"))
     _write(row if isinstance(text, Styled) else flowing(row, sys.stdout))
 
@@ -121,7 +121,7 @@ def _write(text: str) -> None:
 
 
 def note(text: str) -> None:
-    """One line for the person, beside the answer."""
+    """Print a line for the user on standard error."""
     sys.stderr.write(flowing(_shown(text), sys.stderr) + "\n")
 
 
@@ -144,7 +144,7 @@ def _whole(text: str) -> str:
 
 
 def _broken(line: str) -> str:
-    """A line on as many as it needs, but for a command that somebody copies."""
+    """Wrap a line to the terminal, unless it is a command to copy."""
     if len(line) <= room() or line.lstrip().startswith("hamkor\xa0"):
         return line
     start = len(line) - len(line.lstrip())
@@ -395,7 +395,7 @@ def entry_ties(entry: Mapping[str, Any], indent: str = "") -> None:
 def entry_faults(entry: Mapping[str, Any], indent: str = "") -> None:
     """Print warnings about steps that have no effect, or whose record is missing."""
     if entry.get("left_out"):
-        told = _("{count} steps have no effect: their agency keeps too much standing in this record")
+        told = _("{count} steps have no effect: their agency has reached its size limit in this record")
         _warn(indent, told.format(count=entry["left_out"]))
     if entry.get("waits_for"):
         say(f"{indent}  " + _("waits for record {id}, which is not here").format(id=entry["waits_for"][:12]))
@@ -413,7 +413,7 @@ def _marked(entry: Mapping[str, Any], indent: str) -> None:
 def _readers(sealed: Any, indent: str) -> None:
     if not isinstance(sealed, Mapping):
         return
-    say(f"{indent}  " + _("sealed: since {time}, by the word of {who}, it can be read by").format(
+    say(f"{indent}  " + _("sealed: since {time}, as set by {who}, it can be read by").format(
         time=when(sealed["since_ms"]), who=who_of(sealed)))  # fmt: skip
     for reader in sealed["readers"]:
         say(f"{indent}    {_one_line(reader['reader'])}: {_one_line(', '.join(reader['people'])) or '-'}")

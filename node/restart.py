@@ -39,7 +39,7 @@ def mark_unreadable(path: Path) -> None:
 
 
 def begin_again_where_unreadable(home: "Home", secret: bytes, options: Sequence[str]) -> None:
-    """Have this process begin again where the store cannot be read.
+    """Make this process restart if the store turns out to be unreadable.
 
     secret: the passphrase of the node's key, empty where it has none; options: those of `hamkor run`.
     """

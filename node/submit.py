@@ -38,9 +38,9 @@ def naming(drafts: Sequence[Draft], acts: Sequence[EntryId]) -> list[Draft]:
 
 
 def salted(drafts: Sequence[Draft], entropy: Entropy) -> list[Draft]:
-    """The drafts, their records and steps beside random bytes: when a text is erased its hash stays, and tells nothing.
+    """Add random salt to records and steps, so that the hash of an erased text reveals nothing.
 
-    One that is as large as a body may be stays as it is: nobody guesses so much.
+    A body with no room for salt stays as it is: it is too large to guess.
     """
     return [
         (kind, with_salt(body, entropy(SALT_BYTES)), refs)

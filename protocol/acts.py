@@ -100,7 +100,7 @@ class Rekey:
 
 @dataclass(frozen=True, slots=True)
 class Remove:
-    """An agency leaves. Of its keys' logs, its root key's included, only what `cutoffs` names counts."""
+    """Removes an agency. Its keys' logs, including its root key's, count only as far as `cutoffs` says."""
 
     name: str
     cutoffs: tuple[Cutoff, ...]  # ascending by key

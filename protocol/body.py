@@ -86,7 +86,7 @@ _READING: Final = ("index", "path", "salt", "signature", "size", "time_ms")
 
 @dataclass(frozen=True, slots=True)
 class Consultation:
-    """A node's word that somebody read marked records through it. An officer says it of sealed ones themselves.
+    """A node's statement that somebody read marked records through it. For sealed ones the officer writes it.
 
     Without records it is a search through them that found none: a `search` entry.
     """
@@ -122,7 +122,7 @@ def with_time(body: bytes, time_ms: int) -> bytes:
 
 
 def with_salt(body: bytes, salt: bytes) -> bytes:
-    """The body of a record or step beside 16 random bytes. Their name comes before all others, so nothing is read."""
+    """Add 16 random bytes to a record's or step's body. Their name sorts first, so no decoding is needed."""
     return bytes([body[0] + 1]) + _SALT_NAME + salt + body[1:]
 
 
@@ -132,7 +132,7 @@ def written_ms(said_ms: int | None, header_ms: int) -> int:
 
 
 def time_of(entry: Entry | Facts) -> int:
-    """The same of an entry that was not read yet."""
+    """Like `written_ms`, for an entry whose body is not parsed yet."""
     if entry.kind not in ("record", "step") or entry.space is not None or TIME_NAME not in (entry.body or b""):
         return entry.time_ms
     try:

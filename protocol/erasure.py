@@ -21,7 +21,7 @@ TEXTS: Final = ERASABLE
 
 @dataclass(frozen=True, slots=True)
 class Erasure:
-    """One key's word that texts are to go."""
+    """One key's order to erase texts."""
 
     entries: tuple[EntryId, ...]  # ascending
     ground: str | None  # one of GROUNDS; None cancels this author's earlier erasure of these texts

@@ -228,7 +228,7 @@ class Judge:
         return {key for key, found in read.items() if isinstance(found, Content)}
 
     def _left(self, held: Catalogue) -> Catalogue:
-        """The same with the keys that some machine still has, though their entries are void and so came to no other."""
+        """The catalogue plus the void `keys` entries that some machine still holds."""
         machines = self._stage.machines
         return held.with_rows(
             self._row(entry, counts=False) for entry in self._signed.values()

@@ -178,7 +178,7 @@ class Agencies:
     # -- the council ------------------------------------------------------------------------------
 
     def _propose_something(self) -> None:
-        """An agency proposes; whom it may, it may also remove or give a new key."""
+        """Let an agency propose a random change, which may remove or rekey another where that is allowed."""
         rng = self._stage.rng
         which = rng.randrange(len(ALL))
         desk, root = self._desk(which), self._root(which)
@@ -247,7 +247,7 @@ class Agencies:
     def spares_machines(self, change: Change) -> bool:
         """Whether all machines remain nodes if it passes, and no agency decides anything alone from then on.
 
-        Machines that are none could not come together with the others in the end.
+        A machine that stopped being a node could not converge with the others.
         """
         nodes = {machine.key.public for machine in self._stage.machines}
         match change:

@@ -157,7 +157,7 @@ def _check_chain(writers: Writers, machine: Machine, roots: dict[EntryId, bytes]
 
 
 def _log_root(signed: dict[EntryId, Written], key: PublicKey, last: EntryId, size: int) -> bytes:
-    """The naive root over a log up to an entry; nothing that any root is where that is no such log."""
+    """The naive root of a log up to an entry; b"" if that chain does not have this size."""
     ids: list[bytes] = []
     entry_id: EntryId | None = last
     while entry_id is not None and entry_id in signed and signed[entry_id].key == key:

@@ -30,7 +30,7 @@ class ErasurePlan:
         stage.every(stage.weather.erase_every_s, self._choose)
 
     def _choose(self) -> None:
-        """An agency's two keys say, one after the other, that a record by one of its officers is to go."""
+        """Let two keys of an agency, one after the other, erase a record by one of its officers."""
         of = self._writers.agency
         records = [one for one in self._writers.signed.values() if one.kind == "record" and one.key in of]
         if not records:

@@ -83,7 +83,7 @@ class Hostile:
             self._give(machine, given)
 
     def _race(self, machines: Sequence[Machine]) -> None:
-        """A root key revokes one of its own, who goes on; some machines hear of the one first, some of the other."""
+        """Let a root key revoke a key that keeps writing. Machines get the two logs in different orders."""
         rng = self._rng
         first = rng.randrange(len(ROGUES)) * len(STAFF)
         root, other = self._logs[first], self._logs[first + rng.randrange(1, len(STAFF))]

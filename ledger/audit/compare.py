@@ -29,7 +29,7 @@ _NOTHING = VerifiedLog(0, None, None, None)
 
 @dataclass(frozen=True, slots=True)
 class Compared:
-    """A source to compare: its name for people, what its audit came to, and how to look up ids in it."""
+    """A source to compare: its display name, its audit, and a lookup of its ids."""
 
     name: str
     audited: Audited
@@ -97,7 +97,7 @@ def _held(source: Compared, key: PublicKey) -> VerifiedLog:
 def _compare_with(
     longest: Compared, logs: list[tuple[PublicKey, list[Compared]]], findings: Findings
 ) -> list[_Parting]:
-    """Say what others lack of these logs; give those whose ids differ."""
+    """Report what other sources lack of these logs, and return the logs whose ids differ."""
     asked = {(key, _held(other, key).size - 1) for key, others in logs for other in others if _held(other, key).size}
     ids = longest.ids_at(asked)
     partings: list[_Parting] = []

@@ -38,7 +38,7 @@ class Opener:
                 self._open(space, given, tried)
 
     def _open(self, space: Space, given: Given, tried: set[tuple[bytes, bytes]]) -> None:
-        """Open what one entry gives to the keys that are open by now."""
+        """Open one entry's boxes and carried keys, using the keys that are open so far."""
         (row, keys), name = given, given.keys.key
         if (space, name) not in self._secrets:
             boxes: list[tuple[bytes, bytes]] = [*keys.people.items(), *keys.circles.items()]

@@ -41,7 +41,7 @@ def judge_holes(
     holes: list[Hole], rows: Iterable[_Row], standing: Mapping[PublicKey, AuditedStanding], findings: Findings,
     is_owner: Callable[[PublicKey, PublicKey], bool] | None = None,
 ) -> None:  # fmt: skip
-    """Note those that were erased; the others are faults. An erasure that is void by now explains a hole all the same.
+    """Note erased bodies, and report other missing ones as faults. Even a void erasure explains a missing body.
 
     is_owner: whether a key is of an agency that owns an author's texts; by default their codes are compared.
     Memory: 200 bytes for each entry that an erasure names.

@@ -56,7 +56,7 @@ class SealedInventory:
     changes: Mapping[Space, Sequence[Changed]]
     given: Mapping[Space, Sequence[Given]]  # keys of circles and compartments, also by entries that do not count
     used: Mapping[Space, Used]
-    ahead: frozenset[PublicKey]  # authors who knew acts that are not here: of whom they gave keys we may not know
+    ahead: frozenset[PublicKey]  # authors who knew acts that are missing here, so may know more readers
     grants: Sequence[tuple[Hidden, Grant]] = ()  # those that count
 
     @cached_property
@@ -67,7 +67,7 @@ class SealedInventory:
 
     @cached_property
     def foreign(self) -> frozenset[tuple[Space, bytes]]:
-        """The keys of compartments that somebody says to have made, and nobody who ever read there does."""
+        """The compartment keys whose claimed makers include no present or former reader."""
         makers: dict[tuple[Space, bytes], set[PublicKey]] = defaultdict(set)
         for space in self.definitions:
             for row, keys in self.given.get(space, ()):
@@ -191,7 +191,7 @@ def _parse(row: Hidden) -> Definition | Change | Keys | Grant | bytes:
 
 
 def note_strangers(sealing: SealedInventory, findings: Findings) -> None:
-    """Note what readers say that they gave to others than readers; whether they did, a reader's key shows."""
+    """Note readers' entries that list boxes for outsiders. Only a reader's key can confirm that these open."""
     for space in sorted(sealing.given):
         known = sealing.keys_of(sealing.ever(space))
         for row, keys in sealing.given[space] if known else ():

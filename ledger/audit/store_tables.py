@@ -239,7 +239,7 @@ class IndexAudit:
                 )
 
     def _has_only(self, table: str, expected: int) -> bool:
-        """Whether a table has so many pairs, all of which were found in it."""
+        """Whether a table has exactly `expected` pairs. The caller has already found that many in it."""
         return self._view.plain.count_max(table) == expected or sum(1 for _ in self._view.scan(table)) == expected
 
     def _check_kinds(self) -> None:
@@ -314,7 +314,7 @@ class IndexAudit:
 
 
 def read_place(raw: bytes) -> tuple[int, int] | None:
-    """Number and seq in a key of table rows, or None when it is none."""
+    """The log number and seq in a key of table `rows`; None if it is malformed."""
     return PLACE.unpack(raw) if len(raw) == PLACE.size else None
 
 

@@ -206,7 +206,7 @@ def why_malformed(fact: Facts) -> str:
 
 
 def note_is_right(key: PublicKey, network_id: NetworkId, body: bytes) -> bool | None:
-    """Whether the note of a checkpoint holds; None where the body is no checkpoint."""
+    """Whether a checkpoint's note is validly signed; None if the body is not a checkpoint."""
     try:
         return note_holds(key, network_id, parse_checkpoint(body))
     except FormatError:

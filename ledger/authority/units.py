@@ -29,7 +29,7 @@ class Voices(NamedTuple):
     teams: Mapping[tuple[str, str], frozenset[str]] = {}  # (agency, joint team) -> whose people it means by that
 
     def hears(self, asker: str, unit: str, agency: str) -> bool:
-        """Whether people of an agency may speak for a unit to whom another agency has written."""
+        """Whether people of `agency` may speak for a unit that agency `asker` has written to."""
         owner = owner_of(unit, self.agencies)
         if owner is not None:
             return agency == owner

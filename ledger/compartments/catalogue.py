@@ -93,7 +93,7 @@ class Catalogue:
         )
 
     def knows(self, one: Known) -> bool:
-        """Whether something is here of which a key's maker knew, or would be void, so that it need not come."""
+        """Whether a place that a key's maker knew is held here, or would be void and so need not arrive."""
         standing, forked_at = self.people.authority.of(one.log), self.people.forks.get(one.log)
         if standing is None or not standing.counts(one.seq):
             return True  # its certificate is known, too, where the maker names it
@@ -182,7 +182,7 @@ class Catalogue:
 
 
 def hold(network_id: NetworkId, people: People) -> Catalogue:
-    """Nothing held yet but the acts."""
+    """An empty catalogue for these people."""
     return Catalogue(network_id, people, people.last, {}, frozenset(), {}, {}, {}, {})
 
 

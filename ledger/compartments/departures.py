@@ -49,7 +49,7 @@ class Leaving:
         return counts or entry.seq < self._forks.get(entry.key, FORKED)
 
     def certified(self) -> Iterator[tuple[PublicKey, Certify]]:
-        """Every certificate that counts, whether it still says what its subject is, and who signed it."""
+        """Yield every certificate that counts, even a superseded one, with its signer."""
         for signer, seq, act in self._certified:
             standing = self._authority.of(signer)
             if standing is None or standing.agency != act.agency or not self._authority.certifies(signer):

@@ -23,7 +23,7 @@ def reach(starts: Iterable[bytes], carried: Mapping[bytes, Collection[bytes]]) -
 
 
 def layers(carried: Mapping[bytes, Collection[bytes]]) -> list[list[bytes]]:
-    """All keys in groups of which each can be had from each other; what carries a group comes before it.
+    """Group the keys that can all be opened from one another. A group comes before those that it carries.
 
     These are the strongly connected components, as Tarjan finds them.
     """

@@ -156,7 +156,7 @@ def help_out(held: Catalogue, ring: Ring, due: Iterable[Lack], entropy: Entropy)
 
 
 def state(held: Catalogue, definition: Definition) -> list[Draft]:
-    """The entry that says what a compartment is, where none that counts does."""
+    """A draft of the compartment's definition, unless an entry that counts already has it."""
     stated = definition.space(held.network_id) in held.stated
     return [] if stated else [Draft("readers", None, encode_readers(definition))]
 
@@ -200,7 +200,7 @@ def _plan(held: Catalogue, ring: Ring, scope: Scope) -> _Plan:
 
 
 def _head(able: Set[bytes], groups: Iterable[Sequence[bytes]], carried: Mapping[bytes, Set[bytes]]) -> bytes | None:
-    """The key to write under: of those that no other of them carries the one with the smallest name."""
+    """The key to write under: the smallest name among the usable keys that no other usable key carries."""
     heads, below = set[bytes](), set[bytes]()
     for group in groups:
         if not below.isdisjoint(group):

@@ -55,7 +55,7 @@ class Ring:
         return self._handed.get(entry.id, {})
 
     def add(self, space: Space, name: bytes, secret: Secret | None) -> None:
-        """Keep a secret, if it is that of the name."""
+        """Keep a secret if it matches the name."""
         secrets = self._secrets.setdefault(space, {})
         if secret is None or name in secrets:
             return
@@ -95,7 +95,7 @@ class Ring:
         return found
 
     def have(self, space: Space, said: Iterable[KeyOffer]) -> set[bytes]:
-        """The people and circles for whom there is a right box in true entries. Cost: 100 us for each box, once."""
+        """The people and circles that have a correct box in these offers. Cost: 100 us for each box, once."""
         known, found = self._secrets.get(space, {}), set[bytes]()
         for one in said:
             right = self._right.get(one.id)

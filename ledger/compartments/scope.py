@@ -105,7 +105,7 @@ def is_of_owner(held: Catalogue, definition: Definition, author: PublicKey) -> b
 
 
 def may_leave(held: Catalogue, author: PublicKey, reader: Grantee) -> bool:
-    """Whether somebody who is not of the owner may take a reader out: the person, or an admin of that agency."""
+    """Whether a non-owner may remove a reader: only that person, or an admin of the reader's agency."""
     standing = held.people.authority.of(author)
     if standing is None or held.people.agency(author) != reader.agency:
         return False

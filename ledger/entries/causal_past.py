@@ -21,7 +21,7 @@ _PAGE: Final = 1000
 
 
 def acts_to_name(ledger: Ledger, key: PublicKey) -> list[EntryId]:
-    """The newest act that counts of each log, which none of `key`'s last entries has named: its certifiers' first.
+    """Each log's newest valid act that `key`'s recent entries have not named; its certifiers' acts first.
 
     At most NAMED_MAX. Cost: O(acts), and 64 entries read.
     """

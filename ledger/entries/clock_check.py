@@ -34,7 +34,7 @@ class Doubt(NamedTuple):
 
     @property
     def sure(self) -> bool:
-        """Whether a program that can ask nobody should rather wait."""
+        """Whether the doubt is strong enough that an unattended program should wait."""
         return self.wrong and self.why not in _ONE_WORD
 
 

@@ -23,10 +23,10 @@ def counted_otherwise(
     view: Reader, authority: Authority, state: State, logs: Mapping[PublicKey, LogState],
     held: Mapping[PublicKey, int],
 ) -> list[PublicKey]:  # fmt: skip
-    """The logs of which a node's state has other entries than those that by the same acts count here, ascending.
+    """The logs in which a node's state counts different entries than here, despite the same acts; ascending.
 
-    held: how much of some of the council's logs it had when it attested that. Nothing is found where it may know other
-    acts, or may not know of a fork. Cost: O(logs), and where there is something, a few reads for each that certifies.
+    held: the sizes that it had of the council's logs when it attested. The result is empty if it may know other acts,
+    or may have missed a fork. Cost: O(logs), plus a few reads per certifier if any log differs.
     """
     found = {key for key in state if state[key][0] > _end(authority, key)}
     had = {key: min(size, logs[key].size) for key, size in held.items() if authority.speaks(key) and key in logs}

@@ -43,7 +43,7 @@ class DiskQuota:
     """The disk use of each log and agency. For the committing thread; any thread may read `full`."""
 
     def __init__(self, disk: Disk) -> None:
-        self.full: frozenset[str] = frozenset()  # agencies of which something was not taken in
+        self.full: frozenset[str] = frozenset()  # agencies with entries that were set aside for lack of room
         self._disk = disk
         self._logs: dict[int, int] = {}  # number -> bytes
         self._agencies: dict[str, int] = {}

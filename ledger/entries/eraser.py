@@ -54,7 +54,7 @@ def without_body(row: bytes) -> bytes:
 
 
 def opened(reader: Reader, rows: Iterable[Kept]) -> Iterator[Kept]:
-    """The same rows, those that are closed without their bodies."""
+    """The rows, with the bodies of closed texts removed."""
     closed = Closed(reader)
     return (row._replace(body=None) if closed.hides(row.id, row.kind, row.refs) else row for row in rows)
 
@@ -98,7 +98,7 @@ def erased_records(reader: Reader) -> int:
 
 
 class Closed:
-    """Which texts nobody reads, since one key has closed them, or the record that they are on."""
+    """Tells which texts are hidden because one key has closed them, or their record."""
 
     def __init__(self, reader: Reader) -> None:
         self._reader = reader
@@ -124,13 +124,13 @@ class Eraser:
         self._log = log_of_key
         self._any = next(txn.scan("meta", GONE, _GONE_END), None) is not None
         self.changed = False  # other texts are closed, or erased, than before
-        self._open: set[EntryId] = set()  # texts on which there is a new word, or that came after one
+        self._open: set[EntryId] = set()  # texts with a new erasure, or that arrived after one
         self._said: dict[bytes, Erasure | None] = {}  # erasures by their place
 
     # -- what comes -------------------------------------------------------------------------------
 
     def gone(self, ids: Sequence[EntryId], rows: Sequence[bytes], authority: Authority, key: PublicKey) -> set[int]:
-        """Which of some new entries of a log came too late: their texts are gone.
+        """The indexes of those new entries whose texts were erased before they arrived.
 
         Cost: nothing before the first erasure, then 3 us each.
         """
@@ -225,7 +225,7 @@ class Eraser:
                 yield ErasureOrder(log.key, seq, said)
 
     def _steps_on(self, records: set[bytes], authority: Authority) -> Iterator[EntryId]:
-        """The steps on some records, but for those of nodes. Cost: 2 us for each entry of the ledger."""
+        """The steps on these records, except nodes' steps. Cost: 2 us for each entry of the ledger."""
         numbers: dict[bytes, bool] = {}
         for place, step in list(self._steps(records)):
             number = place[:4]
@@ -327,7 +327,7 @@ def attached(reader: Reader) -> set[bytes]:
 
 
 def goes_with(reader: Reader, entry_id: EntryId, refs: Iterable[EntryId]) -> EntryId:
-    """The text by whose erasures an entry's goes, too: its own, or that of the record on which it is a step."""
+    """The id whose erasures apply to an entry: its own, or for a step its record's."""
     for known in (entry_id, *refs):
         value = reader.get("meta", GONE + known) or NAMED
         if len(value) > 1 and (known == entry_id or value[:1] == RECORD or Closed(reader).is_record(known)):

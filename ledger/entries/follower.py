@@ -39,7 +39,7 @@ def _news(view: Reader, ledger: Ledger, since: int) -> CommitResult | None:
         number, first, count = ARRIVAL.unpack(value)
         log = logs.get(number) or log_of(view, PublicKey(view.get("numbers", U32.pack(number)) or b""))
         if log is None or next(seqs_of(view, log, "act", first, first + count), None) is not None:
-            return None  # a damaged store is for `load` to tell of
+            return None  # `load` reports the damage
         logs[number] = log
     measure = Measure(ledger.network_id, view)
     heads = {log.key: measure.head(log, ledger.authority) for log in logs.values()}

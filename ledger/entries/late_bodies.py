@@ -16,16 +16,16 @@ from protocol.codec import unpack_row
 
 LOGS_MAX: Final = 64  # asked for at once
 _BYTES_MAX: Final = 256 * 1024  # of bodies, beside the last: so mostly one frame answers
-_APART_MAX: Final = 16  # entries that are here between two that lack their bodies: they come again, too
+_APART_MAX: Final = 16  # complete entries between two missing bodies that are requested along with them
 
 Span = tuple[PublicKey, int, int]  # log, first, end
 
 
 def wanted(ledger: Ledger, start: int) -> tuple[list[Span], int]:
-    """The entries to ask somebody for whose bodies are missing, from number `start` on, and from where on to go on.
+    """The spans to request for missing bodies from list position `start`, and the position to continue from.
 
-    At most one stretch of each log, which ends on an entry whose own signature holds: so that it can be sent. Those of
-    which peers send nothing, as they do not count, are passed over. Cost: 60 us for each log, 10 us for each entry.
+    At most one span per log. It ends on a validly signed entry, so that a peer can send it. Entries that do not count
+    are skipped, since peers do not send them. Cost: 60 us for each log, 10 us for each entry.
     """
     spans: dict[PublicKey, tuple[LogState, int, int]] = {}
     size_bytes = 0

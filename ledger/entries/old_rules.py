@@ -38,7 +38,7 @@ def reads_as_released(ledger: Ledger, digest: bytes, logs: Collection[PublicKey]
 
 
 def counts_as_released(ledger: Ledger, sizes: Mapping[PublicKey, int]) -> bool:
-    """Whether so much of each of these logs, and not what counts here, counts in version 0.1 by the acts held here."""
+    """Whether these log sizes, which differ from ours, are what version 0.1 would count by our acts."""
     theirs = _authority(ledger, _parsed(ledger))
     for key, size in sizes.items():
         end = 0 if theirs.of(key) is None else end_of(theirs.cutoff(key))
@@ -125,10 +125,9 @@ def _heads(ledger: Ledger, theirs: Authority) -> HeadIndex | None:
 
 
 def _can_be_taken(ledger: Ledger, acts: list[tuple[ActEntry, Act]], key: PublicKey) -> bool:
-    """Whether a void certificate that is not here can take a key its standing in version 0.1.
+    """Whether a void certificate that is not here could take away a key's standing in version 0.1.
 
-    There has to be a log that can have such: one that ends, of a key that certified. And nobody whose consent is here
-    loses anything by another.
+    That needs a certifier whose log has ended. A key whose consent is held here cannot lose its standing that way.
     """
     authority = ledger.authority
     ended = any(known.ended is not None and authority.certifies(one) for one, known in authority.standings.items())

@@ -43,7 +43,7 @@ class RecentRows:
 
     def __init__(self) -> None:
         self.tails: OrderedDict[PublicKey, Tail] = OrderedDict()
-        self.changed: set[PublicKey] = set()  # logs of which rows were changed that are held
+        self.changed: set[PublicKey] = set()  # logs whose stored rows were changed
         self._size_bytes = 0
 
     def add(self, chain: Chain) -> None:

@@ -34,7 +34,7 @@ def versions(ledger: Ledger) -> dict[PublicKey, Version]:
 
 
 def lacking(ledger: Ledger, word: str, keys: Collection[PublicKey]) -> dict[PublicKey, Version]:
-    """The nodes that cannot do `word`, of those among `keys` and those where the people among them serve."""
+    """The nodes that lack capability `word`, among `keys` and the nodes where those people serve."""
     standings = ledger.authority.standings
     places = {_place(standings[key]) for key in keys if key in standings and standings[key].rank != "node"}
     return {

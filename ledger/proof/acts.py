@@ -101,7 +101,7 @@ class ProofActs:
         return self.certified[key].agency if key in self.certified else None
 
     def may_erase(self, key: PublicKey, author: PublicKey) -> bool:
-        """Whether a key's word counts on what an author wrote (SPEC.md 14)."""
+        """Whether a key may erase this author's texts (SPEC.md 14)."""
         one = self.certified.get(key)
         answers = key in self.roots or (one is not None and (
             one.rank == "admin" or (one.rank == "officer" and "coordinator" in one.roles)
@@ -119,7 +119,7 @@ class ProofActs:
         return entry.seq < cutoff.seq or entry.id == cutoff.id
 
     def _agency_of_root(self, key: PublicKey) -> str | None:
-        """The agency of which `key` is the root key now."""
+        """The agency whose current root key is `key`."""
         agency = self.roots.get(key)
         return agency.name if agency is not None and self.members.get(agency.name) == agency else None
 

@@ -9,9 +9,9 @@ from protocol.erasure import parse_erasure
 
 
 def what_remains(ledger: Ledger, entry: Entry) -> list[Entry]:
-    """The entry that the erasures name, then those, and the entry itself where it is a step that went with its record.
+    """The entry that the erasures name, then the erasures, and `entry` too if it was erased with its record.
 
-    Raises LocalError where too few of these words count by now.
+    Raises LocalError if too few of the erasures still count.
     """
     with ledger.storage.read() as view:
         named = goes_with(view, entry.id, entry.refs if entry.kind == "step" else ())

@@ -60,7 +60,7 @@ class Witness:
 
 @dataclass(frozen=True, slots=True)
 class Proved:
-    """One entry of the record, by whom it is, and the agencies whose nodes attest it."""
+    """One entry of the record, its author's agency, and the agencies whose nodes attest it."""
 
     entry: Entry  # of one that was sealed its kind, refs and body as they would be in plain
     agency: str
@@ -82,7 +82,7 @@ class Verdict:
     entries: tuple[Proved, ...] = ()
     witnesses: tuple[Witness, ...] = ()
     acts: ProofActs | None = None
-    erased: bool = False  # of the first entry its text, which nobody can prove any longer
+    erased: bool = False  # the first entry's text is erased
 
     def to_json(self) -> dict[str, object]:
         """The same map that every verifier of proofs gives."""

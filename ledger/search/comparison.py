@@ -170,7 +170,7 @@ class CheckpointComparison:
         return _Judged("agrees" if here == root else "differs", here)
 
     def _leaf(self, view: Reader, ledger: Ledger, key: PublicKey, size: int, last: EntryId) -> bytes | None:
-        """A log's leaf, where it is held up to that size and entry. Of a log of one branch it is remembered."""
+        """A log's leaf, if it is held up to that size and entry. Cached for logs without a cut."""
         known = None if key in ledger.cuts else self._leaves.get((key, size, last))
         if known is not None:
             return known
@@ -279,7 +279,7 @@ class _Taking:
 
 
 def _nodes(db: Connection, ledger: Ledger) -> list[PublicKey]:
-    """The keys of which checkpoints count, and those of which some did."""
+    """The keys whose checkpoints count now, or once did."""
     known = {PublicKey(row[0]) for row in db.execute("SELECT DISTINCT node FROM checkpoints")}
     return sorted(known | {key for key, known in ledger.authority.standings.items() if known.rank == "node"})
 

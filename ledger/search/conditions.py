@@ -22,7 +22,7 @@ def matching(
     db: sqlite3.Connection, query: Query, expression: str, now_ms: int, authors: frozenset[bytes] | None, after: int,
     closed: Condition,
 ) -> Iterator[tuple[Hit, bytes]]:  # fmt: skip
-    """(hit, record) of each entry that fits, newest first. closed: what leaves out that nobody looked at for long."""
+    """(hit, record) of each matching entry, newest first. closed: the condition that excludes closed records."""
     where, values = _conditions(query, now_ms, authors, db)
     if not query.marked and query.asks_content:
         where.append("coalesce(d.marked_ms, 0) = 0")
@@ -60,7 +60,7 @@ def seizure_conditions(
 ) -> tuple[list[str], list[object]]:
     """SQL conditions on `docs d`, and their values, for the seizures that are counted.
 
-    closed: what leaves out those that nobody looked at for long, where it is asked for words in them.
+    closed: the condition that excludes closed records; it applies only to a query with words.
     """
     where, values = _conditions(query, now_ms, authors, db)
     if query.exact:

@@ -22,7 +22,7 @@ _File: TypeAlias = tuple[int, int] | None
 class IndexFile:
     """An index file. Each call has a connection to itself, so threads may ask while one writes.
 
-    Its connections are closed by `close`, at the latest with the last word about it; it may be asked again after.
+    `close`, or garbage collection, closes its connections. It can be used again after `close`.
     """
 
     def __init__(self, path: Path) -> None:
@@ -79,7 +79,7 @@ class IndexFile:
         return db
 
     def _still(self) -> sqlite3.Connection:
-        """A connection that only reads, where the disk has no room for files beside the index, or takes none."""
+        """A read-only connection, for a disk on which SQLite cannot create its side files."""
         log = self._path.with_name(self._path.name + "-wal")
         if log.exists() and log.stat().st_size:  # read the log under a lock that needs no file
             db = sqlite3.connect(self._path, timeout=10, isolation_level=None, factory=_Still)

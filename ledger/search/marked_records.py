@@ -12,7 +12,7 @@ from ledger.records.handling import document_mark, handling_level
 from ledger.search.index import Index
 from protocol.body import parse_record, parse_step
 
-UNKNOWN: Final = "?"  # the mark of a record of which nobody can say now whether it has one
+UNKNOWN: Final = "?"  # the mark of a record whose marking cannot be determined now
 _LATE_MAX: Final = 5000  # entries that are looked through beside the index: 10 ms
 
 

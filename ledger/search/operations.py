@@ -27,10 +27,9 @@ def operation_of(
     ledger: Ledger, entry: Entry | Kept, step: str, fields: Mapping[str, Value], acts: Container[EntryId] = (),
     said_ms: int | None = None, record: EntryId | None = None,
 ) -> Operation:  # fmt: skip
-    """The operation of an entry whose body says this. acts: refs that are no operations, and are left out.
-    record: that a step is on.
+    """An entry as an operation. acts: refs to leave out, which are not operations. record: the step's record.
 
-    An act may never come here, when it does not count: then nothing says that something is missing.
+    A void act may never arrive here, and must not be shown as a missing operation.
     """
     standing = ledger.authority.of(entry.key)
     agency, unit = (standing.agency, standing.serves) if standing is not None else ("", "")

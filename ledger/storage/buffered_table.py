@@ -14,7 +14,7 @@ from ledger.storage.packed_table import PackedReader, PackedWriter
 from ledger.storage.tiers import Pair, PlainReader, PlainWriter, over, seeing_changes
 
 SHARE = 1_024  # pairs that the small table may hold
-FEW = 256  # pairs that come together and are not many
+FEW = 256  # the most pairs in one write that go to the buffer
 SMALL = 2_000  # bytes of a value that shares a page with others; so the small table has 2 MiB at most
 _SUM_BYTES = 4
 

@@ -9,7 +9,7 @@ _ARG_START: Final = 45  # of the fields in /proc/self/stat behind the name, see 
 
 
 def hide_words(shown: str) -> None:
-    """Show `shown` in place of this process's words. Where the system does not let it, they stay."""
+    """Replace this process's visible command line by `shown`, if the system allows it."""
     with suppress(OSError, ValueError, IndexError):
         fields = Path("/proc/self/stat").read_text("ascii", "replace").rpartition(")")[2].split()
         start, end = int(fields[_ARG_START]), int(fields[_ARG_START + 1])

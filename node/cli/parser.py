@@ -26,8 +26,8 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
 
             begun = [name for name in known if name.startswith(word)]
             nearest = (begun or get_close_matches(word, known, 1, 0.0))[0]
-            told = _("there is no command {word}; the nearest is: hamkor {name}")
-            parser.error(told.format(word=repr(word), name=nearest))
+            message = _("there is no command {word}; the nearest is: hamkor {name}")
+            parser.error(message.format(word=repr(word), name=nearest))
         at = len(words) - 1 - words[::-1].index(word) if alone(words, word) else words.index(word)
         args = parse([*words[:at], "find", *words[at:]])  # as if that had been asked
         args.run = "running.first_screen:stray"
@@ -86,8 +86,8 @@ def build_parser(words: Sequence[str] = (), *, whole: bool = True) -> Parser:
         "--home", metavar="DIR", type=Path, help=_("the node's home (default: HAMKOR_HOME, else ~/.hamkor)")
     )
     parser.add_argument("--lang", choices=LANGUAGES, help=_("the language to speak (default: by LANG)"))
-    told = _("show program's version number and exit")
-    parser.add_argument("--version", action="version", version="hamkor 0.2.0", help=told)
+    message = _("show program's version number and exit")
+    parser.add_argument("--version", action="version", version="hamkor 0.2.0", help=message)
     commands: Commands = parser.add_subparsers(metavar="COMMAND", required=False, parser_class=Parser)
     parser.set_defaults(run="running.first_screen:here", typed="", json=False)
     chosen = command_in(words)

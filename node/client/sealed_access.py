@@ -65,7 +65,7 @@ class Sealed:
         return [item for item in self.entries if item.entry.space in mine or item.entry.id in handed]
 
     def stated(self, definition: Definition) -> Entry | None:
-        """The first entry that counts and says what a compartment is."""
+        """The first entry that counts and defines this compartment."""
         for item in self.rows:
             if item.entry.kind == "readers" and not item.disputed and _says(item.entry, definition):
                 return item.entry

@@ -40,7 +40,7 @@ def caller(client: trio.socket.SocketType, group: int | None) -> Caller | None:
 
 
 def _groups(client: trio.socket.SocketType) -> tuple[int, ...]:
-    """The groups beside the first one; none of an account that is in more than can be read."""
+    """The caller's supplementary groups; empty if there are too many to read."""
     try:
         raw = client.getsockopt(socket.SOL_SOCKET, _PEER_GROUPS, _GROUPS_BYTES_MAX)
     except OSError:
@@ -77,6 +77,6 @@ def open_home_to(home: Home) -> int | None:
 
 
 def give_to_group(path: Path, group: int, mode: int) -> None:
-    """Change whose group a file is, and then what that may do. Raises OSError."""
+    """Set a file's group, and then its mode. Raises OSError."""
     os.chown(path, -1, group)
     path.chmod(mode)

@@ -138,7 +138,7 @@ class Indexing:
         return said.decode("utf-8", "replace").strip().split("\n")[-1].strip()
 
     async def _tell(self, stream: trio.abc.SendStream) -> None:
-        """At once after a quiet time; while more comes in, every _GAP_S, unless somebody waits for it."""
+        """Signal new entries: at once after a quiet time or if a request waits, otherwise every _GAP_S."""
         while True:
             arrived, hurry = self._arrived.next, self._hurry.next
             with suppress(trio.BrokenResourceError, trio.ClosedResourceError):
@@ -154,7 +154,7 @@ class Indexing:
         return self.failure or (_STUCK if late else "")
 
     async def caught_up(self, wait_s: float = _WAIT_S) -> int:
-        """Wait, a little, until the index has what the ledger has now; returns how many entries it lacks then.
+        """Wait briefly for the index to catch up with the ledger; returns how many entries it still lacks.
 
         Nobody waits for an indexer that has ended again and again. Raises StorageError where the index cannot be read.
         """

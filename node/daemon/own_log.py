@@ -111,7 +111,7 @@ class OwnLog:
         self._scrub = scrub
         self._erased = trio.Event()  # set where texts went that no checkpoint of this node attests yet
         self.met = False  # since the start, this node and another have held the same
-        self.changed = Bell()  # what counts may have: by entries, or by a proof of a fork
+        self.changed = Bell()  # rung by new entries and by fork proofs
         self.noted = Bell()  # the journal has more
         self._read: set[EntryId] = set()  # looked at here, not yet written down
         self._turn = _Turn()  # two entries of the node's own may not be signed for one place
@@ -238,7 +238,7 @@ class OwnLog:
         return True
 
     def _behind(self) -> bool:
-        """Whether a peer, heard for no longer than it takes to send them, says that it has more of our own log."""
+        """Whether a recently linked peer says that it has more of our own log."""
         me, late = self._signer.public, wall_ms() - 10 * _SHOW_MS
         size = self._ledger.heads.get(me).size
         return any(peer.known.get(me, 0) > size and peer.since_ms > late for peer in self._peers.values())
@@ -319,7 +319,7 @@ class OwnLog:
     async def checkpoints(self) -> None:
         """Attest what counts here, when it has changed: soon after a quiet time, at most once in an interval.
 
-        Sooner where texts were erased, once the disk has them no longer: others wait to hear where they are gone.
+        After an erasure it comes sooner, once the disk is wiped: others wait for that confirmation.
         """
         interval_s, me = self._home.settings.checkpoint_s, self._signer.public
         since_s = (wall_ms() - await trio.to_thread.run_sync(last_ms, self._ledger, me)) / 1000

@@ -37,7 +37,7 @@ class CommitQueue:
         self._queue: deque[tuple[Origin, Offered | str]] = deque()  # a str is a bundle's path
         self._pace = RateLimit(settings.commit_wait_ms * MS, settings.burst)
         self._size_bytes = 0  # that came into it since it was empty
-        self._awaited = False  # something in it is somebody's here, who waits
+        self._awaited = False  # a local writer waits for one of the items
 
     def __len__(self) -> int:
         return len(self._queue)
@@ -58,7 +58,7 @@ class CommitQueue:
         self._queue = deque(item for item in self._queue if item[0].peer is not peer)
 
     def clear(self) -> tuple[Origin, ...]:
-        """Forget everything. Returns where it came from."""
+        """Empty the queue, and return the items' origins."""
         origins = tuple(origin for origin, _ in self._queue)
         self._queue.clear()
         return origins

@@ -22,7 +22,7 @@ from node.engine.events import Now
 
 TIMES_MIN: Final = 4  # comparisons with one outcome
 PARTS: Final = 20  # of the wait: a comparison that comes sooner after another is part of the same exchange
-LOGS_MAX: Final = 1024  # that are remembered of two nodes: those that differ
+LOGS_MAX: Final = 1024  # differing logs remembered per peer
 PRINT_BYTES: Final = 8  # of a digest: as much as each message of a reconciliation has
 
 
@@ -82,7 +82,7 @@ class Disagreements:
         self.held.pop(peer, None)
 
     def agree(self, peer: PublicKey, held: Mapping[PublicKey, int]) -> None:
-        """Both hold the same: among it so many entries of these logs."""
+        """Note that both match. held: the sizes of some logs at that moment."""
         self.held[peer] = held
         self._open.pop(peer, None)
         self.found.pop(peer, None)

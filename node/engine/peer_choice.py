@@ -29,7 +29,7 @@ def to_compare_with(peers: Mapping[PublicKey, Peer], rng: Random) -> Peer | None
 
 
 def make_eager(peers: Mapping[PublicKey, Peer], most: int, rng: Random) -> None:
-    """Let `most` peers be eager, where there are so many. Who is eager stays so."""
+    """Make up to `most` peers eager. Peers that are already eager stay so."""
     lazy = [key for key, peer in sorted(peers.items()) if not peer.eager]
     missing = most - (len(peers) - len(lazy))
     for key in rng.sample(lazy, min(max(missing, 0), len(lazy))):
@@ -37,5 +37,5 @@ def make_eager(peers: Mapping[PublicKey, Peer], most: int, rng: Random) -> None:
 
 
 def least_told(peers: Mapping[PublicKey, Peer]) -> list[Peer]:
-    """All, those first to whom nothing was announced for longest."""
+    """All peers, those with the oldest last announcement first."""
     return sorted(peers.values(), key=lambda peer: peer.told_ns)

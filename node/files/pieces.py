@@ -8,7 +8,7 @@ _PARTS_MAX: Final = 32  # of 256 KiB at the most
 
 
 class Parts:
-    """Parts of chunks, each from one peer: what several sent would not say who sent a wrong byte."""
+    """Partial chunks, each from a single peer, so that a wrong byte can be blamed on its sender."""
 
     def __init__(self) -> None:
         self._parts: dict[tuple[PublicKey, bytes], bytearray] = {}

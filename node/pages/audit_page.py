@@ -149,7 +149,7 @@ def audit_page(found: Mapping[str, Any], network: str) -> bytes:
 
 
 def _parts(found: Mapping[str, Any]) -> list[_Part]:
-    """The sources one by one, then what shows only beside each other."""
+    """The findings of each source, then those of their comparison."""
     if "sources" not in found:
         return [_Part(str(found["source"]), found)]
     return [*(_Part(str(report["source"]), report) for report in found["sources"]), _Part(None, found)]

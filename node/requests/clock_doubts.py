@@ -24,7 +24,7 @@ def told(doubt: Mapping[str, Value], now_ms: int) -> str:
 
 
 def hold(doubt: Value, now_ms: int, *, insisted: bool) -> None:
-    """Say what speaks against a clock by which a person is about to sign.
+    """Warn about a doubtful clock before a person signs.
 
     doubt: as the node answers; a node of an older program says nothing. insisted: the person says that it is right.
     Raises ClockError where it cannot be right.

@@ -39,7 +39,7 @@ class Readings(Protocol):
         """Log the reading durably with its signature. Returns the reading as it was signed."""
 
     def parts(self, records: Collection[EntryId]) -> Sequence[tuple[EntryId, ...]]:
-        """The same records as they are written down: those of each part in one consultation."""
+        """Group the records into consultations."""
 
     def pending(self) -> Sequence[Noted]:
         """The readings that are not entries yet."""
@@ -110,9 +110,9 @@ class Disclosure:
         return self._counted[1:] == figures and 0 <= wall_ms() - cast("int", self._counted[0]) < _ONE_READING_MS
 
     def consult(self, request: Request) -> Value:
-        """Write down that those of `records` that are here are read now, for a command that reads the store itself.
+        """Log a reading of those `records` that are here, for a command that reads the store itself.
 
-        searched: it is written down also where there are none.
+        searched: log it even if there are none.
         """
         ids = ids_in(request, "records")
         here = {entry.id for known in ids if (entry := self._ledger.entry(known)) is not None}

@@ -206,7 +206,7 @@ def _lost_nodes(ledger: Ledger, search: Index, said: _Said, entry: Entry) -> Ite
 
 
 def _has_attested(ledger: Ledger, search: Index, node: PublicKey, said: _Said) -> bool:
-    """Whether a node has attested enough words in one checkpoint: what went by them stays gone, void or not."""
+    """Whether one checkpoint of a node attests enough erasures. The text stays erased even if they become void."""
     first = [search.first_attesting(node, word.key, word.seq) for word in said.words]
     for at in {one.checkpoint.seq for one in first if one is not None}:
         heard = [word for word in said.words if search.attested_size(node, word.key, at) > word.seq]

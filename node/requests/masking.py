@@ -1,4 +1,4 @@
-"""What is shown of marked records to somebody who has not said what for: that they are there, and no content.
+"""Masks marked records for a caller without a purpose: it sees that they exist, and no content.
 
 Rows of answers say in "marked" what a record's handling names, empty where nothing does. A row that is hidden says
 "masked": true. Which rows there are may not depend on what is hidden: searches and statistics leave marked records out,
@@ -40,10 +40,10 @@ def record_id_of(row: Mapping[str, Value]) -> EntryId:
 
 
 def hide(row: dict[str, Value]) -> None:
-    """Take the content out of a row; every name stays, so that whoever reads it finds what it looks for."""
+    """Blank a row's content. Its keys stay, so that programs still find them."""
     for name in ("follows", "remarks", "remarks_more"):  # that they are there would tell something
         row.pop(name, None)
-    live = row.get("live")  # by slot, whose names say what is in the record
+    live = row.get("live")  # by slot; the slots' names reveal content
     if isinstance(live, dict):
         row["live"] = {slot: ops for slot, ops in live.items() if slot in (RETRACTED, REVIEWED)}
     for name, value in row.items():
@@ -55,7 +55,7 @@ def hide(row: dict[str, Value]) -> None:
 
 
 def drop_links(answer: Value) -> None:
-    """Take out the links by which hidden records point to the one that is shown: what they link to is their content."""
+    """Remove the links from masked records to the shown one: a link is part of their content."""
     for name in _LINKS:
         if isinstance(answer, dict) and _links(answer, name):
             answer[name] = [link for link in _links(answer, name) if not link.get("masked")]

@@ -140,7 +140,7 @@ def erasure(sources: Sources, request: Request) -> Value:
 
 
 def entry_at(sources: Sources, prefix: str) -> Entry | None:
-    """The entry whose id begins so. Raises UsageError where several do."""
+    """The entry with this id prefix. Raises UsageError if several have it."""
     ids = sources.ledger.ids_with(prefix)
     if len(ids) > 1:
         candidates = ", ".join(known.hex()[: len(prefix) + 6] for known in ids)

@@ -58,8 +58,8 @@ _UNSIGNED_MAX: Final = 64  # readings awaiting a signature; older ones are taken
 class Noted:
     """One line: a consultation, and when it was.
 
-    own: though it names no record, it is for this node's people alone. step: it is no reading, but what this node says
-    of one sealed record: `receipt`, `read`.
+    own: only this node's people may read it, although it names no record.
+    step: the line is this node's `receipt` or `read` step on a sealed record, not a reading.
     """
 
     time_ms: int
@@ -128,7 +128,7 @@ class ReadingJournal:
         return [[note.read.signed.salt, [*note.read.records]] for note in notes if note.read.signed is not None]
 
     def parts(self, records: Collection[EntryId]) -> list[tuple[EntryId, ...]]:
-        """Records as they are written down: in one consultation those with the same readers, and no more than fit."""
+        """Group records into consultations: each has one set of readers, and at most CONSULTED_MAX records."""
         groups: dict[bytes, list[EntryId]] = {}
         for known in sorted(set(records)):
             groups.setdefault(self.space(known) or b"", []).append(known)
@@ -172,7 +172,7 @@ class ReadingJournal:
                     "room for more; start the node (hamkor run) and let it link with another",
                     count=len(known),
                 )
-            os.ftruncate(descriptor, whole)  # what a power cut left of a line that nobody was shown anything for
+            os.ftruncate(descriptor, whole)  # drop a line torn by a power cut; nothing was shown for it
             _write_all(descriptor, added)
         if begins:
             sync_folder(self._path.parent)
@@ -206,7 +206,7 @@ class ReadingJournal:
             return sum(isinstance(line, _Closed) for line in self._left(raw))
 
     def marks(self, _: Collection[EntryId]) -> Mapping[EntryId, str]:
-        """None beside those that the ledger tells."""
+        """Always empty: the ledger has all the marks."""
         return {}
 
     def next(self) -> Noted | None:
@@ -236,7 +236,7 @@ class ReadingJournal:
         return _Start(self._me, log.held if log is not None else 0)
 
     def _begin_anew(self, left: Sequence[Noted | _Closed]) -> Noted | None:
-        """Let the file and its copy hold for today's key what waits since another one; returns the first."""
+        """Rewrite the journal and its copy for the node's new key; returns the first pending line."""
         notes = [note for note in map(self._opened, left) if note is not None]
         if lost := len(left) - len(notes):
             log.error("readings of sealed records are lost with the key", extra={"count": lost})

@@ -27,7 +27,7 @@ _WORD: Final = re.compile(r"[^\W\d_]{3}")  # of any alphabet
 
 
 def check_purpose(why: str) -> None:
-    """Raise UsageError where no word is in a purpose: a dot is none."""
+    """Raise UsageError unless the purpose contains a word."""
     if _WORD.search(why) is None:
         raise UsageError("say in words why you read it: {why} is not a purpose", why=repr(why[:40]))
 

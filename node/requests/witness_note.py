@@ -13,7 +13,7 @@ from protocol.merkle import consistency_proof, tree_root
 def followed_note(signer: SigningKey, ledger: Ledger, request: Mapping[str, Value]) -> Value:
     """The note of the checkpoint `id` as text, signed now; None where it is not this node's.
 
-    request "old": the size at which a witness has seen this log; then what that witness is to be sent.
+    request "old": the log size that a witness last saw; if given, the result is the request to that witness.
     Cost: O(own log), 1 us an entry.
     """
     known, old = request.get("id"), request.get("old")

@@ -120,7 +120,7 @@ class Session:
 
     def use_exercise_clock(self) -> None:
         """In an exercise, switch to its clock now: a command may read the time before it opens the home."""
-        with suppress(HamkorError):  # whoever needs the home says what is wrong with it
+        with suppress(HamkorError):  # reported when the command opens the home
             if (self.home_path.resolve().parent / CLOCK_FILE).exists():
                 open_home(self.home_path)
 
@@ -202,16 +202,16 @@ class Session:
 
     def open_signer(self, path: Path) -> tuple[SigningKey, KeyOwner] | None:
         """The officer's key, if it can be had without a passphrase: it is open, or was unlocked earlier."""
-        known = self.memory.unlocked
-        if path not in known and self.passphrase_fd is None:
+        unlocked = self.memory.unlocked
+        if path not in unlocked and self.passphrase_fd is None:
             found = opened()
             if found is not None and (found.path == path.resolve() or found.public == read_owner(path).public):
-                known[path] = found, found.owner
+                unlocked[path] = found, found.owner
             elif (bare := unprotected_key(path)) is not None:
-                known[path] = bare
-        return known.get(path)
+                unlocked[path] = bare
+        return unlocked.get(path)
 
     def purpose(self, why: str | None = None) -> dict[str, Value]:
-        """What to ask the node with for content: for what, with which command; {} where no purpose was given."""
+        """The "why" and "command" arguments of a request; {} if no purpose was given."""
         said = (why or self.why or os.environ.get("HAMKOR_WHY") or "").strip()
         return {"why": said, "command": self.command} if said else {}

@@ -32,7 +32,7 @@ def officer_of(session: Session) -> tuple[Path, KeyOwner] | None:
 
 
 def clean_mark(session: Session, node: Node) -> None:
-    """Let the mark beside the officer's key hold no text that was erased since they signed it."""
+    """Remove erased texts from the high-water mark of the officer's key."""
     officer = officer_of(session)
     if officer is None or not mark_path(officer[0]).exists():
         return
@@ -62,7 +62,7 @@ def read_own(path: Path) -> dict[str, Value]:
 
 
 def write_own(path: Path, content: Mapping[str, Value]) -> None:
-    """Keep it; where that cannot be, say so, and go on."""
+    """Save the file. If that fails, warn and continue."""
     try:
         replace_file(path, (json.dumps(content, ensure_ascii=False, indent=1) + "\n").encode())
     except OSError as error:

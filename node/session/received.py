@@ -53,7 +53,7 @@ def all_handed(path: Path, kind: str) -> Sequence[bytes]:
 
 
 def begins(path: Path, start: bytes) -> bool:
-    """Whether a file begins so; False for a paste, and for what cannot be read."""
+    """Whether a file starts with these bytes; False for a paste or an unreadable file."""
     try:
         with path.open("rb") as file:
             return path != Path("-") and file.read(len(start)) == start

@@ -102,7 +102,7 @@ def help_newcomers(session: Session, node: Node, mine: Mine | None) -> None:
 
 
 def with_mine(session: Session, node: Node, request: Mapping[str, Value], answer: Value) -> Value:
-    """The node's answer with what the officer's key opens among it, and the node's does not."""
+    """The node's answer, joined with the records that only the officer's key opens."""
     asked = question(request, answer)
     if asked is None:
         return answer
@@ -164,7 +164,7 @@ def _opened(session: Session, node: Node, only: EntryId | None) -> Mine | None:
     mine = open_mine(session, fetch(session.home, node, cast("list[int]", arrivals)), only)
     if mine is not None:
         if only is not None and mine.opened.ledger.entry(only) is None and mine.reads(only):
-            note(_("you are among its readers, and the key to it has not come yet: another reader's program gives it"))
+            note(_("you may read this, but its key has not arrived. It comes when another reader's program is online"))
         help_newcomers(session, node, mine)
         known[only] = mine
     return known[only]
@@ -184,8 +184,10 @@ def sealed_target(session: Session, node: Node, known: str) -> tuple[Value, Mine
 def closed(known: str) -> LocalError:
     """The error for a sealed entry that the given key, if any, cannot open."""
     return LocalError(
-        _("{id} is sealed, and only its readers can open it, each with their own key (--key); who they are says:"
-          " hamkor show {id}").format(id=known[:10])
+        _(
+            "{id} is sealed, and only its readers can open it, each with their own key (--key); to see who they are: "
+            "hamkor show {id}"
+        ).format(id=known[:10])
     )  # fmt: skip
 
 
@@ -208,7 +210,7 @@ def seal(session: Session, node: Node, mine: Mine, where: Definition, drafts: Se
     try:
         pen = prepare(mine.sealed.held, mine.ring, where, system_entropy)
     except NoWriterError:
-        raise LocalError(_("you are none of those who can read this, so you cannot write there")) from None
+        raise LocalError(_("you are not among its readers, so you cannot write to it")) from None
     signed = [*pen.drafts, *(pen.seal(contents(kind, refs, body)) for kind, body, refs in drafts)]
     ids = session.sign(
         node,

@@ -37,7 +37,7 @@ def open_reader(home: Home, *, settled: bool = False) -> Iterator[Ledger]:
 
 
 def told_damage(ledger: Ledger, file: Path) -> int:
-    """Say so where a file holds only what could be read of a damaged store; the exit status of that, or 0."""
+    """Warn if a file was written from a damaged store. Returns the exit status for that, or 0."""
     if not ledger.damage:
         return 0
     note(_("{file} holds only what could be read: {why}").format(file=file, why=spoken(ledger.damage)))

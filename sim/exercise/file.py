@@ -292,7 +292,7 @@ class _Reader:
     # -- what waits for what ----------------------------------------------------------------------
 
     def _check_order(self, case: Case) -> None:
-        """Refuse what waits for something that is not there, or that waits for it in turn."""
+        """Refuse an event that waits for an unknown one, or for itself through a cycle."""
         after = {event.name: event.when for event in case.events()}
         after |= {one.name: When(upon=one.of) for one in case.expected}
         for name, when in list(after.items()):

@@ -140,7 +140,7 @@ class Part:
         return span_ms
 
     def done(self) -> None:
-        """Refuse what nobody has asked for: a name that was mistyped would do nothing."""
+        """Refuse the keys that were never read: a mistyped name would otherwise do nothing."""
         for key in self.values:
             if key not in self._asked:
                 near = get_close_matches(key, sorted(self._asked), 1, 0.0)

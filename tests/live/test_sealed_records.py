@@ -347,7 +347,7 @@ def test_a_new_colleague_reads_without_asking_anybody_until_revoked(office: Offi
     later = write(office, f"{WORD} keyin", "--to", "unit-0", "--yes", by=2)
     assert WORD in office.ok(1, "show", later, by=0)
     _, told, why = office.run(1, "show", later, by=number)
-    assert (WORD in told, "has not come yet" in why) == (False, False), "nobody will give them the key"
+    assert (WORD in told, "key has not arrived" in why) == (False, False), "nobody will give them the key"
     assert WORD in office.ok(1, "show", sealed, by=number), "what could be read stays readable"
 
 

@@ -232,7 +232,7 @@ def _can_be_read(store: Path) -> bool:
 
 
 def _why_damaged(path: Path) -> str:
-    """How a source came to be faulty, where that is known and says nothing about who wrote in it; else ""."""
+    """A known innocent cause of a source's faults, such as a bad copy; else ""."""
     if path.is_dir():
         return _COPIED if was_copied_open(_store(path)) else ""
     with path.open("rb") as file:
@@ -261,7 +261,7 @@ def _open_source(path: Path, charter: Charter, stack: ExitStack) -> BundleSource
 
 
 def _as_json(compared: Sequence[Compared], together: Comparison, more: tuple[Finding, ...]) -> dict[str, object]:
-    """One source: its report. Several: the reports by source, and what shows beside them."""
+    """The JSON result: one source's report, or each source's report and the findings of their comparison."""
     if len(compared) == 1:
         report = compared[0].audited.report
         report = replace(report, notes=(*report.notes, *more), note_count=report.note_count + len(more))

@@ -1,4 +1,4 @@
-"""The audit's stretches on all cores: one process each, forked when the first come, gone with the last.
+"""Checks the audit's stretches on all cores: one process per core, forked at the first stretch.
 
 Python's own work on an entry holds the interpreter, so threads would not do. Processes are forked: they start in
 milliseconds, with everything loaded. They are handed what to check, and touch nothing that the parent has open.
@@ -32,7 +32,7 @@ def on_all_cores(checker: Checker, tasks: Iterable[Task]) -> Iterator[tuple[Task
     if pool is None:
         yield from one_by_one(checker, chain(first, source))
         return
-    gc.freeze()  # so that no process copies what it never looks at
+    gc.freeze()  # so that garbage collection does not copy shared pages
     with pool:
         waiting: deque[tuple[Task, Future[Result]]] = deque()
         try:
@@ -64,8 +64,8 @@ def _next(waiting: "deque[tuple[Task, Future[Result]]]") -> tuple[Task, Result]:
 
 
 def _begin(checker: Checker) -> None:
-    """In a new process. Ctrl-C reaches all of them; the parent says what follows."""
-    global _checker  # a process is told once, not with each task
+    """Set up a worker process. It ignores Ctrl-C, which the parent handles."""
+    global _checker  # set once per process, not sent with each task
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     gc.disable()  # there are no cycles in what a check leaves behind
     _checker = checker

@@ -80,7 +80,7 @@ def certificate(
     card: Card, owner: KeyOwner, other_rank: str | None = None, unit: str | None = None,
     roles: Sequence[str] | None = None,
 ) -> Certify:  # fmt: skip
-    """What the card asks for, or what the command says instead. Raises UsageError where it would have no effect."""
+    """The certificate that a card asks for, with the options' overrides. Raises UsageError if it has no effect."""
     if card.rank == "agency":
         raise UsageError("{name} is an agency; agencies are named in the charter", name=card.name)
     if card.agency != owner.agency:

@@ -1,6 +1,6 @@
 """`hamkor found`: found a network with other agencies, over a call or by mail.
 
-One of them is the *host*. Whoever founds with it brings a card, compares the network's words with the others, signs the
+One of them is the *host*. Each other founder brings a card, compares the network's words with the others, signs the
 charter, makes a node and certifies it; the host puts together what all bring (SPEC.md 8.9).
 
     guest -> host    card        charter, signed       invitation with its certificate
@@ -73,7 +73,7 @@ from protocol.visit import SECRET_BYTES
 
 _LOOK_S: Final = 0.5
 _LAST_S: Final = 30  # for the guests to hear that all is done
-_NO: Final = b""  # what a guest brings who sees other words
+_NO: Final = b""  # sent by a guest who sees different words
 
 
 def declare(parser: Parser) -> None:
@@ -87,7 +87,7 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--network", metavar="NAME", help=_("the network's name"))
     parser.add_argument("--count", metavar="N", help=_("how many agencies found it, yours included"))
     parser.add_argument("--threshold", type=int, metavar="N", help=_("how many the council needs (default: most)"))
-    parser.add_argument("--key", metavar="FILE", type=Path, help=_("your root key: there already, or to be made"))
+    parser.add_argument("--key", metavar="FILE", type=Path, help=_("your root key file; it is created if missing"))
     parser.add_argument("--yes", action="store_true", help=_("the words were compared by other means"))
     add_node_options(parser)
     add_clock(parser)
@@ -110,7 +110,7 @@ class Host(Protocol):
         """Bring a file, and wait for one of that kind."""
 
     def finish(self, file: bytes) -> bytes | None:
-        """Bring the last file; what all brought, if that comes back."""
+        """Send the last file. Returns the merged result, if the host sends one."""
 
 
 @dataclass
@@ -153,7 +153,7 @@ def found(session: Session, *, code: list[str], mail: bool, join: bool, plan: Fo
         print_json({"home": str(home.path), "key": own_key(home), "network_id": home.charter().network_id.hex()})
     else:
         say(_("The network is founded, and this node is in it."))
-        say(_("Keep {key} where no thief finds it, and a copy of {charter}.").format(
+        say(_("Keep {key} safe from theft, and keep a copy of {charter}.").format(
             key=key_path, charter=home.charter_path))  # fmt: skip
         say_where_it_listens(home, plan)
         say(_("Run the node:"))
@@ -185,7 +185,7 @@ class _Founder:
                 nonce=system_entropy(NONCE_BYTES),
             )  # fmt: skip
         guests.tell(encode_charter_file(signed))
-        if others and not self._compared(signed):
+        if others and not self._compare_words(signed):
             return None
         signed = sign_charter(signed, self._signer)
         for raw in guests.gather("charter", others) if others else ():
@@ -204,9 +204,9 @@ class _Founder:
         """A guest's part."""
         signed = decode_charter_file(host.exchange(card, "charter"))
         if all(agency.key != self._signer.public for agency in signed.charter.agencies):
-            raise LocalError("this charter is without your agency: it is of another network, or an old one")
+            raise LocalError("this charter does not include your agency: it is an old one, or of another network")
         hold_founding(signed.charter.founded_ms, wall_ms(), insisted=self._session.clock_is_right)
-        if not self._compared(signed):
+        if not self._compare_words(signed):
             host.finish(_NO)
             return None
         signed = sign_charter(signed, self._signer)
@@ -226,7 +226,7 @@ class _Founder:
                 _say_how_to_finish(home)
         return home
 
-    def _compared(self, signed: SignedCharter) -> bool:
+    def _compare_words(self, signed: SignedCharter) -> bool:
         """Whether all founders see the same network. Without that somebody in between could found two."""
         charter = signed.charter
         if self._session.yes:
@@ -294,12 +294,12 @@ class _Calls:
         self._seen: set[bytes] = set()
 
     def answer(self, question: bytes, come_from: str) -> bytes:
-        """What a visitor is told."""
+        """The answer to a visitor."""
         with self._lock:
             return self._meeting.answer(question, come_from, system_entropy) or b""
 
     def gather(self, kind: str, count: int) -> list[bytes]:
-        """As Guests says; tells who came first."""
+        """See `Guests`. Prints who has arrived."""
         if kind != "card":
             note(_("Waiting for the others ..."))
         while True:
@@ -308,7 +308,7 @@ class _Calls:
             if any(one.file == _NO for one in brought.values()):
                 self._meeting.state = "refused"
                 time.sleep(_LAST_S / 10)
-                raise LocalError("one of the founders sees other words: nothing was founded; begin anew")
+                raise LocalError("one of the founders sees other words: nothing was founded; start again")
             files = {guest: one.file for guest, one in brought.items() if _is(one.file, kind)}
             for guest in files.keys() - self._seen if kind == "card" else ():
                 self._seen.add(guest)
@@ -319,7 +319,7 @@ class _Calls:
             time.sleep(_LOOK_S)
 
     def tell(self, file: bytes, *, node: PublicKey | None = None, last: bool = False) -> None:
-        """As Guests says; the last time, until each has heard it."""
+        """See `Guests`. The last call waits until every guest has the answer."""
         with self._lock:
             self._meeting.file = file
             self._meeting.node = self._meeting.node or node
@@ -359,24 +359,24 @@ def _calls(session: Session, *, plan: FoundingPlan) -> Iterator[_Calls]:
 
 
 class _Called:
-    """The host that said a code."""
+    """A host that is reached by its code."""
 
     def __init__(self, visit: Visit) -> None:
         self.visit = visit
 
     def exchange(self, file: bytes, kind: str) -> bytes:
-        """As Host says."""
+        """See `Host`."""
         note(_("Waiting for the others ..."))
         while True:
             answer = self.visit.again(file)
             if answer.state == "refused":
-                raise LocalError("one of the founders sees other words: nothing was founded; begin anew")
+                raise LocalError("one of the founders sees other words: nothing was founded; start again")
             if answer.file is not None and _is(answer.file, kind):
                 return answer.file
             time.sleep(_LOOK_S)
 
     def finish(self, file: bytes) -> bytes | None:
-        """As Host says."""
+        """See `Host`."""
         answer = self.visit.wait(file) if file != _NO else self.visit.ask(file)
         return answer.file if answer.state == "done" else None
 
@@ -388,7 +388,7 @@ class _Mails:
     """Guests who send texts."""
 
     def gather(self, kind: str, count: int) -> list[bytes]:
-        """As Guests says."""
+        """See `Guests`."""
         found: dict[bytes, None] = {}
         while len(found) < count:
             note(_("{count} of {all} are here.").format(count=len(found), all=count))
@@ -396,7 +396,7 @@ class _Mails:
         return list(found)
 
     def tell(self, file: bytes, *, node: PublicKey | None = None, last: bool = False) -> None:
-        """As Guests says; what is last they get from the nodes themselves."""
+        """See `Guests`. The last file is not sent: the nodes sync it."""
         if not last:
             _send(file, _("Send this to the other founders, who paste it:"))
 
@@ -405,23 +405,23 @@ class _Mailed:
     """The host, to whom texts are sent."""
 
     def exchange(self, file: bytes, kind: str) -> bytes:
-        """As Host says."""
+        """See `Host`."""
         _send(file, _("Send this to the agency that gathers, and leave this window open:"))
         while len(found := _pasted(kind)) != 1:
             note(_("One text is needed here."))
         return found[0]
 
     def finish(self, file: bytes) -> bytes | None:
-        """As Host says."""
+        """See `Host`."""
         if file == _NO:
-            note(_("Tell the others: nothing is founded; begin anew."))
+            note(_("Tell the others: nothing is founded; start again."))
         else:
             _send(file, _("Send this to the agency that gathers; it is the last:"))
         return None
 
 
 def _pasted(kind: str) -> Sequence[bytes]:
-    """What a person pastes; asked again where it is not what it should be, since others wait for this command."""
+    """Read a pasted text. After a bad paste it asks again, since other founders are waiting."""
     while True:
         try:
             return all_handed(Path("-"), kind)

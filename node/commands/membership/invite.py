@@ -1,4 +1,4 @@
-"""`hamkor invite`: let a new node in: by a code for the telephone, or a file or text with all it needs.
+"""`hamkor invite`: invite a new node: by a code for the telephone, or by a file or text.
 
 A code is good for one machine and ten minutes. The running node answers whoever types it there (`hamkor setup`); here
 one sees who it is, and certifies it with the agency's key (SPEC.md 8.9).
@@ -101,7 +101,7 @@ def _by_code(session: Session, home: Home, *, key: Path | None) -> int:
             _tell_code(session, home, view)
             brought = _guest(node, view["secret"])
             if brought is None:
-                note(_("nobody came; the code is over"))
+                note(_("nobody came; the code has expired"))
                 return 1
             if brought["file"].startswith(b"hamkor invitation "):
                 return _take_certificate(session, home, node, view["secret"], brought)
@@ -128,7 +128,7 @@ def _tell_code(session: Session, home: Home, view: Any) -> None:
 
 
 def _guest(node: Node, secret: bytes) -> Any:
-    """What the guest brought; None: nobody came in time. Tells of whoever tries another code."""
+    """Wait for the guest's file; None on timeout. Reports attempts with a wrong code."""
     wrong = None
     while True:
         try:
@@ -152,14 +152,14 @@ def _settle(
     """Show who came, and certify them where that is wanted and can be done here."""
     card = decode_card_file(brought["file"])
     if not session.json:
-        told = _("It is here, from {host}: node {name} of {agency}, unit {unit}")
-        say(told.format(host=brought["from"], name=card.name, agency=card.agency, unit=card.unit or "-"))
+        message = _("It is here, from {host}: node {name} of {agency}, unit {unit}")
+        say(message.format(host=brought["from"], name=card.name, agency=card.agency, unit=card.unit or "-"))
     if key is None or certifier is None or certifier[1].agency != card.agency:
         return _leave(session, node, secret, card)
     signer, owner = certifier
     if not session.yes:
         if not can_ask():
-            raise UsageError("nobody can be asked whether it is the right one: say it with --yes")
+            raise UsageError("there is no terminal to confirm the new node on: add --yes")
         if not agreed(_("Certify it?")):
             node.ask("visit", secret=secret, state="refused")
             return 1

@@ -1,4 +1,4 @@
-"""A new node's home, and what it is told of the network: for `init`, `join`, `setup` and `found`."""
+"""Creates a new node's home and imports its invitation: for `init`, `join`, `setup` and `found`."""
 
 import argparse
 import os
@@ -37,7 +37,7 @@ NO_PASSPHRASE_COST: Final[KdfCost] = COSTS["none"]
 
 @dataclass
 class NodePlan:
-    """The node that is to be made. The command asks for what is None, and fills it in."""
+    """The node to create. The command asks for each field that is None."""
 
     name: str | None = None
     agency: str | None = None
@@ -49,7 +49,7 @@ class NodePlan:
 
 
 def add_node_options(parser: argparse.ArgumentParser) -> None:
-    """What a new node is."""
+    """Add the options that describe a new node."""
     parser.add_argument("--name", help=_("the node's name"))
     parser.add_argument("--unit", help=_("where it serves"))
     parser.add_argument(
@@ -101,7 +101,7 @@ def new_home(session: Session, charter_file: bytes, plan: NodePlan, *, keeps_fil
     if plan.agency is None or charter.agency(plan.agency) is None:
         names = ", ".join(agency.name for agency in charter.agencies)
         raise LocalError(
-            "{agency} is no agency of this charter; its agencies are {names}", agency=plan.agency, names=names
+            "{agency} is not an agency of this charter; its agencies are {names}", agency=plan.agency, names=names
         )
     signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
     settings = Settings(listen_addresses(plan), tuple(plan.announce))
@@ -151,7 +151,7 @@ def _create_store(home: Home, charter_file: bytes) -> None:
 
 
 def take_in(home: Home, invitation: Invitation, also: Iterable[str] = ()) -> tuple[Value, tuple[str, ...]]:
-    """What the invitation's bundle brought, and all addresses that the settings now have. also: further ones."""
+    """Import an invitation. Returns the counts, and the peers now in the settings. also: further addresses."""
     answer = import_invitation(home, invitation)
     settings, me = open_home(home.path).settings, peer_id(own_key(home))
     peers = tuple(sorted(one for one in {*settings.peers, *invitation.addresses, *also} if not one.endswith(me)))

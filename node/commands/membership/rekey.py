@@ -210,7 +210,7 @@ def _tell(session: Session, card: Card, path: Path, card_file: Path, old: Public
 
 
 def take_over(session: Session, old_path: Path, path: Path) -> int:
-    """The new key, which is a reader as soon as it is certified, seals to itself what the old one opens."""
+    """Let the new, certified key seal to itself every secret that the old key opens."""
     old, (signer, owner) = session.signer(old_path)[0], session.signer(path)
     with session.node() as node:
         node.ask("prepare", key=signer.public, kind="keys")  # fails early if the key is not certified

@@ -1,4 +1,4 @@
-"""`hamkor setup`: make this machine's node, by a code that you were told or an invitation.
+"""`hamkor setup`: create this machine's node from a code or an invitation.
 
 With a code nothing else need be sent: the node that invites gives what is needed, is shown this one's card, and tells
 when it is certified (SPEC.md 8.9). With --key the node is certified here and brings its certificate instead: so an
@@ -51,19 +51,19 @@ def declare(parser: Parser) -> None:
 
 
 def setup(session: Session, *, invitation: list[str], plan: NodePlan) -> int:
-    """`setup`: asks for what is not given; exit 1 where it is not the right network, or the host said no."""
+    """`setup`: asks for missing options. Exit 1 if it is the wrong network, or the host refuses."""
     refuse_home(session, plan=plan)
     words: list[str] = invitation
     if len(words) > 1:
         return _by_code(session, Visit(words), plan=plan)
     path = Path(words[0])
     if path != Path("-") and not path.exists():
-        raise UsageError("{word} is no file here; a code is an address and five words", word=words[0])
+        raise UsageError("{word} is not a file here; a code is an address and five words", word=words[0])
     received = decode_invitation(handed(path, "invitation"))
     charter = verify_charter(decode_charter_file(received.charter_file))
     if not session.yes and can_ask() and not is_theirs(charter):
         return 1
-    home, file = _made(session, charter, received, plan=plan)
+    home, file = _create_node(session, charter, received, plan=plan)
     if session.json:
         print_json({"home": str(home.path), "key": own_key(home), "card": str(home.card_path)})
         return 0
@@ -79,7 +79,7 @@ def _by_code(session: Session, visit: Visit, *, plan: NodePlan) -> int:
     charter = verify_charter(decode_charter_file(invitation.charter_file))
     if not session.json:
         say(_("Network {name}, of {agencies}").format(name=charter.network, agencies=_names(charter)))
-    home, file = _made(session, charter, invitation, visit.addresses(), plan=plan)
+    home, file = _create_node(session, charter, invitation, visit.addresses(), plan=plan)
     if not session.json:
         say(_("Waiting for {host} to confirm ...").format(host=visit.host))
     answer = _wait(visit, file)
@@ -91,7 +91,7 @@ def _by_code(session: Session, visit: Visit, *, plan: NodePlan) -> int:
         say(_("{agency} has certified it. Run it:").format(agency=plan.agency))
         say(f"  {run_command(session)}")
     elif answer.state == "refused" and session.key_option is None:
-        note(_("the other side said no; the node in {path} is certified by nobody").format(path=home.path))
+        note(_("the other side said no; the node in {path} is not certified").format(path=home.path))
     else:
         _say_what_to_send(session, file, plan=plan)
     return int(answer.state == "refused")
@@ -114,14 +114,14 @@ def announce(own_host: str, *, plan: NodePlan) -> None:
         plan.announce = [address_of(own_host, int(port))]
 
 
-def _made(
+def _create_node(
     session: Session, charter: Charter, invitation: Invitation, also: list[str] | None = None, *, plan: NodePlan
 ) -> tuple[Home, bytes]:
     """Ask for what is not given and make the node; returns it, and its card or, with --key, its certificate."""
     names, key_path = [agency.name for agency in charter.agencies], session.key_option
     if key_path is not None:
         plan.agency = plan.agency or read_owner(key_path).agency
-    plan.agency = plan.agency or names[choose(_("Which agency is it of?"), names)]
+    plan.agency = plan.agency or names[choose(_("Which agency does it belong to?"), names)]
     ask_names(plan=plan)
     with new_home(session, invitation.charter_file, plan, keeps_files=key_path is not None) as home:
         take_in(home, invitation, also or ())
@@ -176,18 +176,18 @@ def _say_what_to_send(session: Session, file: bytes, *, plan: NodePlan) -> None:
 
 
 def run_command(session: Session) -> str:
-    """What starts the node that was made."""
+    """The command that starts the new node."""
     return f"hamkor --home {session.home_path} run" if session.home_option else "hamkor run"
 
 
 def is_theirs(charter: Charter) -> bool:
     """Whether this is the network that the others mean: its words are compared on the telephone."""
     say_words(charter)
-    return agreed(_("Are they the words that the others have?"), default=False)
+    return agreed(_("Do the others have the same words?"), default=False)
 
 
 def say_words(charter: Charter) -> None:
-    """What a network is compared by."""
+    """Print the words by which people confirm that they have the same network."""
     say(_("Network {name}, of {agencies}. Its words:").format(name=charter.network, agencies=_names(charter)))
     say(f"  {to_words(charter.network_id[:WORDS_BYTES])}")
 

@@ -78,7 +78,7 @@ def opened_view(found: OpenedKey | None) -> dict[str, Any]:
 
 
 def opened_rows(view: Mapping[str, Any]) -> list[tuple[str, str]]:
-    """The same for people: label and text."""
+    """The unlocked key as (label, text) rows."""
     return [(_("open key"), _says(view)), *((_("WARNING"), _(why)) for why in view["warnings"])] if view else []
 
 

@@ -33,7 +33,7 @@ class Visit:
         self.own_host = ""  # as the host sees this machine
 
     def ask(self, file: bytes | None = None) -> Answer:
-        """Bring a file, if there is one, and hear what the host says."""
+        """Send a file, if any, and return the host's answer."""
         question = seal_question(self._secret, GuestQuestion(self._guest, file), system_entropy(NONCE_BYTES))
         visited = visit(self.host, self.port, question)
         self.own_host = visited.own_host
@@ -58,7 +58,7 @@ class Visit:
         return self.ask(file)
 
     def wait(self, file: bytes) -> Answer:
-        """Bring a file, and hear what became of it; "open" where nothing did for ten minutes."""
+        """Send a file and wait for the host's decision. The state stays "open" if none comes in ten minutes."""
         answer = self.ask(file)
         with suppress(HamkorError):  # the code's time is over there
             for _look in range(_LOOKS_MAX):

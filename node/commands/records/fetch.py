@@ -122,7 +122,7 @@ def _is_described(row: Mapping[str, Any]) -> bool:
 
 
 def _bring(node: Node, store: FileStore, files: Sequence[_File], wait_s: int) -> None:
-    """Have the files come, until all are here, or for `wait_s` nothing has, or for that time and each file."""
+    """Fetch until all files are here, or nothing has arrived for `wait_s`, or `wait_s` per file has passed."""
     start = moved = time.perf_counter()
     before, bar = -1, ProgressBar(shown=node.running)
     while True:

@@ -98,7 +98,7 @@ def read_json(source: str) -> Iterator[dict[str, Value]]:
 
 
 def without_nothing(fields: Mapping[str, Value]) -> dict[str, Value]:
-    """The fields without those that other programs write for nothing: null and empty texts."""
+    """The fields without nulls and empty texts, which other programs write for no value."""
     kept = {name: without_nothing(one) if isinstance(one, dict) else one for name, one in fields.items()}
     return {name: value for name, value in kept.items() if value not in (None, "")}
 

@@ -61,7 +61,7 @@ def _fix_by_questions(session: Session, target: Target) -> int:
         _tell(target, changed)
     if not isinstance(changed, dict) or not agreed(_("This correction was not sent. Send it now?")):
         keep_unsigned(session, about, None)
-        changed = _asked(session, target)
+        changed = _ask_changes(session, target)
     with kept_until_signed(session, about, changed, secret=target.is_secret or not changed):
         return _write(session, target, changed)
 
@@ -101,7 +101,7 @@ def changes(type_name: str, words: Sequence[str], now: Mapping[str, Value]) -> d
 
 
 def _without(type_name: str, name: str, listed: Sequence[Value], text: str) -> list[Value]:
-    """The items but for those that are `text`, or of which it is a part: a name, or a drug. Raises UsageError."""
+    """The items without those that equal or contain `text`, such as a name or a drug. Raises UsageError."""
     meant = _as_stored(type_name, name, text)
     left = [item for item in listed if item != meant and fold(value_text(item)) != fold(text)]
     if len(left) < len(listed):
@@ -109,11 +109,11 @@ def _without(type_name: str, name: str, listed: Sequence[Value], text: str) -> l
     left = [item for item in listed if not (isinstance(item, dict) and _has(item, text))]
     values = "; ".join(map(value_text, listed)) or "-"
     if len(left) == len(listed):
-        told = _("{name} has no {text}; it has: {values}")
-        raise UsageError(told.format(name=name, text=repr(text), values=values))
+        message = _("{name} has no {text}; it has: {values}")
+        raise UsageError(message.format(name=name, text=repr(text), values=values))
     if len(left) < len(listed) - 1:
-        told = _("{name}: {text} may mean several of these: {values}")
-        raise UsageError(told.format(name=name, text=repr(text), values=values))
+        message = _("{name}: {text} may mean several of these: {values}")
+        raise UsageError(message.format(name=name, text=repr(text), values=values))
     return left
 
 
@@ -145,7 +145,7 @@ def _at(fields: Mapping[str, Value], name: str) -> Value:
     return here
 
 
-def _asked(session: Session, target: Target) -> dict[str, Value]:
+def _ask_changes(session: Session, target: Target) -> dict[str, Value]:
     """Let the user edit the current answers, and return the changed fields."""
     type_name, now = target.type, target.values
     questions = [question for question in questions_of(type_name, wall_ms()) if question.name != "photos"]

@@ -21,22 +21,22 @@ def declare(parser: Parser) -> None:
 def history(session: Session, *, id_: str) -> int:
     """`history`: who changed which field when, and its earlier value."""
     with open_reading(session) as node:
-        found = read_one(session, node, "history", prefix=digits(id_))
-        if not isinstance(found, dict):
+        answer = read_one(session, node, "history", prefix=digits(id_))
+        if not isinstance(answer, dict):
             tell_nothing(node, as_json=session.json)
             return 1
-        if "history" not in found:
+        if "history" not in answer:
             from node.session.sealed import closed
 
-            raise closed(str(found["sealed"]))
+            raise closed(str(answer["sealed"]))
     if session.json:
-        print_json(found)
+        print_json(answer)
         return 0
     from node.commands.records.record_page import history_lines, starts
 
-    for sentence in state_sentences(found, wall_ms()):
+    for sentence in state_sentences(answer, wall_ms()):
         say_lines(hanging("", sentence, 4, red))
-    rows = answer_rows(found["history"])
+    rows = answer_rows(answer["history"])
     for row, start in zip(rows, starts(rows, wall_ms()), strict=True):
         for line in history_lines(row, start):
             say(line)

@@ -55,7 +55,7 @@ def record_page(record: Mapping[str, Any], now_ms: int) -> None:
 
 
 def starts(rows: Sequence[Mapping[str, Any]], now_ms: int) -> list[str]:
-    """When and by whom, for each row, as wide for one as for all."""
+    """The time and author of each row, padded to equal widths."""
     told = [(moment(row["time_ms"], now_ms), fit(who_of(row), 24)) for row in rows]
     times, names = (max(map(len, column), default=0) for column in (zip(*told, strict=True) if told else ((), ())))
     return [f"  {time:<{times}}  {name:<{names}}  " for time, name in told]
@@ -64,7 +64,7 @@ def starts(rows: Sequence[Mapping[str, Any]], now_ms: int) -> list[str]:
 def history_lines(row: Mapping[str, Any], start: str) -> Iterator[str]:
     """The lines for one operation: its time and author (`starts`), and its changes."""
     used = len(row["short"]) + len(start) + 2
-    told = [_first(row)] if row["step"] == "created" else _changed(row)
+    told = [_first(row)] if row["step"] == "created" else _change_texts(row)
     if row["state"]:
         told[0] = f"[{_(str(row['state']))}] {told[0]}"
     for at, part in enumerate([part for line in told for part in wrapped(line, room() - used)]):
@@ -89,7 +89,7 @@ def _first(row: Mapping[str, Any]) -> str:
     return ": ".join(filter(None, (_("written"), "; ".join(filter(None, (gist(fields), *rest))))))
 
 
-def _changed(row: Mapping[str, Any]) -> list[str]:
+def _change_texts(row: Mapping[str, Any]) -> list[str]:
     before: dict[str, Value] = {}
     after: dict[str, Value] = {}
     ties = []

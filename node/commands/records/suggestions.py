@@ -29,22 +29,22 @@ def refuse_unknown(node: Node, words: str) -> None:
         name = typed.casefold()
         if name not in NAMES and name not in _WORDS:
             if near := get_close_matches(name, NAMES, 1, _ALIKE):
-                told = _("there is no selector {name}; the nearest is {near}")
-                raise UsageError(told.format(name=f"{name}:", near=f"{near[0]}:"))
+                message = _("there is no selector {name}; the nearest is {near}")
+                raise UsageError(message.format(name=f"{name}:", near=f"{near[0]}:"))
             continue
-        known = _known(node, name)
-        for value in given.strip('"').split(",") if known else ():
-            if value and not _is_known(name, value, known):
+        values = _known(node, name)
+        for value in given.strip('"').split(",") if values else ():
+            if value and not _is_known(name, value, values):
                 folded = value.casefold()
-                near = get_close_matches(folded, known, 3, _ALIKE) or get_close_matches(folded, known, 1, 0.0)
-                told = _("nothing is known of {name}:{value}; the nearest is {name}:{near}")
+                near = get_close_matches(folded, values, 3, _ALIKE) or get_close_matches(folded, values, 1, 0.0)
+                message = _("nothing is known of {name}:{value}; the nearest is {name}:{near}")
                 raise UsageError(
-                    told.format(name=name, value=value, near=", ".join(dict.fromkeys(known[one] for one in near)))
+                    message.format(name=name, value=value, near=", ".join(dict.fromkeys(values[one] for one in near)))
                 )
 
 
 def nearest_ids(node: Node, digits: str) -> str:
-    """Ids of records that begin nearly so, of the newest; empty where there are none."""
+    """The ids of recent records that are close to this prefix; "" if there are none."""
     answer = node.ask("find", words="since:1971", limit=_IDS_MAX)
     hits = answer.get("hits") if isinstance(answer, dict) else None
     ids = [hit["id"] for hit in hits if isinstance(hit, dict)] if isinstance(hits, list) else []

@@ -44,15 +44,15 @@ def copy(session: Session, *, folder: Path) -> int:
     if session.json:
         print_json({"folder": str(folder), "entries": entries, "root": root})
     else:
-        held = _("{folder}: {entries} entries, ledger root {root}; it has no key, and is no node")
+        held = _("{folder}: {entries} entries, ledger root {root}; it has no key, and is not a node")
         say(held.format(folder=folder, entries=entries, root=root.hex()[:16]))
     if not settled:
-        note(_("other nodes attest entries that have not come here; an audit of the copy says which"))
+        note(_("other nodes attest entries that have not arrived here; an audit of the copy says which"))
     return 0
 
 
 def _copy(home: Home, folder: Path) -> bool:
-    """Whether all that nodes attest is in the copy."""
+    """Copy the home. Returns whether the copy has every entry that its checkpoints attest."""
     owned_folder(folder)
     storage = home.open_store(readonly=True)
     try:

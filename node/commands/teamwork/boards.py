@@ -51,8 +51,8 @@ def tell_others(row: dict[str, Any]) -> None:
     """Print the steps written in a unit's name by people who may not speak for it."""
     for unit in row["units"]:
         for said in unit["others"]:
-            told = _("{id}  {step} on {record} does not speak for {unit}: it is by {who}")
-            say_row("    " + red(told.format(
+            message = _("{id}  {step} on {record} does not speak for {unit}: it is by {who}")
+            say_row("    " + red(message.format(
                 id=said["short"], step=step_label(said["step"]), record=row["short"], unit=unit["unit"],
                 who=f"{said['author']['name']}, {said['author']['agency']}")))  # fmt: skip
 
