@@ -54,7 +54,7 @@ def hit_line(hit: _Row) -> None:
     ))  # fmt: skip
     text, left = masked_text(hit) or message(hit) or gist(hit), room() - len(hit["short"]) - 2 - len(start)
     if marks:
-        text += f"  [{', '.join(marks)}]"
+        text += " " + "".join(f" [{mark}]" for mark in marks)
     elif not message(hit) and left >= _TEXT_CHARS_MIN:
         text = fit(text, left)
     say_lines(row_lines(hit, start + text, now_ms))
@@ -69,5 +69,7 @@ def _marks(hit: _Row) -> list[str]:
     flags = {
         "conflicts": _("conflict"), "proposals": _("proposed"), "sealed": _("sealed"), "alike": _("similar spelling"),
     }  # fmt: skip
+    if not sys.stdout.isatty():  # scripts filter by these
+        flags |= {"retracted": _("retracted"), "ended_ms": _("expired")}
     status = [] if hit.get("status") == "ok" else [_(str(hit.get("status")))]
     return status + [word for flag, word in flags.items() if hit.get(flag)]

@@ -59,6 +59,7 @@ def runs(parser: Parser, run: Callable[..., int] | str, example: str, *, printin
     """Say which function does a command's work (see `adapter.py`), or its module:name. printing: it takes --json."""
     from node.cli.adapter import Adapter  # not above: --help declares no command
 
+    example = example if '"' in example else example.replace("'", '"')  # single quotes fail around o' and g'
     parser.epilog = _("example: {command}").format(command=example)
     parser.formatter_class = argparse.RawDescriptionHelpFormatter
     parser.add_argument("--home", metavar="DIR", type=Path, default=argparse.SUPPRESS, help=argparse.SUPPRESS)
@@ -94,6 +95,17 @@ def list_of(
     """A list of arguments, which options may interrupt; see `node.cli`."""
     parser.add_argument(name, nargs=nargs, type=kind, metavar=metavar, help=text)
     parser.set_defaults(more=(name, kind))
+
+
+def add_text(parser: argparse.ArgumentParser, name: str, metavar: str = "TEXT", text: str | None = None) -> None:
+    """Words that may be left out at a terminal, where the command asks for them (`typed_text.py`)."""
+    nargs = "*" if at_terminal() else "+"
+    list_of(parser, name, str, metavar, nargs=nargs, text=text or _("without it, it is asked for"))
+
+
+def at_terminal() -> bool:
+    """Whether a person can be asked for an argument that is missing."""
+    return sys.stdin is not None and sys.stdin.isatty() and sys.stderr.isatty()
 
 
 def add_passphrase(parser: argparse.ArgumentParser, *, creates: bool = False) -> None:

@@ -227,11 +227,11 @@ def test_comment_tag_link_and_retract(office: Office) -> None:
     assert "Two more packages" in shown
     assert "tags: konvoyqizil" in shown
     assert "unclear" not in shown.split("tags:")[1].splitlines()[0]
-    assert f"→ part_of {case[:12]} (mia)" in shown
+    assert f"→ part of {case[:12]} (mia)" in shown
     assert "← part_of" in office.ok(0, "show", case)
     assert office.ok(0, "find", "tag:konvoyqizil", "--format", "ids").split() == [record]
     office.ok(0, "retract", record, "entered", "twice", by=0)
-    assert "retracted: entered twice" in office.ok(0, "show", record)
+    assert "RETRACTED: entered twice" in office.ok(0, "show", record)
     assert "[retracted]" in office.ok(0, "find", "tag:konvoyqizil")
     office.ok(0, "retract", record, "--undo", by=0)
     assert office.json(0, "show", record)["retracted"] is None
@@ -428,7 +428,7 @@ def test_alert_shows_how_far_it_has_come(office: Office) -> None:
     shown = office.json(0, "show", update)
     assert (shown["fields"]["kind"], shown["fields"]["to"]) == ("update", ["unit-1"])
     assert shown["links"] == [{"relation": "updates", "to": alert, "by": ["mia"]}]
-    assert "← updates" in office.ok(0, "show", alert)
+    assert office.ok(0, "show", alert).startswith("REPLACED ")
 
 
 def test_procedure_names_who_has_not_acknowledged_it(office: Office) -> None:

@@ -8,9 +8,9 @@ from node.cli.arguments import (
     add_key,
     add_more_fields,
     add_sealed,
+    add_text,
     add_why,
     command,
-    list_of,
     subcommands,
 )
 from node.clock import wall_ms
@@ -42,7 +42,7 @@ def declare(parser: Parser) -> None:
         commands, "send", alert_send, _("alert units"),
         "hamkor alert send --to imt-1 --to imt-3 --target 01B204CA 'Stop and search; fuel tanks.'",
     )  # fmt: skip
-    list_of(sub, "instruction", str, "WORD", nargs="*", text=_("without it, it is asked for"))
+    add_text(sub, "instruction")
     sub.add_argument("--to", action=Each, default=[], metavar="UNIT,...")
     sub.add_argument("--headline")
     sub.add_argument("--status", choices=("actual", "exercise", "test"))

@@ -1,6 +1,6 @@
 """`hamkor ask`: ask another unit; its answer comes as news."""
 
-from node.cli.arguments import Parser, add_key, add_sealed, list_of, runs
+from node.cli.arguments import Parser, add_key, add_sealed, add_text, runs
 from node.commands.teamwork.rfi import rfi_new
 from node.i18n import _
 from node.session import Session
@@ -10,7 +10,7 @@ def declare(parser: Parser) -> None:
     """The arguments of `ask`."""
     runs(parser, ask, "hamkor ask scc-hq 'Owner of 01A777BC?' --urgent")
     parser.add_argument("unit", metavar="UNIT", help=_("several with commas between"))
-    list_of(parser, "question", str, "TEXT", nargs="*", text=_("without it, it is asked for"))
+    add_text(parser, "question")
     parser.add_argument("--urgent", action="store_true", help=_("within 8 hours, not 3 days"))
     add_sealed(parser)
     add_key(parser)

@@ -1,6 +1,6 @@
 """`hamkor reply`: answer a question that another unit asked."""
 
-from node.cli.arguments import Parser, add_key, list_of, runs
+from node.cli.arguments import Parser, add_key, add_text, runs
 from node.commands.teamwork.rfi import rfi_reply
 from node.i18n import _
 from node.session import Session
@@ -10,7 +10,7 @@ def declare(parser: Parser) -> None:
     """The arguments of `reply`."""
     runs(parser, reply, "hamkor reply 3fa9c1d 'A. Rahimov, Denov; crossed twice in January'")
     parser.add_argument("id", help=_("the first digits of its id"))
-    list_of(parser, "answer", str, "TEXT", nargs="*", text=_("without it, it is asked for"))
+    add_text(parser, "answer")
     add_key(parser)
 
 

@@ -10,9 +10,9 @@ from node.cli.arguments import (
     add_key,
     add_more_fields,
     add_sealed,
+    add_text,
     add_why,
     command,
-    list_of,
     subcommands,
 )
 from node.commands.records.write import target_of, write_record, write_step
@@ -31,8 +31,7 @@ from node.render import moment, say_lines, time_left
 from node.row_lines import row_lines
 from node.session import Session
 from node.session.answers import tell_missing
-from node.session.prompt import can_ask
-from node.session.typed_text import text_of, text_to_sign
+from node.session.typed_text import text_to_sign
 from protocol.codec import Value
 
 
@@ -44,7 +43,7 @@ def declare(parser: Parser) -> None:
         commands, "new", rfi_new, _("ask units"),
         "hamkor rfi new --to imt-1 --urgency urgent 'Owner and crossings of 01B204CA since January?'",
     )  # fmt: skip
-    list_of(sub, "question", str, "WORD", nargs="*")
+    add_text(sub, "question")
     sub.add_argument("--to", action=Each, required=True, metavar="UNIT,...")
     sub.add_argument("--urgency", choices=("urgent", "normal", "routine"), default="normal")
     sub.add_argument("--purpose")
@@ -59,7 +58,7 @@ def declare(parser: Parser) -> None:
 
     sub = command(commands, "reply", rfi_reply, _("answer it"), "hamkor rfi reply 3fa9c1d ...")
     add_id(sub)
-    list_of(sub, "answer", str, "WORD", nargs="*")
+    add_text(sub, "answer")
     sub.set_defaults(fields=[])
     add_key(sub)
 
@@ -67,7 +66,7 @@ def declare(parser: Parser) -> None:
         commands, "refuse", rfi_refuse, _("say that it will not be answered, and why"), "hamkor rfi refuse 3fa9c1d ..."
     )
     add_id(sub)
-    list_of(sub, "reason", str, "WORD", nargs="*")
+    add_text(sub, "reason")
     sub.set_defaults(fields=[])
     add_key(sub)
 
@@ -76,7 +75,7 @@ def declare(parser: Parser) -> None:
         "hamkor rfi delay 3fa9c1d --until +2d 'the register is closed'",
     )  # fmt: skip
     add_id(sub)
-    list_of(sub, "reason", str, "WORD", nargs="*")
+    add_text(sub, "reason")
     sub.add_argument("--until", required=True, metavar="TIME", help=_("a time, or +2d, +8h from now"))
     sub.set_defaults(fields=[])
     add_key(sub)
@@ -124,8 +123,6 @@ def rfi_delay(session: Session, *, id_: str, reason: list[str], until: str, fiel
 
 def _answer(session: Session, id_: str, step: str, words: list[str], values: dict[str, Value]) -> int:
     name, question = ("answer", _("Answer?")) if step == "reply" else ("reason", _("Why?"))
-    if not can_ask():
-        text_of(words, question)  # a missing text is misuse, whatever the id
     target = target_of(session, id_, "rfi")
     tell_answered(session, target)
     with text_to_sign(session, words, question, target.record.hex(), secret=target.is_secret) as text:

@@ -1,0 +1,113 @@
+"""An officer at a terminal hears what the node knows: sent or not, what waits, what is sealed; and loses no text."""
+
+import getpass
+import os
+import re
+import signal
+import sys
+
+import pytest
+
+from node.cli import main
+from node.client import open_node
+from node.client.delivery import delivery
+from node.session import sending
+from tests.cluster import HANGS_S, until
+from tests.live.test_officer import Office
+from tests.live.test_screens import Terminal
+
+pytestmark = pytest.mark.live
+ANSWER = "Two men crossed in it on 16.12 at 04:10 (o'zi; ha). " * 3 + "Rustamov is armed. Do NOT stop the truck alone"
+
+
+@pytest.fixture(scope="module")
+def office(tmp_path_factory):
+    made = Office(tmp_path_factory.mktemp("roadside"))
+    made.cluster.start()
+    until(lambda: all(node.status()["peers"] == 1 for node in made.nodes), HANGS_S, "linked")
+    yield made
+    made.cluster.stop()
+
+
+@pytest.fixture
+def sit(office, monkeypatch):
+    """Runs a command of officer N at node N on a terminal; gives the screen as one line."""
+    monkeypatch.setattr(sending, "delivery", lambda node, id_, units, wait_s: delivery(node, id_, units, wait_s * 30))
+    monkeypatch.setenv("COLUMNS", "80")
+    monkeypatch.setenv("LINES", "40")
+
+    def run(at, *words, typed=(), secrets=("secret",), status=0):
+        screen, lines, passphrases = Terminal(), iter(typed), iter(secrets)
+        ours, theirs = os.openpty()
+        with monkeypatch.context() as patch, open(ours), open(theirs) as keyboard:  # noqa: PTH123
+            for name, stream in (("stdin", keyboard), ("stdout", screen), ("stderr", screen)):
+                patch.setattr(sys, name, stream)
+            patch.setenv("HAMKOR_KEY", str(office.keys[at]))
+            for module in ("session.typed_text", "session.prompt", "commands.records.questionnaire"):
+                patch.setattr(f"node.{module}.line", lambda _prompt, there="": next(lines, "") or there)
+            patch.setattr(getpass, "getpass", lambda _prompt: next(passphrases))
+            assert main(["--home", str(office.nodes[at].home.path), *words]) == status, screen.getvalue()
+        text = re.sub("\x1b\\[[0-9]*m", "", screen.getvalue())
+        assert max(map(len, text.split("\n"))) <= 80
+        return " ".join(text.split())
+
+    return run
+
+
+def id_in(screen):
+    return re.search(r"\b[0-9a-f]{10}\b", screen)[0][:7]
+
+
+def test_answer_is_asked_for_outlives_wrong_passphrases_and_arrives_whole(sit, office):
+    screen = sit(0, "ask", "unit-1", typed=["Whose 75B443KA? —sealed", "Whose 75B443KA?"], secrets=["a", "b", "secret"])
+    assert re.search(r"--sealed has no effect.*hamkor unlock.*Sent to unit-1 at \d\d:\d\d", screen)
+    asked = id_in(screen)
+    screen = sit(1, "reply", asked, typed=[ANSWER, "n"], secrets="abc", status=4)
+    assert re.match(r"To unit-0, on: Whose 75B443KA\?.*What you typed is kept", screen)
+    assert "Sent to unit-0" in sit(1, "reply", asked)
+    assert not list(office.folder.glob("*.unsigned"))
+    office.indexed(0)
+    for words in ((), ("75B443KA",), ("show", asked), ("handover",), ("news",)):
+        assert ANSWER in sit(0, *words), words
+
+
+def test_correction_outlives_wrong_passphrases(sit, office):
+    record = office.write(0, "add", "case", "title=Termez", by=0)
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("node.session.goes_on", lambda: False)
+        assert "is kept" in sit(0, "fix", record, typed=["Termiz"], secrets="abc", status=4)
+    assert "Termez → Termiz" in sit(0, "fix", record)
+    assert office.json(0, "show", record)["fields"]["title"] == "Termiz"
+
+
+def test_sent_is_said_only_when_another_node_holds_it(sit, office):
+    with office.apart():
+        screen = sit(1, "alert", "send", "--to=unit-0", "Two men fled")
+        assert re.search(r"NOT SENT: no link since [\d -]*\d\d:\d\d\. Telephone", screen)
+        assert re.search(r"NOT SENT YET: 1;.*NOT ACKNOWLEDGED by unit-0 \(not received yet\)", sit(1))
+    until(lambda: office.nodes[1].ask("sent")["unsent"] == 0, HANGS_S, "it goes by itself")
+    sit(0, "news")
+    assert f"Two men fled hamkor alert ack {id_in(screen)}" in sit(0)
+    sit(0, "alert", "ack", id_in(screen))
+    for at in (0, 1):
+        office.indexed(at)
+        assert "Two men fled" not in sit(at)
+    office.nodes[1].process.send_signal(signal.SIGSTOP)  # the link seems to be there
+    try:
+        entry = bytes.fromhex(office.write(0, "add", "case", "title=x", by=0))
+        with open_node(office.nodes[0].home) as node:
+            assert delivery(node, entry, wait_s=0.3).sentence.startswith("NOT CONFIRMED")
+    finally:
+        office.nodes[1].process.send_signal(signal.SIGCONT)
+
+
+def test_sealed_records_are_announced_and_can_cancel_a_plain_alert(sit, office):
+    first = id_in(sit(1, "alert", "send", "--to=unit-0", "Stop 60C414DA"))
+    sit(1, "alert", "send", "--cancel", first, "Our own source", "--sealed", "--yes")
+    sit(1, "add", "case", "title=For your eyes", "--to=officer 0", "--yes")
+    office.indexed(0)
+    assert re.search(rf"{first} CANCELLED .*Our own source", sit(0, "60C414DA", secrets="abc"))
+    assert re.search(r"\[sealed\] CANCELLATION.*to be opened with your key: 1", sit(0, secrets=()))
+    assert "For your eyes" not in sit(0, "news", secrets=[""])
+    assert "[sealed] case file: For your eyes" in sit(0, "news")
+    assert "with your key" not in sit(0, secrets=())

@@ -1,0 +1,32 @@
+"""An option whose dashes a telephone has changed is never taken for text."""
+
+import pytest
+
+from keys.errors import UsageError
+from node.cli.parser import parse
+
+
+@pytest.mark.parametrize(
+    ("words", "option"),
+    [
+        *((["ask", "hq", "Who?", f"{dash}sealed"], "--sealed") for dash in ("—", "–", "−−", "-–", "\u200b--", "‑‑")),
+        (["rfi", "new", "--to", "hq", "Who is he?\xa0—Sealed"], "--sealed"),
+        (["find", "x", "–limit=5"], "--limit"),
+        (["comment", "abc", "x", "—to", "hq"], "--to"),
+        (["—lang", "ru", "news"], "--lang"),
+        (["report", "–o", "file"], "-o"),
+        (["ask", "hq", "x", "—clock–is–right"], "--clock-is-right"),
+    ],
+)
+def test_long_dash_before_an_option_stops_the_command(words, option):
+    with pytest.raises(UsageError, match=f"Write {option},"):
+        parse(words)
+
+
+@pytest.mark.parametrize("text", ["—", "bag — sealed", "Denov—sealed", "—Стой!", "–5", "—Rustamov", "он —from Denov"])
+def test_dash_in_a_sentence_is_a_dash(text):
+    assert parse(["ask", "hq", text]).question == [text]
+
+
+def test_after_two_hyphens_everything_is_text():
+    assert parse(["ask", "hq", "--", "—sealed"]).question == ["—sealed"]
