@@ -53,7 +53,7 @@ def span(name: str, text: str, now_ms: int, tense: Tense = "past") -> tuple[int,
 
 
 def _stretch(text: str, now_ms: int, tense: Tense) -> tuple[datetime, datetime] | None:
-    """When what the text names begins and ends; None where it names no time, or several. Raises ValueError."""
+    """The start and end of the period in a text; None if it is not a time, or ambiguous. Raises ValueError."""
     if re.fullmatch(r"\d{4}", text):
         return datetime(int(text), 1, 1, tzinfo=ZONE), datetime(int(text) + 1, 1, 1, tzinfo=ZONE)
     if whole_month := _month(text, local(now_ms), tense):

@@ -33,7 +33,7 @@ _DOUBLED: Final = re.compile(r"(.)\1+")
 _AFTER_U: Final = re.compile(r"^([^au]*u[^aiu]+)i(?=[^aiu])")
 _V: Final = re.compile(r"(?<=[aiu])v(?![ai])")
 _ENDINGS: Final = re.compile(r"(?:ov|ova|ovich|ovna)$")
-_LOST: Final = re.compile(r"(?<!\wy)o")  # of which the apostrophe may be lost
+_LOST: Final = re.compile(r"(?<!\wy)o")  # an o that may have lost its apostrophe
 _KEYS_MAX: Final = 4
 _PASSPORTS: Final = {  # Persian, Afghan and Turkish names in passports, and as they are written here
     "ou": "u", "oo": "u", "ue": "u", "oe": "o", "med": "mad", "met": "mad", "ssain": "sayn", "ssein": "sayn",

@@ -35,7 +35,7 @@ _IMPORTED: Final = (
 class Search(CheckpointTables):
     """An index file, for reading. Each call has a connection to itself, so threads may ask while one writes.
 
-    Its connections are closed by `close`, at the latest with the last word about it; it may be asked again after.
+    `close`, or garbage collection, closes its connections. It can be used again after `close`.
     """
 
     # -- asking -----------------------------------------------------------------------------------

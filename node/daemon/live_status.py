@@ -59,7 +59,7 @@ class LiveStatus:
 
 
 def disagreements(driver: Driver) -> list[Value]:
-    """The nodes with which this one never comes to hold the same, by key: since when, and in which logs."""
+    """The nodes that keep differing from this one, by key: since when, and in which logs."""
     authority = driver.ledger.authority
     rows: list[Value] = []
     for node, known in sorted(driver.engine.disagreements.found.items()):

@@ -107,7 +107,7 @@ def table(head: Sequence[str], rows: Iterable[Sequence[object]], kinds: Sequence
 
 
 def cleaned(value: object) -> str:
-    """Text without what could turn it round or hide in it."""
+    """Text without characters that could reverse it or hide in it."""
     plain = "" if value is None else str(value)
     return "".join(
         letter if letter.isprintable() or letter == "\n" else " " if letter.isspace() else "\ufffd" for letter in plain

@@ -1,4 +1,4 @@
-"""What checkpoints tell, as plain values: how nodes stand, one checkpoint in full, receipts, alarms (SPEC.md 7.2).
+"""Requests about checkpoints: each node's status, one checkpoint in full, receipts, alarms (SPEC.md 7.2).
 
 Verdicts come from the index (`ledger/search/comparison.py`), everything else from the store.
 """
@@ -87,7 +87,7 @@ class CheckpointRequests:
     def _otherwise(
         self, view: Reader, state: State, logs: Mapping[PublicKey, LogState], held: Mapping[PublicKey, int]
     ) -> dict[str, Value] | None:  # fmt: skip
-        """The logs of which a node's last checkpoint has other entries than by the same acts count here; None: none.
+        """The logs that a node's last checkpoint counts differently despite the same acts; None if there are none.
 
         released: it is of version 0.1, which reads some acts otherwise.
         """
@@ -100,7 +100,7 @@ class CheckpointRequests:
         return {"logs": listed, "differing": len(found), "released": released}
 
     def _held_back(self, node: PublicKey, state: State, logs: Mapping[PublicKey, LogState]) -> dict[str, Value]:
-        """What a node's last checkpoint attests that is not here. What would not be taken here is not expected here."""
+        """The entries that a node's last checkpoint attests and that are missing here, if they would count."""
         authority = self._ledger.authority
         listed: list[Value] = []
         total, since = 0, []
@@ -173,7 +173,7 @@ class CheckpointRequests:
         }  # fmt: skip
 
     def _checkpoint_entry(self, named: str) -> Entry | None:
-        """Raises UsageError where what is named is no checkpoint, and no node."""
+        """The checkpoint with that id, or that node's last one. Raises UsageError if `named` is neither."""
         ledger = self._ledger
         if named:
             with suppress(FormatError):
@@ -211,7 +211,7 @@ class CheckpointRequests:
     def receipts(self, request: Mapping[str, Value]) -> Value:
         """For the entry whose id begins with `prefix`, by which checkpoint each node first attested it.
 
-        all: for each step on that record, too. None: nothing begins so.
+        all: for each step on that record, too. None: no id has that prefix.
         """
         ledger, prefix = self._ledger, str(request.get("prefix") or "").strip()
         ids = ledger.ids_with(prefix) if prefix else []
@@ -254,7 +254,7 @@ class CheckpointRequests:
         """The first checkpoint of a node whose state has the entry held at that place."""
         found = self._projection.first_attesting(node, log.key, seq)
         while found is not None:
-            if held_id(view, log, found.size - 1) == found.last:  # of the same chain: what is held here up to there
+            if held_id(view, log, found.size - 1) == found.last:  # the same branch as ours up to there
                 return _row(found.checkpoint)
             found = self._projection.first_attesting(node, log.key, seq, found.checkpoint.seq)
         return None
@@ -266,7 +266,7 @@ def _last_of(view: Reader, log: LogState, kind: str, most: int) -> list[bytes]:
 
 
 def _row(judged: JudgedCheckpoint) -> dict[str, Value]:
-    """What the index holds of a checkpoint."""
+    """A judged checkpoint as plain values."""
     return {
         "id": judged.id.hex(), "seq": judged.seq, "time_ms": judged.time_ms, "entries": judged.entries,
         "seen_ms": judged.seen_ms, "verdict": judged.verdict, "fault": judged.fault,

@@ -23,7 +23,7 @@ Authors = frozenset[bytes] | None
 
 
 class Searched:
-    """Searches one ledger. now_ms: for queries; marks: in the past, those that some records have by now, else None.
+    """Searches one ledger. now_ms: for queries; marks: in a view of the past, looks up today's marks.
 
     Queries say in `marked` whether a purpose was given.
     """

@@ -62,7 +62,9 @@ def check_target(path: Path, kind: str = "") -> None:
         return  # whatever is wrong with it shows when it is written
     if kind and not matches:
         raise LocalError(
-            "{path} exists and is not a hamkor {kind}; nothing was changed: choose another name", path=path, kind=kind
+            "{path} exists and is not a hamkor {kind} file; nothing was changed: choose another name",
+            path=path,
+            kind=kind,
         )
     if matches and not kind:
         raise LocalError("{file} is a hamkor file; nothing was changed: choose another name", file=path)

@@ -1,4 +1,4 @@
-"""Asking whoever sits at the terminal. Lines can be edited and recalled there, as in a shell (GNU readline)."""
+"""Prompts the user at the terminal. Lines can be edited and recalled there, as in a shell (GNU readline)."""
 
 import ctypes
 import os
@@ -42,7 +42,7 @@ def can_ask() -> bool:
 
 
 def line(prompt: str, typed: str = "") -> str:
-    """What is typed after a prompt. typed: stands there already, to be changed. Raises EOFError at the end of input."""
+    """Read a line after a prompt. typed: the initial text, to be edited. Raises EOFError at the end of input."""
     if not (sys.stdin.isatty() and sys.stdout.isatty()):  # the answer goes elsewhere: the question does not
         sys.stderr.write(safe(prompt))
         sys.stderr.flush()
@@ -62,7 +62,7 @@ def line(prompt: str, typed: str = "") -> str:
 
 
 def needed(question: str) -> str:
-    """What is answered; asked again until something is."""
+    """Ask until the answer is not empty."""
     while not (said := line(f"  {question} > ")):
         pass
     return said
@@ -94,7 +94,7 @@ def waiting_line() -> str:
     except (OSError, ValueError):
         return ""
     try:
-        count = ctypes.CDLL(None).tee(source, copy, _LINE_BYTES, _NONBLOCK)  # what is copied so, is not taken
+        count = ctypes.CDLL(None).tee(source, copy, _LINE_BYTES, _NONBLOCK)  # copies without consuming
         return os.read(ours, count).decode("utf-8", "replace").partition("\n")[0] if count > 0 else ""
     finally:
         os.close(ours)
@@ -153,9 +153,9 @@ def choose(question: str, options: Sequence[str]) -> int:
 
 
 def confirmed(*, yes: bool) -> bool:
-    """Whether the person agrees; where there is no terminal to ask on, they said so by running the command.
+    """Whether the user agrees to sign. Without a terminal, running the command counts as agreement.
 
-    Unless a "no" waits there, as from `echo n | hamkor revoke`.
+    The exception is a "no" waiting on standard input, as from `echo n | hamkor revoke`.
     """
     if yes or not (sys.stdin.isatty() or can_ask()):
         return yes or not is_no(waiting_line())

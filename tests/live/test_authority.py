@@ -155,7 +155,7 @@ def test_revoked_admin_takes_down_what_rests_on_its_certificates(network: Networ
     assert network.run("--home", "scc", "show", record, secret=None)["status"] == "uncertified"
     (chain,) = network.run("--home", "scc", "who", "karimov", secret=None)
     assert (chain[0]["rank"], chain[0]["uncertified"]) == ("uncertified", 1)
-    assert "no certificate of it counts" in network.text("--home", "scc", "who", "karimov")
+    assert "none of its certificates is valid" in network.text("--home", "scc", "who", "karimov")
 
 
 def test_stolen_tells_what_would_change_and_its_command_does_just_that(network: Network) -> None:

@@ -91,7 +91,7 @@ def test_every_question_to_the_index_says_that_not_all_was_searched(
     told = capsys.readouterr().err
     assert "not all searched: the search index lacks 2 of the entries held here; the disk is full" in told
     if words[0] == "report":
-        assert "the search index lacks 2 entries" in Path("report.html").read_text()
+        assert "the search index lacks 2 of the entries held here" in Path("report.html").read_text()
     assert main(["--home", str(home.path), "status"]) == 1
     monkeypatch.undo()
     monkeypatch.chdir(cluster.folder)

@@ -778,7 +778,7 @@ def test_table_comes_in_without_a_map_once_for_each_agency_and_can_be_taken_back
         ("[fields]\nplace = 'nosuch'", CSV, "has no column nosuch"),
         ("[fields]\nplace = { colum = 'place' }", CSV, "place is"),
         (MAP, None, "cannot be read"),
-        ("[options]\nencoding = 'nosuch'\n" + MAP, CSV, "no CSV file that can be read"),
+        ("[options]\nencoding = 'nosuch'\n" + MAP, CSV, "cannot be read as CSV"),
     ],
 )
 def test_table_or_map_that_is_wrong_is_one_sentence(

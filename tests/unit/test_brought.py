@@ -155,7 +155,7 @@ def test_row_that_cannot_be_sure_is_refused(tmp_path, content, told):
         (HEAD + '14.03.2026 10:00;"Бухара;опий;1\n15.03.2026 10:00;Бухара;опий;2\n', "line 2: a quotation mark"),
         ("Дата;Обл;Вид;Вес;Вид;Вес\n1;2;3;4;5;6\n", 'by its place: "#3", "#5"'),
         ("Дата;Обл;Вид\n1;2;3\n", "has no column Вес"),
-        (bytes(range(256)), "no CSV file"),
+        (bytes(range(256)), "cannot be read as CSV"),
     ],
 )
 def test_table_whose_rows_or_columns_are_not_sure_is_refused_as_a_whole(tmp_path, content, told):

@@ -98,7 +98,7 @@ MINUTE_MS = 60_000
         ),
         ('as = "scc@imt-4"', 'as = "mia@imt-4"', "line 43: as: there is no 'mia@imt-4'"),
         ('kind = "alert"', 'kind = "alarm"', 'line 46: kind: "alarm" is not one of'),
-        ("type:alert 01B", "type: 01B", "line 34: find: type: is followed by a value"),
+        ("type:alert 01B", "type: 01B", "line 34: find: type: needs a value"),
         ('agency = "scc"\n[teams.imt-4]', 'agency = "sss"\n[teams.imt-4]', "line 9: agency: there is no 'sss'"),
         ('lasts = "1h"', 'lasts = "1h', "small.toml is not valid TOML: Illegal character"),
         ("points = 3", "points = true", "line 37: points: this is a whole number"),

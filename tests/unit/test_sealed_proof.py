@@ -88,7 +88,7 @@ def test_the_page_says_that_it_was_sealed_and_for_whom(court: Court) -> None:
         assert "all people of mia" in text
         assert "Saidova (scc)" in text
     assert "the one key that opens this text" in alone
-    assert "given 3 keys" in more
+    assert "contains 3 keys" in more
 
 
 def test_of_a_plain_step_nobody_says_that_it_was_sealed(court: Court) -> None:

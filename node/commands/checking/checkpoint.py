@@ -33,7 +33,7 @@ def declare(parser: Parser) -> None:
     sub.add_argument("-o", "--output", type=Path, metavar="FILE", help=_("instead of printing it"))
     sub.add_argument(
         "--old", type=int, metavar="SIZE",
-        help=_("what a witness is to be sent that has seen this node's log at that size (C2SP tlog-witness)"),
+        help=_("write the request for a witness that last saw this node's log at that size (C2SP tlog-witness)"),
     )  # fmt: skip
     sub.add_argument(
         "--key", dest="key_only", action="store_true", help=_("print the key that verifies it, and no more")
@@ -119,7 +119,7 @@ def export(session: Session, *, name: str | None, output: Path | None, old: int 
         say(str(found["vkey"]))
         return 0
     if followed is None and old is not None:
-        raise UsageError(_("a witness follows what the node itself signs, while it runs: ask there"))
+        raise UsageError(_("only the running node can sign a note for a witness: ask at that node"))
     text = str(found["note"] if followed is None else followed)
     if output is not None:
         try:
@@ -134,6 +134,6 @@ def export(session: Session, *, name: str | None, output: Path | None, old: int 
         say(_("{file}: the note of checkpoint {id}").format(file=output, id=str(found["short"])))
     if not session.json:
         if followed is None:
-            note(_("witnesses cannot follow this note; they can what the node itself exports while it runs"))
+            note(_("witnesses cannot follow this note; for them, export it at the node itself while it runs"))
         note(_("its key, for any verifier of signed notes: {key}").format(key=found["vkey"]))
     return 0

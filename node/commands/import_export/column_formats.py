@@ -1,4 +1,4 @@
-"""What the values of a column are: one way of writing numbers and one order of dates fits all of them, or none does.
+"""Detects a column's format: the one style of numbers, or order of dates, that fits all its values.
 
 A column is looked at whole before any of its values is read. `1,200` beside `24,350.5` is 1200, and `03/04/2026` beside
 `13/04/2026` is the third of April. Where two ways fit and give different values, a person is asked once for the column;
@@ -37,7 +37,7 @@ _COUNTED: Final = re.compile(r"[1-9]\d{4}([.,]\d+)?")  # from 1900 on, or from 1
 
 
 def cleaned(text: str) -> str:
-    """A cell without what is no part of its value: spaces around it, and the mark before what is no formula."""
+    """A cell without surrounding spaces, and without the apostrophe that protects it from being a formula."""
     text = text.replace("\u00a0", " ").strip(" \t\r\n\ufeff\u200b")
     return unguarded(text)
 
@@ -48,7 +48,7 @@ def is_empty(text: str) -> bool:
 
 
 def number_in(text: str, mark: str) -> str | None:
-    """The number that a text is where `mark` stands before the fraction; None where it cannot be one.
+    """Parse a number whose decimal separator is `mark`; None if the text does not fit.
 
     >>> number_in("1,200", "."), number_in("1,200", ","), number_in("1 250,5", ".")
     ('1200', '1.200', None)
@@ -61,7 +61,7 @@ def number_in(text: str, mark: str) -> str | None:
 
 @dataclass(slots=True)
 class Column:
-    """How one column is written. kind: "number" or "date". said: the mark or order that the person named, if any."""
+    """A column's format. kind: "number" or "date". said: the separator or order that the user gave, if any."""
 
     name: str
     kind: str
@@ -92,9 +92,9 @@ class Column:
             self.ways &= found
 
     def read(self, text: str) -> str:
-        """The value in the one form that has no second reading; the text as it is where that is not known.
+        """The value in its unambiguous form; the unchanged text if that cannot be determined.
 
-        Raises UsageError on what a spreadsheet has made of a value, and nobody can tell back.
+        Raises UsageError if a spreadsheet has altered the value beyond recovery.
         """
         if _SHORTENED.fullmatch(text):
             told = _("{text}: a spreadsheet has shortened this number; make its column wider, and save the table again")
@@ -113,13 +113,13 @@ class Column:
         if len(values) > 1 and can_ask():
             asked = _("{text}: which is it?").format(text=f"{self.name}: {text}")
             options = list(readings.values()) if self.kind == "date" else Unranked(readings.values())
-            way = list(readings)[choose(f"{asked} {_('It holds for the whole column.')}", options)]
+            way = list(readings)[choose(f"{asked} {_('The answer applies to the whole column.')}", options)]
             self.ways = {way}
             return readings[way]
         return next(iter(values)) if len(values) == 1 else text
 
     def is_span(self, text: str) -> bool:
-        """Whether a value says from when to when, of which only the beginning is read."""
+        """Whether a value is a range of dates. Only its start is read."""
         return bool(self.spans) and _SPAN.fullmatch(text) is not None
 
     def _begins(self, text: str) -> str:
@@ -129,7 +129,7 @@ class Column:
         found = moments(text)
         if self.spans is None and len(found) > 1 and can_ask():
             asked = _("{text}: which is it?").format(text=f"{self.name}: {text}")
-            self.spans = choose(f"{asked} {_('It holds for the whole column.')}", found) == 0
+            self.spans = choose(f"{asked} {_('The answer applies to the whole column.')}", found) == 0
         return span[1] if self.spans else found[-1] if found and self.spans is False else text
 
     def _days(self, text: str) -> dict[str, str]:
@@ -145,7 +145,7 @@ class Column:
 
 
 def is_total(cells: Sequence[str], width: int) -> bool:
-    """Whether a row adds up those above it: it says so, and what else it has are numbers."""
+    """Whether a row is a total: it has a label that says so, and otherwise only numbers."""
     filled = [cleaned(cell) for cell in cells if cell.strip()]
     numbers = [cell for cell in filled if any(number_in(cell, mark) is not None for mark in _WRITTEN)]
     words = [cell for cell in filled if cell not in numbers]

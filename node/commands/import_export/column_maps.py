@@ -47,7 +47,7 @@ _SOURCE: Final = frozenset({"column", "columns", "with", "value", "values", "def
 
 @dataclass(frozen=True, slots=True)
 class FieldSource:
-    """Where a field comes from: columns, with what their values mean, or one value for all rows."""
+    """The source of a field: columns with a mapping of their values, or one value for all rows."""
 
     field: str
     columns: tuple[str, ...] = ()

@@ -1,4 +1,4 @@
-"""Records as a table or a map: CSV, JSON lines, GeoJSON; `spreadsheets.py` has more. Each row says how it is marked."""
+"""Exports records as CSV, JSON lines or GeoJSON, each with its mark. `write_workbook.py` has the office formats."""
 
 import csv
 import json
@@ -40,9 +40,9 @@ ROWS_MAX: Final = 1_000_000
 
 
 def export_table(session: Session, *, file: Path, words: list[str], format_: str) -> int:
-    """`export --format`, but for bundles: the records that fit the query, as they stand.
+    """`export --format` for tables: the current state of the records that match the query.
 
-    Marked ones come without content, unless a purpose is given: then the node writes down all of them first.
+    Marked records have no content unless a purpose is given. With one, the node first logs the reading.
     """
     home = session.home
     check_target(file)
@@ -82,7 +82,7 @@ def _chosen(ledger: Ledger, search: Search, query: Query | None, now_ms: int) ->
 
 
 def _marked(ledger: Ledger, search: Search, records: list[EntryId]) -> list[EntryId]:
-    """Those of them that are marked."""
+    """Those of `records` that are marked."""
     found = search.documents(ledger, records)
     return [entry.id for _type, entry, document in found if document_mark(document)]
 
@@ -90,7 +90,7 @@ def _marked(ledger: Ledger, search: Search, records: list[EntryId]) -> list[Entr
 def _standing(
     ledger: Ledger, search: Search, records: list[EntryId], may_show: Container[EntryId]
 ) -> Iterator[dict[str, Any]]:  # fmt: skip
-    """What records say now. may_show: the marked ones whose content may be told."""
+    """Yield each record's current state. may_show: the marked records whose content may be shown."""
     for type_name, entry, document in search.documents(ledger, records):
         author = author_view(ledger.authority, entry.key)
         view = document_view(ledger, document)
@@ -102,7 +102,7 @@ def _standing(
         }  # fmt: skip
         if row["marked"] and entry.id not in may_show:
             row |= {"retracted": None, "conflicts": {}, "tags": [], "links": [], "fields": {}, "masked": True}
-        if ledger.charter.exercise:  # a table goes where nobody knows what it is of
+        if ledger.charter.exercise:  # the table's later readers must see that it is from an exercise
             row["fields"] = {"exercise": ledger.charter.exercise} | row["fields"]
         yield row
 
@@ -149,7 +149,7 @@ def _features(rows: Iterator[dict[str, Any]], out: TextIO) -> tuple[int, int]:
             continue
         feature = {
             "type": "Feature", "id": row["id"], "geometry": {"type": "Point", "coordinates": [place[1], place[0]]},
-            "properties": fields | row,  # nobody's field says who wrote it, or how it is marked
+            "properties": fields | row,  # a record's fields cannot override its author or mark
         }  # fmt: skip
         text = json.dumps(feature, ensure_ascii=False, sort_keys=True, default=bytes_as_hex)
         out.write((",\n" if count else "\n") + text)

@@ -69,7 +69,7 @@ def _feature(feature: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _why_not(head: Mapping[str, Any], fields: Mapping[str, Value], problem: str) -> str:
-    """Why an exported record is not to be written again; empty where it is. problem: what is wrong with its row."""
+    """Why an exported record must not be imported; "" if it may be. problem: any fault in its row."""
     if fields.get("exercise") or head.get("exercise"):
         return _("it is from an exercise")
     if str(head.get("retracted")) in _PLAIN:

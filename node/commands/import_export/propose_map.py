@@ -1,4 +1,4 @@
-"""A map proposed from the header of a table in Uzbek, Russian or English, for a type that is found out from it, too."""
+"""Proposes a record type and a column map from a table's header in Uzbek, Russian or English."""
 
 import json
 import re
@@ -42,7 +42,7 @@ def _headers() -> Mapping[str, Mapping[str, Sequence[str]]]:
 
 
 def _columns(type_name: str) -> Mapping[str, Sequence[str]]:
-    """The same of one type; where none are listed, its plain fields, whose columns have their names."""
+    """The column names of one type. If none are listed, its simple fields' own names are used."""
     if type_name in _headers():
         return _headers()[type_name]
     fields = type_schema(type_name)["properties"]
@@ -51,7 +51,7 @@ def _columns(type_name: str) -> Mapping[str, Sequence[str]]:
 
 @cache
 def _names(type_name: str) -> Mapping[str, tuple[str, int]]:
-    """The folded name of a column -> (field, how early it stands in its list)."""
+    """The folded name of a column -> (field, its rank among that field's names)."""
     found: dict[str, tuple[str, int]] = {}
     for field, listed in _columns(type_name).items():
         for at, name in enumerate([*listed, field.replace("_", " ")]):
@@ -96,7 +96,7 @@ def proposed(type_name: str, header: Sequence[str]) -> Proposal:
 
 
 def _implied(header: Sequence[str], places: Mapping[str, int], used: set[int]) -> list[FieldSource]:
-    """What a seizure's header says without a column: the unit of its amounts; and a form that no column has."""
+    """The fields that a seizure table's header implies: the unit of its amounts, and a default form."""
     found: list[FieldSource] = []
     if AMOUNT not in places:  # a column that is called "kg"
         for at, column in enumerate(header):
@@ -180,7 +180,7 @@ def _joined_names(upper: Sequence[str], lower: Sequence[str]) -> list[str]:
 
 
 def likeliest(header: Sequence[str], type_name: str = "") -> list[Proposal]:
-    """The proposals for a header that have the most of what their type needs, and then the most columns; none: []."""
+    """The best proposals for a header: first by required fields, then by columns used; [] if none fits."""
     found = [proposed(name, header) for name in ([type_name] if type_name else _headers())]
     found = [one for one in found if any(source.columns for source in one.map.sources)]
 

@@ -1,8 +1,7 @@
 """Tables as people have them: rows of text from a file, whatever program saved it.
 
 CSV in any of the usual encodings and with any of the usual separators; xlsx, xls and ods. A number or a date of a
-workbook, which has no doubt in it, comes as `1250.5` or `2026-03-14 22:40:00`. Values are not looked at here: what they
-mean is for `columns.py`.
+workbook, which is unambiguous, comes as `1250.5` or `2026-03-14 22:40:00`. `column_formats.py` interprets the values.
 """
 
 import csv
@@ -26,11 +25,11 @@ _SEPARATORS: Final = (",", ";", "\t", "|")
 _LOOKED_AT: Final = 200  # rows
 _WORKBOOKS: Final = (b"PK\x03\x04", b"\xd0\xcf\x11\xe0")  # xlsx and ods; xls
 _EXPORT: Final = re.compile(r"\ufeff?id([,;])type\1time_ms")  # its long texts may have more separators than its rows
-_SEP: Final = re.compile(r"\ufeff?\"?sep=(.)\"?\s*")  # by which Excel is told the separator
+_SEP: Final = re.compile(r"\ufeff?\"?sep=(.)\"?\s*")  # the line that tells Excel the separator
 
 
 class Row(NamedTuple):
-    """A row that is not empty, and where it stands. problem: why its cells could not be told apart."""
+    """A non-empty row and its line number. problem: why it could not be split into cells."""
 
     line: int
     cells: list[str]
@@ -39,7 +38,7 @@ class Row(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Sheet:
-    """A table. name: of its file, as it is told and remembered."""
+    """A table. name: its file's name, as shown and as stored with imported records."""
 
     path: Path
     name: str
@@ -49,7 +48,7 @@ class Sheet:
     two_headers: tuple[Row, ...] = ()  # (the upper row, the lower row, the one row that stands for both)
 
     def rows(self) -> Iterator[Row]:
-        """All rows that are not empty, from the first one on, each time anew. Raises UsageError, LocalError."""
+        """All non-empty rows; each call reads from the start. Raises UsageError, LocalError."""
         found = starmap(Row, rows_of(self.path, self.sheet)) if self.sheet else _lines(self)
         rows = (row for row in found if row.problem or any(cell.strip() for cell in row.cells))
         if not self.two_headers:
@@ -64,7 +63,7 @@ def is_workbook(path: Path) -> bool:
 
 
 def sheet_of(path: Path, name: str, encoding: str = "", separator: str = "", sheet: str = "") -> Sheet:
-    """The table in a file. What is not given is found out. Raises LocalError and UsageError."""
+    """The table in a file. Settings that are not given are detected. Raises LocalError and UsageError."""
     if is_workbook(path):
         return Sheet(path, name, sheet=chosen_sheet(path, name, sheet))
     try:
@@ -73,7 +72,7 @@ def sheet_of(path: Path, name: str, encoding: str = "", separator: str = "", she
     except OSError as error:
         raise LocalError("{file} cannot be read: {why}", file=name, why=error) from None
     if found is None:
-        told = _("{file} is no CSV file that can be read: {why}")
+        told = _("{file} cannot be read as CSV: {why}")
         why = _("say how it was saved: [options] encoding = 'cp866' in the map")
         raise UsageError(told.format(file=name, why=why))
     given = separator or _told_separator(path, found)
@@ -115,7 +114,7 @@ def _lines(sheet: Sheet) -> Iterator[Row]:
         raise LocalError("{file} cannot be read: {why}", file=sheet.name, why=error) from None
     except (UnicodeError, LookupError, TypeError, ValueError) as error:
         raise UsageError(
-            _("{file} is no CSV file that can be read: {why}").format(file=sheet.name, why=error)
+            _("{file} cannot be read as CSV: {why}").format(file=sheet.name, why=error)
         ) from None
 
 
@@ -135,7 +134,7 @@ def _separator(sheet: Sheet) -> str:
         with sheet.path.open(encoding=sheet.encoding, newline="") as file:
             text = "".join(islice(file, _LOOKED_AT))
     except (OSError, UnicodeError, LookupError):
-        return ","  # what is wrong is told when it is read
+        return ","  # reading the rows reports the error
     best, separator = (0, 0), ","
     for mark in _SEPARATORS:
         widths = Counter(len(row) for row in _tried(text, mark) if any(cell.strip() for cell in row))

@@ -1,4 +1,4 @@
-"""What the rows of a table say, as the fields of records.
+"""Turns the rows of a table into the fields of records.
 
 The table is read twice: first for where its header is and how each column is written, then row by row, so that it may
 be larger than the memory.
@@ -27,7 +27,7 @@ from protocol.schema import Schema, resolve, type_schema
 _HEADER_ROWS_MAX: Final = 50  # before which the header is
 WHY: Final = "hamkor: why refused"  # columns of a table of refused rows
 FROM: Final = "hamkor: row"
-_BITS: Final = 1 << 26  # 8 MiB; of a million rows it takes one in seventy for one that may come again
+_BITS: Final = 1 << 26  # 8 MiB; with a million rows, one in seventy is a false positive
 _DAY: Final = 10  # letters of a day without an hour
 _DOTTED: Final = re.compile(r"^(\d\d)\.(\d\d)\.(\d{4})(?!\d)")  # 01.02.2026 for 2026-02-01
 _SECONDS: Final = re.compile(r"(?<=\d:\d\d):00$")
@@ -43,7 +43,7 @@ class Brought:
     cells: list[str]
     fields: dict[str, Value] = field(default_factory=dict)
     problem: str = ""
-    known_as: str = ""  # what it is known by: a key, or its file and all that stands in its row
+    known_as: str = ""  # its import id: a key, or its file and cells
     before: str = ""  # the import id that hamkor 0.1 gave it
     record: str = ""  # of an export: the record that it was
     type: str = ""  # and its type
@@ -59,14 +59,14 @@ class _Taken:
     many: bool = False  # a list of texts
     coded: bool = False  # which have no comma within
     beside: str = ""  # the field that keeps the words for it
-    words: bool = False  # a drug, of which it is something to say that it is not known
+    words: bool = False  # a drug, for which "unknown" is a real value
     grams: "_Taken | None" = None  # where the rest of a weight in kilograms stands
 
 
 class _Repeats:
-    """The how manieth time each row comes. What comes once, which is nearly all, is not kept.
+    """Counts how often each row has occurred so far. Unique rows, the great majority, are not kept.
 
-    All rows are noted first, by their hashes; then each is counted where it stands.
+    A first pass notes the hashes of all rows. The second counts each row in turn.
     """
 
     def __init__(self) -> None:
@@ -94,7 +94,7 @@ class _Repeats:
 
 
 def as_saved_again(cell: str) -> str:
-    """A cell without what a spreadsheet changes when it saves a table: it is still the same row."""
+    """Normalise a cell, so that a row is still recognised after a spreadsheet has saved it again."""
     if not cell[:1].isdigit():
         return cell
     cell = _DOTTED.sub(r"\3-\2-\1", cell).replace(",", ".")
@@ -107,7 +107,7 @@ def same_name(name: str) -> str:
 
 
 class Table:
-    """A sheet of which a map says what it means. rows: how many it has, the header aside."""
+    """A sheet with its column map. rows: their number, without the header."""
 
     def __init__(self, sheet: Sheet, found: Map, type_name: str, *, by_0_1: bool = False) -> None:
         """Look through the whole table. by_0_1: a map as 0.1 took it, whose rows it may have imported.
@@ -186,7 +186,7 @@ class Table:
         return next((at for at, one in enumerate(self.names) if same_name(one) == same_name(name)), None)
 
     def _place(self, name: str) -> int:
-        """Where a column is."""
+        """The index of a column. Raises UsageError if the name is missing or ambiguous."""
         if re.fullmatch(r"#\d{1,4}", name):
             return int(name[1:]) - 1
         places = [at for at, one in enumerate(self.names) if same_name(one) == same_name(name)]
@@ -197,7 +197,7 @@ class Table:
         return places[0]
 
     def _taken(self, source: FieldSource) -> _Taken:
-        """Where a field comes from, and what the type says of it."""
+        """A field's columns, and its properties in the type."""
         places = tuple(self._place(name) for name in source.columns)
         schema: Schema = schema_of(self.type, source.field) or {}
         full = resolve(schema)
@@ -279,14 +279,14 @@ class Table:
         return Brought(row.line, row.cells, fields, known_as=known_as, before=self._then(row))
 
     def _said_for(self, taken: _Taken, row: Row, value: Value) -> str:
-        """What stands in the row where the map or the column has put a code or a day for it; else nothing."""
+        """The cell's original text if a code or a day replaced it; else ""."""
         said = self._cell(row, taken.places[0])
         if taken.column is not None:
             return said if said != value and (len(str(value)) <= _DAY or taken.column.is_span(said)) else ""
         return said if said in taken.source.values and said != value else ""
 
     def _value(self, taken: _Taken, row: Row) -> Value:
-        """What a row says in a field; empty where it says nothing."""
+        """A row's value for a field; empty if it has none."""
         texts = [self._cell(row, at) for at in taken.places]
         source = taken.source
         given = [text if text in source.values or not _says_nothing(text, taken) else "" for text in texts]
@@ -300,13 +300,13 @@ class Table:
         return text
 
     def _said(self, row: Row) -> bytes:
-        """What a row is known by in its file: its key, else all that stands in it."""
+        """The hash that identifies a row in its file: of its key, or else of all its cells."""
         key = self._cell(row, self._key) if self._key is not None else ""
         said = key or "\x1f".join(["", *map(as_saved_again, row.cells)])
         return sha256(said.encode("utf-8", "replace")).digest()
 
     def _known_as(self, row: Row) -> str:
-        """What a record is known by; empty where that is another one's."""
+        """The id by which a later import recognises this row's record; "" if an earlier row has the same key."""
         if self._from is not None and (named := self._cell(row, self._from)):
             return named  # it was refused before, and is mended now
         said = self._said(row)
@@ -317,7 +317,7 @@ class Table:
         return json.dumps(["row", self.sheet.name, said.hex()[:32], nth], ensure_ascii=False)
 
     def _said_then(self, row: Row) -> str:
-        """What 0.1 knew a row by: the type, and the texts of the fields of this map."""
+        """The row's import id in version 0.1: the type, and the texts of the mapped fields."""
         cells = {
             taken.source.field: taken.source.of([
                 row.cells[at].strip() if at < len(row.cells) else "" for at in taken.places
@@ -348,7 +348,7 @@ def _kilograms(kilograms: Value, grams: Value) -> str:
 
 
 def _says_nothing(text: str, taken: _Taken) -> bool:
-    """Whether a cell stands for an empty one. That nobody knows which drug it is says something."""
+    """Whether a cell is a placeholder for no value. For a drug, "unknown" is a real value."""
     return text in ("", "-", "—", "–", "?") if taken.words else is_empty(text)
 
 

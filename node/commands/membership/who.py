@@ -20,7 +20,7 @@ def declare(parser: Parser) -> None:
 
 
 def ended_words(ended: dict[str, Any] | None) -> str:
-    """Where a log ends, and by whom."""
+    """A phrase on where a log was ended, and by whom."""
     if ended is None:
         return ""
     by = ended["by"]["name"] if ended["by"] is not None else _("the council")
@@ -50,7 +50,7 @@ def who(session: Session, *, name: str) -> int:
                 told += became(item)
     told += team_lines(teams)
     if not rows and not teams:
-        note(_("nobody known here is so named"))
+        note(_("nobody known here has that name"))
         return 1
     if rows:
         table((_("who"), _("rank"), _("agency"), _("unit"), _("roles"), _("key"), _("entries")), rows)
@@ -60,7 +60,7 @@ def who(session: Session, *, name: str) -> int:
 
 
 def became(item: dict[str, Any]) -> list[str]:
-    """What became of a key, as `who` gives it, a line each."""
+    """The lines of `who` on a key's revocation and its entries that do not count."""
     lines: list[str] = []
     name = f"{item['name'] or '-'} ({item['key'][:12]})"
     if item["ended"] is not None:
@@ -70,7 +70,7 @@ def became(item: dict[str, Any]) -> list[str]:
         lines.append(red(_("{who}: certified for {unit}, which is another agency's, and does not speak for it").format(
             who=name, unit=item["claims"])))  # fmt: skip
     if item["rank"] == "uncertified":
-        lines.append(red(_("{who}: no certificate of it counts any longer").format(who=name)))
+        lines.append(red(_("{who}: none of its certificates is valid any longer").format(who=name)))
     if item["forked_at"] is not None:
         lines.append(red(_("{who}: signed two entries at place {seq} (hamkor forks)").format(
             who=name, seq=item["forked_at"])))  # fmt: skip
@@ -85,7 +85,7 @@ def _maps(value: Value) -> list[dict[str, Any]]:
 
 
 def teams_of(node: Node) -> list[dict[str, Any]]:
-    """What agencies say of joint teams; nothing where the node was started before an upgrade."""
+    """The agencies' joint teams; empty if the running node is too old to know them."""
     with suppress(UsageError):
         match node.ask("teams"):
             case {"teams": list() as rows}:

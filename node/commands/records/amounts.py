@@ -21,7 +21,7 @@ _WITH_UNIT: Final = re.compile(rf"({NUMBER.pattern}) ?([^\W\d]+)\.?")
 
 
 def readings(number: str, *, counted: bool = False) -> list[str]:
-    """The decimal numbers that digits with marks between may stand for. counted: of things that have no thousandths.
+    """Every number that digits with separators may mean. counted: the unit has no thousandths.
 
     >>> readings("24,35"), readings("1 250,5"), readings("24,350"), readings("1,200", counted=True)
     (['24.35'], ['1250.5'], ['24.350', '24350'], ['1200'])

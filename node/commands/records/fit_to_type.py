@@ -1,8 +1,8 @@
-"""Making fields fit their type: what a person may leave to the program, and what it takes from the person's words.
+"""Makes typed fields fit their schema: normalises the user's words, and fills in defaults.
 
 A region by its name, a drug by any of its names, a plate with spaces, a local time without a zone, a list with commas:
-each becomes the one form that the type's schema asks for. What cannot be understood stays as it is, and the schema
-names it. What is derived says from what: a mass in grams beside the amount as written.
+each becomes the one form that the type's schema asks for. A value that is not understood stays as it is, and the schema
+check reports it. A derived value keeps its source: a mass in grams beside the amount as written.
 """
 
 import re
@@ -124,7 +124,7 @@ def fit(
 
 
 def _listed(schema: Schema, value: Value) -> Value:
-    """What was given for a field that holds many, as a list: text in its parts, anything else as the only one."""
+    """The value of a list field as a list: text is split, and any other value becomes the only item."""
     full = resolve(schema)
     if full.get("type") != "array" or value is None or isinstance(value, list):
         return value
@@ -136,7 +136,7 @@ def _listed(schema: Schema, value: Value) -> Value:
 
 
 def _words(given: Value, fitted: Value) -> Value:
-    """What was given where a code stands now, in the same shape; None where nothing else was said."""
+    """The original words that codes replaced, in the same shape; None if they were the codes themselves."""
     if isinstance(given, str) and isinstance(fitted, str):
         return None if fold(given.strip().replace("_", " ")) == fold(fitted.replace("_", " ")) else given.strip()
     if isinstance(given, list) and isinstance(fitted, list):
@@ -150,7 +150,7 @@ def _words(given: Value, fitted: Value) -> Value:
 
 
 def _with_given(words: Value, given: Value) -> Value:
-    """The words that were found, but for those that were given themselves."""
+    """The original words that were found; any that the user gave explicitly take precedence."""
     if isinstance(words, list) and isinstance(given, list):
         pairs: Iterable[tuple[Value, Value]] = zip_longest(words, given, fillvalue={})
         return [{**one, **own} if isinstance(one, dict) and isinstance(own, dict) else own for one, own in pairs]
@@ -158,7 +158,7 @@ def _with_given(words: Value, given: Value) -> Value:
 
 
 def keep_words(before: Mapping[str, Value], changed: dict[str, Value]) -> dict[str, Value]:
-    """The changed fields with the words that go with them: those of codes that stay, stay; the others go."""
+    """The changed fields, keeping the original words only for the codes that stay."""
     for name in [name for name in changed if name + AS_WRITTEN in before]:
         beside, now, was = name + AS_WRITTEN, changed[name], before.get(name)
         words, new = before[beside], changed.get(beside)
@@ -185,7 +185,7 @@ def _kept(was: Value, now: Value, words: Value) -> dict[str, Value]:
 
 @dataclass(frozen=True, slots=True)
 class _Fitting:
-    """What is needed to fit a value, wherever it stands."""
+    """The context for fitting a value at any depth."""
 
     now_ms: int
     choose: Choose
@@ -240,7 +240,7 @@ class _Fitting:
         return self.text(full, _reference(schema), value.strip(), where) if isinstance(value, str) else value
 
     def one(self, schema: Schema, value: Value, where: str) -> Value:
-        """One of many. Of a value with named parts a person may give the only part that is needed, or say it whole."""
+        """Fit one list item. For an object, the user may give just its one required part, or a whole phrase."""
         needed: list[str] = resolve(schema).get("required", [])
         if isinstance(value, str) and "substance" in needed:
             return item_of(value, self.about(where), typed=self.typed)
@@ -280,7 +280,7 @@ def _code(words: Mapping[str, str], text: str) -> str | None:
 
 
 def _compact(pattern: Any, text: str) -> str:
-    """The number of a device or a paper without what people put between its digits, where that makes it fit."""
+    """A device or paper number without its separators, if that makes it match the pattern."""
     if not isinstance(pattern, str) or re.search(pattern, text):
         return text
     plain = re.sub(r"[\s\u2010-\u2015-]", "", text).upper()

@@ -1,6 +1,6 @@
-"""What people type, read as they mean it: "geroin 24,35 kg kukun", "kecha 22:40", "Sariosiyo posti".
+"""Parses values as people type them: "geroin 24,35 kg kukun", "kecha 22:40", "Sariosiyo posti".
 
-What can be read in two ways is asked about (`Choose`), never guessed; what cannot be read is said to be so.
+An ambiguous value is put to the user (`Choose`), never guessed. An unreadable one is reported.
 """
 
 import re
@@ -64,7 +64,7 @@ _PLATE_WITH_O: Final = re.compile(r"([\dO]{2})([A-Z])([\dO]{3})([A-Z]{2})")
 
 
 def _forms() -> dict[str, str]:
-    """Folded words -> the form that they stand for; what this program calls it, too."""
+    """Folded word -> form, including this program's own names for the forms."""
     return _forms_in(language())
 
 
@@ -92,7 +92,7 @@ def _asked(question: str, codes: Sequence[str], choose: Choose) -> str | None:
 
 
 def unit_written(text: str, form: str, choose: Choose) -> str | None:
-    """The unit that a word stands for, asked about as forms are. Pieces are of what the form says, else it is asked."""
+    """The unit that a word means, asking if it is unknown. "Pieces" takes its unit from the form if it can."""
     if fold(text.strip(" .")) not in _PIECES:
         return unit_of(text) or _asked(_("{column}: in which unit?").format(column=text), UNITS, choose)
     return form if form in COUNTED else _pieces(text, choose)
@@ -258,7 +258,7 @@ def date_written(text: str, choose: Choose, now_ms: int | None = None, tense: Te
 
 
 def plate_written(text: str) -> str | None:
-    """The plate in a plate's own field; None where it is none, or more than that stands there."""
+    """Parse the value of a plate field; None unless it is exactly one plate."""
     text = " ".join(plain_gaps(text).split())
     if (key := plate_key(text)) and "O" in key and not plates(key) and (match := _PLATE_WITH_O.fullmatch(key)):
         return match[1].replace("O", "0") + match[2] + match[3].replace("O", "0") + match[4]
@@ -269,7 +269,7 @@ def plate_written(text: str) -> str | None:
 
 
 def plate_of(text: str) -> str:
-    """The plate in what was typed. Raises UsageError where it is none, or more than that stands there."""
+    """Parse a typed plate. Raises UsageError unless it is exactly one plate."""
     key = plate_written(text)
     if key is None:
         raise UsageError(_("{text} is no plate alone; one looks like 01A777BC").format(text=repr(text)))

@@ -1,4 +1,4 @@
-"""What people give in place of a record's id: its first digits in any field, a plate or a phone on the command line."""
+"""Resolves short forms of a record's id: its first digits in any field, a plate or phone on the command line."""
 
 from collections.abc import Mapping
 from typing import Any, Final
@@ -27,7 +27,7 @@ def record_named(session: Session, given: str) -> str:
     """
     words = [f"plate:{plate}" for plate in plates(given)] or [f"phone:{phone}" for phone in phones(given)]
     if len(words) != 1:
-        return given  # whoever wants an id says what is wrong with it
+        return given  # the caller reports an invalid id
     with open_reading(session) as node:
         answer = answer_map(node.ask("find", words=words[0], limit=_SHOWN, **session.purpose()))
         hits = [hit for hit in answer_rows(answer["hits"]) if not hit.get("alike")]

@@ -30,7 +30,7 @@ def status(session: Session, *, verbose: bool) -> int:
         print_json(answer | {"unlocked": open_key or None})
         return int(needs_somebody(answer))
     answer["unlocked"] = open_key
-    session.used_home = None  # what is wrong with its disk is told below
+    session.used_home = None  # disk trouble is reported below
     needed = needs_somebody(answer)
     rows = [*(troubles(answer) if needed or verbose else lines(answer, "trouble"))]
     rows += [*notes(answer), *(details(answer) if verbose else ())]
