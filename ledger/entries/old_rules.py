@@ -96,12 +96,12 @@ def _consents(acts: list[tuple[ActEntry, Act]]) -> dict[PublicKey, set[str]]:
             named.setdefault(act.subject, set()).add(act.agency)
     given: dict[PublicKey, set[str]] = {}
     for _, act in acts:
-        if isinstance(act, Certify) and len(named[act.subject]) > 1 and _consented(act):
+        if isinstance(act, Certify) and len(named[act.subject]) > 1 and _has_consent(act):
             given.setdefault(act.subject, set()).add(act.agency)
     return given
 
 
-def _consented(act: Certify) -> bool:
+def _has_consent(act: Certify) -> bool:
     return act.consent is not None and _holds(act.subject, act.agency, act.consent)
 
 
@@ -131,5 +131,5 @@ def _can_be_taken(ledger: Ledger, acts: list[tuple[ActEntry, Act]], key: PublicK
     """
     authority = ledger.authority
     ended = any(known.ended is not None and authority.certifies(one) for one, known in authority.standings.items())
-    agreed = {act.subject for _, act in acts if isinstance(act, Certify) and _consented(act)}
+    agreed = {act.subject for _, act in acts if isinstance(act, Certify) and _has_consent(act)}
     return ended and any(step.certifier is not None and step.key not in agreed for step in authority.chain(key))

@@ -125,23 +125,23 @@ def moments(text: str) -> list[str]:
     >>> moments("01.02.2026 10:00"), moments("14 mart 2026"), moments("01/02/2026")
     (['2026-02-01T10:00:00+05:00'], ['2026-03-14'], ['2026-02-01', '2026-01-02'])
     """
-    found = _MOMENT.fullmatch(" ".join(text.split()))
-    if found is None:
+    match = _MOMENT.fullmatch(" ".join(text.split()))
+    if match is None:
         whole = [parts for parts in date_parts(text) if parts.year]
         return [moment for parts in whole if (moment := _completed(parts, local(0), "past"))]
-    if found["first"]:
-        days = [(found["first"], found["month"], found["last"])]
-    elif found["one"]:
-        year = found["year"] if len(found["year"]) == 4 else f"20{found['year']}"
-        days = [(year, found["two"], found["one"])]
-        if found["between"] != ".":  # with dots nobody puts the month first
-            days.append((year, found["one"], found["two"]))
+    if match["first"]:
+        days = [(match["first"], match["month"], match["last"])]
+    elif match["one"]:
+        year = match["year"] if len(match["year"]) == 4 else f"20{match['year']}"
+        days = [(year, match["two"], match["one"])]
+        if match["between"] != ".":  # with dots nobody puts the month first
+            days.append((year, match["one"], match["two"]))
     else:
-        days = [(found["of"], str(month_number(found["name"]) or 0), found["day"])]
-    zones = [found["zone"] or ""]
-    if zones[0][:1] == "-" and found["second"] is None and found["gap"] not in "Tt":  # from ten to twelve?
+        days = [(match["of"], str(month_number(match["name"]) or 0), match["day"])]
+    zones = [match["zone"] or ""]
+    if zones[0][:1] == "-" and match["second"] is None and match["gap"] not in "Tt":  # from ten to twelve?
         zones.insert(0, "")
-    told = [_moment(day, found, zone) for day in days for zone in zones]
+    told = [_moment(day, match, zone) for day in days for zone in zones]
     return list(dict.fromkeys(one for one in told if one))
 
 

@@ -50,7 +50,7 @@ def group_events(
     db: sqlite3.Connection, hidden: Container[bytes], *, marked: bool
 ) -> tuple[list[frozenset[bytes]], list[tuple[bytes, bytes]], set[bytes]]:
     """As `Index.same_events`, and which of the records are by their counting agency. Reads every seizure, if any is."""
-    said = read_links(db)
+    links = read_links(db)
     sql = (
         "SELECT record, agency, retracted, counting = agency FROM docs JOIN authors ON number = author"
         " WHERE type = 'seizure' AND counts AND record IN (SELECT source FROM links WHERE relation = 'same_event'"
@@ -59,14 +59,14 @@ def group_events(
     of: dict[bytes, str] = {}
     retracted: set[bytes] = set()
     own: set[bytes] = set()
-    for record, agency, gone, counted in db.execute(sql, (marked,)) if said else ():
+    for record, agency, gone, counted in db.execute(sql, (marked,)) if links else ():
         if record in hidden:
             continue
         of[record] = agency
         retracted |= {record} if gone else set()
         own |= {record} if counted else set()
-    pairs = [pair for pair in said if of.get(pair[0]) and of.get(pair[1])]
-    whole = _groups(pair for pair in pairs if {of[pair[0]], of[pair[1]]} <= said[pair])
+    pairs = [pair for pair in links if of.get(pair[0]) and of.get(pair[1])]
+    whole = _groups(pair for pair in pairs if {of[pair[0]], of[pair[1]]} <= links[pair])
     known = {record: number for number, group in enumerate(whole) for record in group}
     groups = [group - retracted for group in whole]
     possible = [

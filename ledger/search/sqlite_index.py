@@ -44,19 +44,19 @@ class Search(CheckpointTables):
         self, query: Query, limit: int, *, now_ms: int, authors: frozenset[bytes] | None = None, after: int = -1
     ) -> list[Hit]:
         """See `Index`."""
-        found: dict[bytes, tuple[Hit, dict[EntryId, None]]] = {}
+        hits: dict[bytes, tuple[Hit, dict[EntryId, None]]] = {}
         closed = self._closed(now_ms)
         with self.connection() as db:
             for expression in dict.fromkeys(filter(None, [query.exact, query.coarse])) or [""]:
-                if len(found) >= limit:
+                if len(hits) >= limit:
                     continue
                 for hit, record in matching(db, query, expression, now_ms, authors, after, closed):
-                    if record not in found and len(found) >= limit:
+                    if record not in hits and len(hits) >= limit:
                         break
-                    matched = found.setdefault(record, (replace(hit, alike=expression != query.exact), {}))[1]
+                    matched = hits.setdefault(record, (replace(hit, alike=expression != query.exact), {}))[1]
                     if len(matched) < MATCHED_MAX:
                         matched |= dict.fromkeys(hit.matched)
-        return [replace(hit, matched=tuple(matched)) for hit, matched in found.values()]
+        return [replace(hit, matched=tuple(matched)) for hit, matched in hits.values()]
 
     def document(self, ledger: Ledger, record: bytes) -> tuple[Entry, Document] | None:
         """See `Index`."""

@@ -129,7 +129,7 @@ class OwnLog:
         """
         while self._ledger.authority.of(self._signer.public) is None:
             await self._arrived.next.wait()
-        make = partial(self._presenting, addresses)
+        make = partial(self._address_drafts, addresses)
         said = ""
         while make():
             try:
@@ -139,7 +139,7 @@ class OwnLog:
                     log.error("addresses not published", extra={"error": (said := str(error))})
                 await trio.sleep(_AGAIN_S)
 
-    def _presenting(self, addresses: Sequence[str]) -> Sequence[Draft]:
+    def _address_drafts(self, addresses: Sequence[str]) -> Sequence[Draft]:
         """Drafts for a changed version or addresses. The addresses always follow a version: readers find it so."""
         me, addresses = self._signer.public, tuple(addresses)
         published: Draft = ("address", encode_address(addresses), ())
@@ -333,7 +333,7 @@ class OwnLog:
                         await trio.sleep_until(earliest - max(0, interval_s - _ERASED_S))
                     await trio.sleep(min(_GATHER_S, interval_s))
                     self._erased = trio.Event()
-                    await self._write_own(self._attesting)
+                    await self._write_own(self._checkpoint_drafts)
                     earliest = trio.current_time() + interval_s
                     continue
             except HamkorError as error:
@@ -342,7 +342,7 @@ class OwnLog:
             with trio.move_on_after(wait_s):
                 await changed.wait()
 
-    def _attesting(self) -> Sequence[Draft]:
+    def _checkpoint_drafts(self) -> Sequence[Draft]:
         """Draft a checkpoint, after wiping the texts that it will attest as erased. Raises StorageError."""
         self._scrub()
         return draft_checkpoint(self._ledger, self._signer)

@@ -67,9 +67,9 @@ def whole_page(title: str, lang: str, parts: Iterable[str], mark: str = "", netw
     body = "\n".join(part for part in parts if part)
     mark = " · ".join(word for word in (exercise_name(network), mark) if word)
     if mark:
-        told = f'<tr><td><span class="handling">{escaped(mark)}</span></td></tr>'
+        message = f'<tr><td><span class="handling">{escaped(mark)}</span></td></tr>'
         body = (
-            f'<table class="sheets" role="presentation">\n<thead>{told}</thead>\n<tfoot>{told}</tfoot>\n'
+            f'<table class="sheets" role="presentation">\n<thead>{message}</thead>\n<tfoot>{message}</tfoot>\n'
             f"<tbody><tr><td>\n{body}\n</td></tr></tbody>\n</table>"
         )
     return (

@@ -91,13 +91,13 @@ class CheckpointRequests:
 
         released: it is of version 0.1, which reads some acts otherwise.
         """
-        found = counted_otherwise(view, self._ledger.authority, state, logs, held)
-        if not found:
+        mismatch = counted_otherwise(view, self._ledger.authority, state, logs, held)
+        if not mismatch:
             return None
         listed: list[Value] = []
-        listed += [author_view(self._ledger.authority, key) for key in found[:LOGS_MAX]]
-        released = counts_as_released(self._ledger, {key: state.get(key, (0, None))[0] for key in found})
-        return {"logs": listed, "differing": len(found), "released": released}
+        listed += [author_view(self._ledger.authority, key) for key in mismatch[:LOGS_MAX]]
+        released = counts_as_released(self._ledger, {key: state.get(key, (0, None))[0] for key in mismatch})
+        return {"logs": listed, "differing": len(mismatch), "released": released}
 
     def _held_back(self, node: PublicKey, state: State, logs: Mapping[PublicKey, LogState]) -> dict[str, Value]:
         """The entries that a node's last checkpoint attests and that are missing here, if they would count."""

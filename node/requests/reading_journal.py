@@ -189,12 +189,12 @@ class ReadingJournal:
         """The readings that are not entries yet, in order, except those that cannot be opened here."""
         with self._open() as (_, raw):
             left = self._left(raw)
-        return [note for note in map(self._opened, left) if note is not None and not note.step]
+        return [note for note in map(self._read_line, left) if note is not None and not note.step]
 
     def add_steps(self, record: EntryId, steps: Sequence[str]) -> None:
         """Queue this node's receipts for a sealed record, unless they are already queued. Raises as `add` does."""
         with self._open() as (_, raw):
-            left = [note for note in map(self._opened, self._left(raw)) if note is not None and note.step]
+            left = [note for note in map(self._read_line, self._left(raw)) if note is not None and note.step]
         waiting = {(note.read.records[0], note.step) for note in left}
         new = [step for step in steps if (record, step) not in waiting]
         if new:
@@ -223,10 +223,10 @@ class ReadingJournal:
                     self._path.unlink(missing_ok=True)
                 return None
             if start is not None and start.key != self._me:
-                return self._begin_anew(left)
-        first = self._opened(left[0])
+                return self._restart(left)
+        first = self._read_line(left[0])
         if first is None:
-            raise self._damaged()
+            raise self._damage_error()
         return first
 
     # -- parts ------------------------------------------------------------------------------------
@@ -235,9 +235,9 @@ class ReadingJournal:
         log = self._ledger.log(self._me) if self._me is not None else None
         return _Start(self._me, log.held if log is not None else 0)
 
-    def _begin_anew(self, left: Sequence[Noted | _Closed]) -> Noted | None:
+    def _restart(self, left: Sequence[Noted | _Closed]) -> Noted | None:
         """Rewrite the journal and its copy for the node's new key; returns the first pending line."""
-        notes = [note for note in map(self._opened, left) if note is not None]
+        notes = [note for note in map(self._read_line, left) if note is not None]
         if lost := len(left) - len(notes):
             log.error("readings of sealed records are lost with the key", extra={"count": lost})
         lines = [_line(_start_value(self._now())), *map(self._noted_line, notes)]
@@ -251,18 +251,18 @@ class ReadingJournal:
             return _line(value)
         return _line({"sealed": b64encode(seal_text(_text(value), self._me)).decode()})
 
-    def _opened(self, line: Noted | _Closed) -> Noted | None:
+    def _read_line(self, line: Noted | _Closed) -> Noted | None:
         """A line's content; None if it is sealed to a key that is not available."""
         if isinstance(line, Noted):
             return line
         text = self._unseal(line.box) if self._unseal is not None else None
-        return _noted(json.loads(text)) if text is not None else None
+        return _parse_line(json.loads(text)) if text is not None else None
 
     def _left(self, raw: bytes) -> list[Noted | _Closed]:
         start, notes, _ = self._read(raw)
         return notes[self._done(start) :] if start is not None else []
 
-    def _mended(self, raw: bytes, copied: Sequence[bytes]) -> bytes:
+    def _repair(self, raw: bytes, copied: Sequence[bytes]) -> bytes:
         """The file's content, with any deleted lines restored from the store's copy."""
         kept = b"".join(copied)
         if raw.startswith(kept):
@@ -294,7 +294,7 @@ class ReadingJournal:
                 return
             try:
                 raw = _read_all(descriptor)
-                mended = self._mended(raw, copied)
+                mended = self._repair(raw, copied)
                 if mended != raw:
                     os.ftruncate(descriptor, 0)
                     _write_all(descriptor, mended)
@@ -336,13 +336,13 @@ class ReadingJournal:
             values = [_value(line) for line in lines]
             start = _Start(_key(values[0]["key"]), int(values[0]["seq"])) if values else None
             notes = [
-                _Closed(b64decode(value["sealed"])) if "sealed" in value else _noted(value) for value in values[1:]
+                _Closed(b64decode(value["sealed"])) if "sealed" in value else _parse_line(value) for value in values[1:]
             ]
         except (ValueError, KeyError, TypeError):
-            raise self._damaged() from None
+            raise self._damage_error() from None
         return start, notes, sum(len(line) + 1 for line in lines)
 
-    def _damaged(self) -> LocalError:
+    def _damage_error(self) -> LocalError:
         return LocalError(
             "the journal of consultations {path} is damaged; keep a copy for the auditor and remove it: no "
             "marked record is shown until then",
@@ -398,7 +398,7 @@ def _signed_value(signed: Reading) -> dict[str, Any]:
     }  # fmt: skip
 
 
-def _noted(value: Mapping[str, Any]) -> Noted:
+def _parse_line(value: Mapping[str, Any]) -> Noted:
     records = tuple(EntryId(bytes.fromhex(record)) for record in value["records"])
     time_ms, signed = int(value["time_ms"]), None
     if "signature" in value:  # 0.1 had none

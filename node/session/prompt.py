@@ -137,19 +137,19 @@ def choose(question: str, options: Sequence[str]) -> int:
         question = listed = ""
     ranked = not isinstance(options, Unranked)
     while True:
-        said = line("  " + "  ".join(part for part in (question, listed) if part) + (" [1] > " if ranked else " > "))
-        if not said:
+        answer = line("  " + "  ".join(part for part in (question, listed) if part) + (" [1] > " if ranked else " > "))
+        if not answer:
             if ranked:
                 return 0
             note("  " + _("type a number from 1 to {count}").format(count=len(options)))
             continue
-        if said.isdigit() and 1 <= int(said) <= len(options):
-            return int(said) - 1
-        found = [at for at, option in enumerate(options) if option.casefold().startswith(said.casefold())]
+        if answer.isdigit() and 1 <= int(answer) <= len(options):
+            return int(answer) - 1
+        found = [at for at, option in enumerate(options) if option.casefold().startswith(answer.casefold())]
         if len(found) == 1:
             return found[0]
         wrong = _("{text} is none of these; type a number from 1 to {count}")
-        note("  " + wrong.format(text=repr(said), count=len(options)))
+        note("  " + wrong.format(text=repr(answer), count=len(options)))
 
 
 def confirmed(*, yes: bool) -> bool:

@@ -44,14 +44,14 @@ def show(session: Session, *, name: str | None) -> int:
     """`checkpoint show`: the last of every node, or one in full; exit 1 when there is none."""
     if not name:
         return _show_all(session)
-    found = session.ask("checkpoint", name=name)
+    answer = session.ask("checkpoint", name=name)
     if session.json:
-        print_json(found)
-    elif found is None:
+        print_json(answer)
+    elif answer is None:
         note(_("no checkpoint of {name} is here").format(name=name))
     else:
-        _show_one(answer_map(found))
-    return 0 if found is not None else 1
+        _show_one(answer_map(answer))
+    return 0 if answer is not None else 1
 
 
 def _show_all(session: Session) -> int:
@@ -108,32 +108,32 @@ def _say_pairs(pairs: list[tuple[str, str]]) -> None:
 def export(session: Session, *, name: str | None, output: Path | None, old: int | None, key_only: bool) -> int:
     """`checkpoint export`: a signed note; exit 1 when there is none."""
     with session.node() as node:
-        found = node.ask("checkpoint", name=name or "")
+        answer = node.ask("checkpoint", name=name or "")
         followed = None
-        if isinstance(found, dict) and found["note"] is not None and not key_only:
-            followed = node.ask("note", id=found["id"], old=old)
-    if not isinstance(found, dict) or found["note"] is None:
+        if isinstance(answer, dict) and answer["note"] is not None and not key_only:
+            followed = node.ask("note", id=answer["id"], old=old)
+    if not isinstance(answer, dict) or answer["note"] is None:
         note(_("no checkpoint of {name} is here").format(name=name or _("this node")))
         return 1
     if key_only:
-        say(str(found["vkey"]))
+        say(str(answer["vkey"]))
         return 0
     if followed is None and old is not None:
         raise UsageError(_("only the running node can sign a note for a witness: ask at that node"))
-    text = str(found["note"] if followed is None else followed)
+    text = str(answer["note"] if followed is None else followed)
     if output is not None:
         try:
             replace_file(output, text.encode())
         except OSError as error:
             raise LocalError("{output} cannot be written: {strerror}", output=output, strerror=error) from None
     if session.json:
-        print_json({"id": found["id"], "vkey": found["vkey"], "note": text})
+        print_json({"id": answer["id"], "vkey": answer["vkey"], "note": text})
     elif output is None:
         say(text.removesuffix("\n"))
     else:
-        say(_("{file}: the note of checkpoint {id}").format(file=output, id=str(found["short"])))
+        say(_("{file}: the note of checkpoint {id}").format(file=output, id=str(answer["short"])))
     if not session.json:
         if followed is None:
             note(_("witnesses cannot follow this note; for them, export it at the node itself while it runs"))
-        note(_("its key, for any verifier of signed notes: {key}").format(key=found["vkey"]))
+        note(_("its key, for any verifier of signed notes: {key}").format(key=answer["vkey"]))
     return 0

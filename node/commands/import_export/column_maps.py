@@ -107,8 +107,8 @@ def parse_map(text: str, name: str) -> Map:
         one for one, value in options.items() if one not in _OPTIONS or not isinstance(value, _OPTIONS[one])
     ]
     if wrong or options.get("decimal", ".") not in (".", ",") or options.get("dates", "dmy") not in ORDERS:
-        told = _("{file}: [options] may have: {names}")
-        raise UsageError(told.format(file=name, names=", ".join(_OPTIONS)))
+        message = _("{file}: [options] may have: {names}")
+        raise UsageError(message.format(file=name, names=", ".join(_OPTIONS)))
     sources = {one: _source(name, one, given) for one, given in fields.items()}
     for source in [source for source in sources.values() if source.grams]:
         unit = source.field.removesuffix("amount") + "unit"

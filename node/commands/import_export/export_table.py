@@ -51,13 +51,13 @@ def export_table(session: Session, *, file: Path, words: list[str], format_: str
     query = replace(parse_query(text, now_ms), marked=bool(session.purpose())) if text.strip() else None
     with open_reader(home) as ledger:
         search = up_to_date(home, ledger)
-        marked = _marked(ledger, search, _chosen(ledger, search, query, now_ms)) if session.purpose() else []
+        marked = _marked(ledger, search, _matching_records(ledger, search, query, now_ms)) if session.purpose() else []
         closed = search.marked() if query is not None and query.asks_content and not query.marked else 0
     consult(session, marked)
     with open_reader(home) as ledger:
         try:
             with written_file(file, mode=0o600 if marked else 0o666) as stream:
-                rows = _standing(ledger, search, _chosen(ledger, search, query, now_ms), frozenset(marked))
+                rows = _standing(ledger, search, _matching_records(ledger, search, query, now_ms), frozenset(marked))
                 count, left_out = write(rows, stream, file.resolve().parent)
         except OSError as error:
             raise LocalError("{file} cannot be written: {why}", file=file, why=error) from None
@@ -73,7 +73,7 @@ def export_table(session: Session, *, file: Path, words: list[str], format_: str
     return told_damage(ledger, file) or (0 if count else 1)
 
 
-def _chosen(ledger: Ledger, search: Search, query: Query | None, now_ms: int) -> list[EntryId]:
+def _matching_records(ledger: Ledger, search: Search, query: Query | None, now_ms: int) -> list[EntryId]:
     """The records that fit, newest first."""
     if query is None:
         return [listed.record for listed in search.listed(limit=ROWS_MAX, retracted=True)]

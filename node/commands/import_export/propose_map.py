@@ -89,13 +89,13 @@ def proposed(type_name: str, header: Sequence[str]) -> Proposal:
     known = [field for field in _columns(type_name) if field in places]
     sources = [FieldSource(field, (header[places[field]].strip(),)) for field in known]
     if type_name == "seizure":
-        sources = _with_grams([*sources, *_implied(header, places, used)], header, used)
+        sources = _with_grams([*sources, *_implied_fields(header, places, used)], header, used)
     needed = {re.split(r"[.\[]", field.field)[0] for field in sources} & set(type_schema(type_name)["required"])
     unknown = tuple(column.strip() for at, column in enumerate(header) if column.strip() and at not in used)
     return Proposal(type_name, Map(tuple(sources)), unknown, len(needed))
 
 
-def _implied(header: Sequence[str], places: Mapping[str, int], used: set[int]) -> list[FieldSource]:
+def _implied_fields(header: Sequence[str], places: Mapping[str, int], used: set[int]) -> list[FieldSource]:
     """The fields that a seizure table's header implies: the unit of its amounts, and a default form."""
     found: list[FieldSource] = []
     if AMOUNT not in places:  # a column that is called "kg"

@@ -68,15 +68,15 @@ def sheet_of(path: Path, name: str, encoding: str = "", separator: str = "", she
         return Sheet(path, name, sheet=chosen_sheet(path, name, sheet))
     try:
         with path.open("rb") as file:
-            found = encoding or encoding_of(iter(lambda: file.read(_BLOCK), b""))
+            detected = encoding or encoding_of(iter(lambda: file.read(_BLOCK), b""))
     except OSError as error:
         raise LocalError("{file} cannot be read: {why}", file=name, why=error) from None
-    if found is None:
-        told = _("{file} cannot be read as CSV: {why}")
+    if detected is None:
+        message = _("{file} cannot be read as CSV: {why}")
         why = _("say how it was saved: [options] encoding = 'cp866' in the map")
-        raise UsageError(told.format(file=name, why=why))
-    given = separator or _told_separator(path, found)
-    return Sheet(path, name, found, given or _separator(Sheet(path, name, found, ",")))
+        raise UsageError(message.format(file=name, why=why))
+    given = separator or _told_separator(path, detected)
+    return Sheet(path, name, detected, given or _separator(Sheet(path, name, detected, ",")))
 
 
 def _start(path: Path, size: int) -> bytes:
@@ -104,8 +104,8 @@ def _lines(sheet: Sheet) -> Iterator[Row]:
                     return
                 except csv.Error as error:
                     if reader.line_num > line or "unexpected end" in str(error):  # how many rows it took is not known
-                        told = _("{file}, line {line}: a quotation mark is opened there, and not closed")
-                        raise UsageError(told.format(file=sheet.name, line=line)) from None
+                        message = _("{file}, line {line}: a quotation mark is opened there, and not closed")
+                        raise UsageError(message.format(file=sheet.name, line=line)) from None
                     yield Row(line, [], _("its quotation marks are out of place"))
                     continue
                 if line > 1 or not _SEP.fullmatch(sheet.separator.join(cells)):
@@ -137,14 +137,14 @@ def _separator(sheet: Sheet) -> str:
         return ","  # reading the rows reports the error
     best, separator = (0, 0), ","
     for mark in _SEPARATORS:
-        widths = Counter(len(row) for row in _tried(text, mark) if any(cell.strip() for cell in row))
+        widths = Counter(len(row) for row in _try_separator(text, mark) if any(cell.strip() for cell in row))
         width, count = max(widths.items(), key=lambda item: (item[0] > 1, item[1], item[0]), default=(1, 0))
         if width > 1 and (count, width) > best:
             best, separator = (count, width), mark
     return separator
 
 
-def _tried(text: str, mark: str) -> list[list[str]]:
+def _try_separator(text: str, mark: str) -> list[list[str]]:
     csv.field_size_limit(_CELL_CHARS_MAX)
     try:
         return list(csv.reader(io.StringIO(text, newline=""), delimiter=mark))

@@ -117,11 +117,11 @@ class Table:
         self.sheet, self.map, self.type = sheet, found, type_name
         self._by_0_1 = by_0_1
         self.header, self.names = self._header()
-        self._fields = [self._taken(source) for source in found.sources]
+        self._fields = [self._field_plan(source) for source in found.sources]
         self._read = [*self._fields, *(taken.grams for taken in self._fields if taken.grams)]
         self._key = self._place(found.option("key")) if found.option("key") else None
         self._group = self._place(found.option("group")) if found.option("group") else None
-        self._from = self._named(FROM)
+        self._from = self._column_index(FROM)
         self._repeats, self._repeats_then = _Repeats(), _Repeats()
         self.rows, self.total = 0, 0  # total: the line of one that adds up the others, left out
         self._blank = {at for at, name in enumerate(self.names) if not name.strip()}
@@ -131,9 +131,9 @@ class Table:
             last = row
             if self._blank:
                 self._blank = {at for at in self._blank if not self._cell(row, at)}
-            self._repeats.note(self._said(row))
+            self._repeats.note(self._row_hash(row))
             if by_0_1:
-                self._repeats_then.note(sha256(self._said_then(row).encode()).digest())
+                self._repeats_then.note(sha256(self._former_id(row).encode()).digest())
             for taken in self._read:
                 if taken.column is not None:
                     text = cleaned(row.cells[taken.places[0]]) if taken.places[0] < len(row.cells) else ""
@@ -176,13 +176,13 @@ class Table:
         found = max(first, key=lambda row: len(wanted & set(map(same_name, row.cells))), default=Row(0, []))
         missing = [name for name in self.map.wanted() if same_name(name) in wanted - set(map(same_name, found.cells))]
         if missing:
-            told = _("{file} has no column {missing}; its columns are {columns}")
+            message = _("{file} has no column {missing}; its columns are {columns}")
             full = max(first, key=lambda row: sum(1 for cell in row.cells if cell.strip()), default=found)
             columns = ", ".join(cleaned(name) for name in full.cells)
-            raise UsageError(told.format(file=self.sheet.name, missing=", ".join(sorted(missing)), columns=columns))
+            raise UsageError(message.format(file=self.sheet.name, missing=", ".join(sorted(missing)), columns=columns))
         return found.line, found.cells
 
-    def _named(self, name: str) -> int | None:
+    def _column_index(self, name: str) -> int | None:
         return next((at for at, one in enumerate(self.names) if same_name(one) == same_name(name)), None)
 
     def _place(self, name: str) -> int:
@@ -191,12 +191,12 @@ class Table:
             return int(name[1:]) - 1
         places = [at for at, one in enumerate(self.names) if same_name(one) == same_name(name)]
         if len(places) > 1:
-            told = _("{file} has {count} columns {name}; say which by its place: {places}")
+            message = _("{file} has {count} columns {name}; say which by its place: {places}")
             listed = ", ".join(f'"#{at + 1}"' for at in places)
-            raise UsageError(told.format(file=self.sheet.name, count=len(places), name=name, places=listed))
+            raise UsageError(message.format(file=self.sheet.name, count=len(places), name=name, places=listed))
         return places[0]
 
-    def _taken(self, source: FieldSource) -> _Taken:
+    def _field_plan(self, source: FieldSource) -> _Taken:
         """A field's columns, and its properties in the type."""
         places = tuple(self._place(name) for name in source.columns)
         schema: Schema = schema_of(self.type, source.field) or {}
@@ -214,7 +214,7 @@ class Table:
         head, mark, rest = source.field.partition("[")
         beside = head + AS_WRITTEN if len(places) == 1 and coding else ""
         beside = beside + mark + rest if beside in type_schema(self.type)["properties"] else ""
-        grams = self._taken(FieldSource(source.field, (source.grams,))) if source.grams else None
+        grams = self._field_plan(FieldSource(source.field, (source.grams,))) if source.grams else None
         return _Taken(source, places, column, many, coded, beside, full.get("words") == "substance", grams)
 
     def _below(self) -> Iterator[Row]:
@@ -237,32 +237,32 @@ class Table:
             if row.line == self.total:
                 continue
             if self._group is None:
-                yield self._brought(row, self._known_as(row))
+                yield self._record_of(row, self._known_as(row))
                 continue
             name = self._cell(row, self._group)
             if held is not None and name in ("", group):
-                held = _joined(held, self._brought(row, held.known_as))
+                held = _merge_group(held, self._record_of(row, held.known_as))
                 continue
             if held is not None:
                 yield held
-            held, group = self._brought(row, self._known_as(row)), name
+            held, group = self._record_of(row, self._known_as(row)), name
         if held is not None:
             yield held
 
     def _cell(self, row: Row, at: int) -> str:
         return cleaned(row.cells[at]) if at < len(row.cells) else ""
 
-    def _brought(self, row: Row, known_as: str) -> Brought:
+    def _record_of(self, row: Row, known_as: str) -> Brought:
         if not known_as:
-            told = _("{key} is the key of another row above; a key names one record")
-            return Brought(row.line, row.cells, problem=told.format(key=self._cell(row, self._key or 0)))
+            message = _("{key} is the key of another row above; a key names one record")
+            return Brought(row.line, row.cells, problem=message.format(key=self._cell(row, self._key or 0)))
         if row.problem:
             return Brought(row.line, row.cells, problem=row.problem, known_as=known_as)
         if any(cell.strip() for cell in row.cells[len(self.names) :]):
-            told = _(
+            message = _(
                 "it has {count} cells and the header {columns}; put a text with a separator in it in quotation marks"
             )
-            count = told.format(count=len(row.cells), columns=len(self.names))
+            count = message.format(count=len(row.cells), columns=len(self.names))
             return Brought(row.line, row.cells, problem=count, known_as=known_as)
         fields: dict[str, Value] = {}
         try:
@@ -272,13 +272,13 @@ class Table:
                         put_field(fields, taken.source.field, weight)
                 elif value := self._value(taken, row):
                     put_field(fields, taken.source.field, value)
-                    if taken.beside and (said := self._said_for(taken, row, value)):
+                    if taken.beside and (said := self._original_text(taken, row, value)):
                         put_field(fields, taken.beside, said)
         except UsageError as error:
             return Brought(row.line, row.cells, problem=str(error), known_as=known_as)
         return Brought(row.line, row.cells, fields, known_as=known_as, before=self._then(row))
 
-    def _said_for(self, taken: _Taken, row: Row, value: Value) -> str:
+    def _original_text(self, taken: _Taken, row: Row, value: Value) -> str:
         """The cell's original text if a code or a day replaced it; else ""."""
         said = self._cell(row, taken.places[0])
         if taken.column is not None:
@@ -299,7 +299,7 @@ class Table:
             return [part.strip() for part in parts if part.strip() and not is_empty(part.strip())]
         return text
 
-    def _said(self, row: Row) -> bytes:
+    def _row_hash(self, row: Row) -> bytes:
         """The hash that identifies a row in its file: of its key, or else of all its cells."""
         key = self._cell(row, self._key) if self._key is not None else ""
         said = key or "\x1f".join(["", *map(as_saved_again, row.cells)])
@@ -309,14 +309,14 @@ class Table:
         """The id by which a later import recognises this row's record; "" if an earlier row has the same key."""
         if self._from is not None and (named := self._cell(row, self._from)):
             return named  # it was refused before, and is mended now
-        said = self._said(row)
+        said = self._row_hash(row)
         nth = self._repeats.nth(said)
         if self._key is not None and (key := self._cell(row, self._key)):
             name = same_name(self.names[self._key]) if self._key < len(self.names) else ""
             return json.dumps(["key", name, key], ensure_ascii=False) if nth == 1 else ""
         return json.dumps(["row", self.sheet.name, said.hex()[:32], nth], ensure_ascii=False)
 
-    def _said_then(self, row: Row) -> str:
+    def _former_id(self, row: Row) -> str:
         """The row's import id in version 0.1: the type, and the texts of the mapped fields."""
         cells = {
             taken.source.field: taken.source.of([
@@ -329,7 +329,7 @@ class Table:
         """The import id that 0.1 gave to this row with this map."""
         if not self._by_0_1:
             return ""
-        said = self._said_then(row)
+        said = self._former_id(row)
         return sha256(f"{said}\n{self._repeats_then.nth(sha256(said.encode()).digest())}".encode()).hexdigest()[:32]
 
 
@@ -352,7 +352,7 @@ def _says_nothing(text: str, taken: _Taken) -> bool:
     return text in ("", "-", "—", "–", "?") if taken.words else is_empty(text)
 
 
-def _joined(first: Brought, more: Brought) -> Brought:
+def _merge_group(first: Brought, more: Brought) -> Brought:
     """A record with the items of another row of its group."""
     if first.problem or more.problem:
         return Brought(first.line, first.cells, problem=first.problem or more.problem, known_as=first.known_as)

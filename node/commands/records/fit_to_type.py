@@ -118,12 +118,12 @@ def fit(
             if isinstance(value, str) and _WHOLE_DAY.fullmatch(value):  # it began then; that no hour is known stays
                 fitted[name] = datetime.fromisoformat(value).replace(tzinfo=ZONE).isoformat()
                 fitted.setdefault(beside, str(fields[name]).strip())
-        elif words := _words(_listed(properties[name], fields[name]), value):
+        elif words := _words(_as_list(properties[name], fields[name]), value):
             fitted[beside] = _with_given(words, fields.get(beside))
     return fitted
 
 
-def _listed(schema: Schema, value: Value) -> Value:
+def _as_list(schema: Schema, value: Value) -> Value:
     """The value of a list field as a list: text is split, and any other value becomes the only item."""
     full = resolve(schema)
     if full.get("type") != "array" or value is None or isinstance(value, list):
@@ -225,7 +225,7 @@ class _Fitting:
                 return value.strip()
             return self.text(full, _reference(schema), value.strip(), where)
         if full.get("type") == "array":
-            items, value = full.get("items", {}), _listed(full, value)
+            items, value = full.get("items", {}), _as_list(full, value)
             if isinstance(value, list):
                 return [self.one(items, item, f"{where}[{at}]") for at, item in enumerate(value)]
             return value

@@ -81,10 +81,10 @@ def form_of(text: str) -> str | None:
 
 def form_written(text: str, choose: Choose) -> str | None:
     """The form that a word stands for. One that is not known here is asked about; None where nobody can be asked."""
-    return form_of(text) or _asked(_("{name}: in what form?").format(name=text), list(_FORMS), choose)
+    return form_of(text) or _ask_code(_("{name}: in what form?").format(name=text), list(_FORMS), choose)
 
 
-def _asked(question: str, codes: Sequence[str], choose: Choose) -> str | None:
+def _ask_code(question: str, codes: Sequence[str], choose: Choose) -> str | None:
     try:
         return codes[choose(question, Unranked(map(_, codes)))]
     except UsageError:
@@ -94,7 +94,7 @@ def _asked(question: str, codes: Sequence[str], choose: Choose) -> str | None:
 def unit_written(text: str, form: str, choose: Choose) -> str | None:
     """The unit that a word means, asking if it is unknown. "Pieces" takes its unit from the form if it can."""
     if fold(text.strip(" .")) not in _PIECES:
-        return unit_of(text) or _asked(_("{column}: in which unit?").format(column=text), UNITS, choose)
+        return unit_of(text) or _ask_code(_("{column}: in which unit?").format(column=text), UNITS, choose)
     return form if form in COUNTED else _pieces(text, choose)
 
 
@@ -108,8 +108,8 @@ def item_of(text: str, choose: Choose, *, typed: bool = True) -> dict[str, Value
     text, joined = in_one_unit(text)
     found = list(NUMBER.finditer(text))
     if len(found) != 1:
-        told = _("{text}: say one substance with one amount a line, such as: geroin 24,35 kg kukun")
-        raise UsageError(told.format(text=repr(text)))
+        message = _("{text}: say one substance with one amount a line, such as: geroin 24,35 kg kukun")
+        raise UsageError(message.format(text=repr(text)))
     number = found[0]
     before, after = text[: number.start()].split(), text[number.end() :].split()
     known = _forms()

@@ -47,7 +47,7 @@ def whole_ids(session: Session, type_name: str, fields: dict[str, Value]) -> dic
     if type_name not in type_names() or not _short_ones(type_schema(type_name), fields):
         return fields
     with session.node() as node:
-        filled = _filled(node, type_schema(type_name), fields)
+        filled = _expand_ids(node, type_schema(type_name), fields)
     return filled if isinstance(filled, dict) else fields
 
 
@@ -68,14 +68,14 @@ def _short_ones(schema: Schema, value: Value) -> bool:
     return any(_short_ones(part, item) for part, item in _parts(schema, value))
 
 
-def _filled(node: Node, schema: Schema, value: Value) -> Value:
+def _expand_ids(node: Node, schema: Schema, value: Value) -> Value:
     if _is_id(schema) and isinstance(value, str) and len(value) < _ID_DIGITS:
         found = node.ask("record", prefix=value.strip().lower())
         record = found.get("record") if isinstance(found, dict) else None
         if not isinstance(record, bytes):
             raise UsageError(_("no entry here begins with {id}; look for it with: hamkor find WORDS").format(id=value))
         return record.hex()
-    items = [_filled(node, part, item) for part, item in _parts(schema, value)]
+    items = [_expand_ids(node, part, item) for part, item in _parts(schema, value)]
     if isinstance(value, dict):
         return dict(zip(value, items, strict=True))
     return items if isinstance(value, list) else value

@@ -60,8 +60,8 @@ def sentence(answer: Mapping[str, Value]) -> str:
     linked, others = links(answer)
     if others and not linked:
         return _("{node} is running, and no other node is linked").format(node=name)
-    told = _("{node} is well: running, linked to {linked} of {all}").format(node=name, linked=linked, all=others)
-    return told + (_(", all hold the same") if _all_agree(answer) else "")
+    message = _("{node} is well: running, linked to {linked} of {all}").format(node=name, linked=linked, all=others)
+    return message + (_(", all hold the same") if _all_agree(answer) else "")
 
 
 def _parts(answer: Mapping[str, Value]) -> list[dict[str, Value]]:
