@@ -9,7 +9,7 @@ import signal
 import socket
 import subprocess
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
+from contextlib import closing, suppress
 from pathlib import Path
 from typing import Final, cast
 
@@ -24,6 +24,7 @@ from node.children import python
 from node.clock import retry_wait_s
 from node.daemon.bell import Bell
 from node.daemon.indexer_questions import SILENT, Asking
+from node.daemon.lifeline import Lifeline
 from node.daemon.program_files import REPLACED, is_replaced
 from node.i18n import noted
 from node.restart import SIGNALS, begin_again
@@ -96,16 +97,17 @@ class Indexing:
             return REPLACED
         plain = ("plain",) if self.failure == _FORBIDDEN else ()
         ours, theirs = socket.socketpair()
-        with ours:
+        with ours, closing(Lifeline()) as lifeline:
             with theirs:
                 asked = () if self._key is None else (f"ask={theirs.fileno()}",)
                 command, environment = python("node.index.indexer", str(self._home), *plain, *asked)
                 process = await trio.lowlevel.open_process(
                     command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                    start_new_session=True, env=environment, pass_fds=(theirs.fileno(),),
+                    start_new_session=True, env=environment, pass_fds=(theirs.fileno(), lifeline.descriptor),
                 )  # fmt: skip
             self._process, self._asked = process, None
             try:
+                lifeline.tie(process.pid)
                 if self._key is not None:
                     self._asking = Asking(ours, self._key)
                     with suppress(trio.BrokenResourceError):  # it has exited; the reason is reported below
