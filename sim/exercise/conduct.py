@@ -229,7 +229,7 @@ def play(conductor: Conductor, say: "Any", speed: float = 0) -> None:
         conductor.look()
         for event in course.due(network.now_ms()):
             say(network.now_ms(), conductor.carry_out(event))
-            if not speed:
+            if not speed and _may_spread_facts(event, network):
                 conductor.settle()
             conductor.look()
             break
@@ -249,3 +249,10 @@ def play(conductor: Conductor, say: "Any", speed: float = 0) -> None:
         network.set(speed=1, shown_ms=case.begins_ms + case.lasts_ms)
     conductor.settle()
     conductor.look()
+
+
+def _may_spread_facts(event: Inject | Move, network: Network) -> bool:
+    """Whether the debrief may ask when teams received what an event wrote or let through."""
+    if isinstance(event, Inject):
+        return bool(event.back)
+    return event.officer.partition("@")[2] not in network.unscored
