@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Any, Final, TextIO
 from keys.errors import LocalError
 from keys.moved import keep_moved_names
 from keys.translatable import joined
+from node.access_text import reader_lines
 from node.clock import wall_ms
 from node.field_lines import lines_of
 from node.i18n import _, language, spoken
@@ -292,7 +293,7 @@ def entry_line(entry: Mapping[str, Any]) -> None:
     mark = "" if status == "ok" else red(f" [{_(str(status))}]")
     if state_word(entry):
         mark += red(f" [{state_word(entry)}]")
-    gist = masked_text(entry) or entry_note(entry) or " ".join(_leaves(entry.get("fields")))
+    gist = masked_text(entry) or entry_note(entry) or " ".join(_leaves(_printable(entry)))
     what = f"  {when(entry.get('time_ms'))}  {fit(place_of(entry), 24):<10} {type_shown(entry):<10}"
     left = room() - len(str(entry.get("short"))) - len(what) - len(_STYLES.sub("", mark)) - 1
     say_row(bold(str(entry.get("short"))) + what + mark + f" {fit(gist, max(left, 1))}")
@@ -322,7 +323,7 @@ def gist(hit: Mapping[str, Any]) -> str:
 def entry_page(entry: Mapping[str, Any], indent: str = "") -> None:
     """Print a whole entry; for a record, its current state."""
     entry_head(entry, indent)
-    for name, value in lines_of(entry.get("fields"), ""):
+    for name, value in lines_of(_printable(entry), ""):
         text = value.replace("\n", f"\n{indent}    ")  # indented, so that users' lines cannot pass for ours
         say(f"{indent}  {field_shown(name)}: {text}")
     entry_ties(entry, indent)
@@ -358,6 +359,8 @@ def entry_head(entry: Mapping[str, Any], indent: str = "") -> None:
         told = _("its log is dated {time} there: the writer's clock had been ahead before")
         say(f"{indent}  " + told.format(time=when(entry["header_ms"])))
     _marked(entry, indent)
+    if entry.get("withdrawn"):
+        _warn(indent, _("TAKEN BACK: its text is hidden from other agencies"))
     if (said := entry_note(entry)) and not (isinstance(entry.get("sealed"), Mapping) and entry.get("fields")):  # opened
         say(f"{indent}  {said}")
     _readers(entry.get("sealed"), indent)
@@ -410,13 +413,21 @@ def _marked(entry: Mapping[str, Any], indent: str) -> None:
         _warn(indent, _("written in plain: every agency of this network has it"))
 
 
+def _printable(entry: Mapping[str, Any]) -> Any:
+    if entry.get("type") != "attach":
+        return entry.get("fields")
+    from protocol.sealed_file import without_file_key  # imported late: it loads the ciphers
+
+    return without_file_key(entry.get("fields") or {})
+
+
 def _readers(sealed: Any, indent: str) -> None:
     if not isinstance(sealed, Mapping):
         return
-    say(f"{indent}  " + _("sealed: since {time}, as set by {who}, it can be read by").format(
+    say(f"{indent}  " + _("sealed: {who} first named these readers on {time}").format(
         time=when(sealed["since_ms"]), who=who_of(sealed)))  # fmt: skip
-    for reader in sealed["readers"]:
-        say(f"{indent}    {_one_line(reader['reader'])}: {_one_line(', '.join(reader['people'])) or '-'}")
+    for line in reader_lines(sealed):
+        say_row(f"{indent}  {line}")
 
 
 def field_shown(name: str) -> str:

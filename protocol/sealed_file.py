@@ -3,10 +3,12 @@
 To the nodes that store and forward it, the result is an ordinary file.
 """
 
+from collections.abc import Mapping
 from typing import Final
 
 from keys.errors import FormatError
 from keys.sealing import NONCE_BYTES, SECRET_BYTES, TAG_BYTES, decrypt, encrypt
+from protocol.codec import Value
 from protocol.limits import CHUNK_BYTES_MAX
 
 FILE_KEY_BYTES: Final = SECRET_BYTES
@@ -26,3 +28,8 @@ def open_piece(key: bytes, number: int, chunk: bytes) -> bytes:
     if piece is None:
         raise FormatError("a piece of the file does not open with the key of its attachment")
     return piece
+
+
+def without_file_key(fields: Mapping[str, Value]) -> dict[str, Value]:
+    """The fields of a step as they are printed: the key of an attached file belongs on no screen and no paper."""
+    return {name: value for name, value in fields.items() if name != "key" or "chunks" not in fields}

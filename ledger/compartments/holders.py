@@ -13,7 +13,8 @@ from ledger.compartments.catalogue import Catalogue
 from ledger.compartments.key_graph import openers
 from ledger.compartments.scope import compartment, grantees_ever
 from protocol.compartment import Grantee, Space, circle_space
-from protocol.entry import EntryId
+from protocol.entry import Entry, EntryId
+from protocol.sealed_keys import EPOCH_BYTES
 
 
 class Envelope(NamedTuple):
@@ -22,6 +23,11 @@ class Envelope(NamedTuple):
     id: EntryId
     space: Space
     epoch: bytes
+
+
+def envelope_of(entry: Entry) -> Envelope:
+    """The envelope of a sealed entry. One without a body names no key that anybody has."""
+    return Envelope(entry.id, Space(entry.space or b""), (entry.body or b"")[1 : 1 + EPOCH_BYTES])
 
 
 class Holders:

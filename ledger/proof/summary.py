@@ -5,6 +5,7 @@ All of it comes from the proof and the charter. Nothing that the proof leaves ou
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 
 from keys.signing import PublicKey
 from ledger.proof.acts import ProofActs
@@ -15,6 +16,7 @@ from protocol.body import Record, parse_record, parse_step, time_of
 from protocol.charter import Charter
 from protocol.codec import Value
 from protocol.entry import Entry, EntryId
+from protocol.sealed_file import without_file_key
 from protocol.sentences import change_sentence
 
 
@@ -27,6 +29,8 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
     record = Record("", {}) if verdict.erased else parse_record(first.entry.body or b"")
     creation = _operation(first, "", record.fields)
     steps, unread = _steps(verdict)
+    keyed = [op for op in steps if op.step == "attach" and "key" in op.fields]  # detached files open, too
+    steps = [replace(op, fields=without_file_key(op.fields)) if op.step == "attach" else op for op in steps]
     document = fold(creation, steps)
     agencies = {one.entry.id: one.agencies for one in verdict.entries}
     signed = [one.entry for one in verdict.entries] + [one.entry for one in verdict.witnesses]
@@ -50,7 +54,7 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
         "text": {"bytes": first.entry.body_size, "sha256": first.entry.body_hash.hex()},
         "people": [_person(acts, key, charter) for key in dict.fromkeys(entry.key for entry in signed)],
         "attested": [_witness_row(acts, one, len(verdict.entries)) for one in sorted(verdict.witnesses, key=_moment)],
-        "council": council,
+        "council": council, "opens_files": [*sorted({str(op.fields.get("name")) for op in keyed})],
     }  # fmt: skip
 
 

@@ -20,7 +20,7 @@ from keys.signing import PublicKey, Signature, SigningKey, verify
 from ledger.authority import evaluate_held
 from ledger.authority.council import ActEntry
 from ledger.compartments.catalogue import Catalogue, hold
-from ledger.compartments.people import people
+from ledger.compartments.people import People, people
 from ledger.compartments.plain_entries import open_all
 from ledger.compartments.ring import Ring
 from ledger.compartments.scope import compartment
@@ -118,7 +118,27 @@ def fetch(home: Home, node: Node, only: Sequence[int] | None = None) -> Sealed:
     charter_file, charter = home.charter_file(), home.charter()
     named: list[Entry] = []
     given = list(_rows(node, only, named))
-    acts, forks = _acts(node)  # after the rows, so that every act before a named place is among them
+    who = fetch_people(charter, node)  # after the rows, so that every act before a named place is among them
+    rows = []
+    for arrival, disputed, entry in given:
+        if not _is_signed(entry, charter.network_id):
+            continue
+        standing = who.authority.of(entry.key)
+        counts = not disputed and standing is not None and standing.counts(entry.seq)
+        rows.append(Arrived(arrival, entry, disputed=not counts))
+    held = hold(charter.network_id, who).with_rows(map(_as_row, rows))
+    ids_given = {item.entry.id for item in rows if item.entry.body is not None and not item.disputed}
+    places = [
+        Known(entry.key, entry.seq) for entry in named
+        if entry.kind not in ("act", "readers") or entry.id in ids_given  # else the node withholds what it says
+        if _is_signed(entry, charter.network_id)
+    ]  # fmt: skip
+    return Sealed(charter_file, charter, held.with_places(places), rows)
+
+
+def fetch_people(charter: Charter, node: Node) -> People:
+    """Who is who, by the signed acts that a node holds."""
+    acts, forks = _acts(node)
     acts = [act for act in acts if _is_signed(act, charter.network_id)]
     ids = {(act.key, act.seq): act.id for act in acts}
 
@@ -132,21 +152,7 @@ def fetch(home: Home, node: Node, only: Sequence[int] | None = None) -> Sealed:
     ]  # fmt: skip
     authority = evaluate_held(charter, entries, forks, holds)
     counting = [act for act in entries if not act.beyond or act.key in authority.endorsed]
-    rows = []
-    for arrival, disputed, entry in given:
-        if not _is_signed(entry, charter.network_id):
-            continue
-        standing = authority.of(entry.key)
-        counts = not disputed and standing is not None and standing.counts(entry.seq)
-        rows.append(Arrived(arrival, entry, disputed=not counts))
-    held = hold(charter.network_id, people(authority, counting, forks)).with_rows(map(_as_row, rows))
-    ids_given = {item.entry.id for item in rows if item.entry.body is not None and not item.disputed}
-    places = [
-        Known(entry.key, entry.seq) for entry in named
-        if entry.kind not in ("act", "readers") or entry.id in ids_given  # else the node withholds what it says
-        if _is_signed(entry, charter.network_id)
-    ]  # fmt: skip
-    return Sealed(charter_file, charter, held.with_places(places), rows)
+    return people(authority, counting, forks)
 
 
 def team_words(sealed: Sealed, node: Node, key: PublicKey) -> dict[str, list[TeamEntry]]:

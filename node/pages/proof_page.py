@@ -114,7 +114,10 @@ def sealed_lines(view: Mapping[str, Any], _: Translate) -> list[str]:
             lines.append(_("{agency} can add readers and remove them; this is the list that it began with.").format(
                 agency=item["owner"]))  # fmt: skip
     count = sum(item["count"] for item in view["sealed"])
-    if count == 1:
+    if count and view.get("opens_files"):
+        text = _("This file contains the keys of the sealed texts in it, and of these attached files: {names}.")
+        lines.append(text.format(names=", ".join(view["opens_files"])))
+    elif count == 1:
         lines.append(_("This file contains the one key that opens this text. It opens nothing else."))
     elif count:
         lines.append(_("This file contains {count} keys, one for each sealed text in it. They open nothing else."
@@ -320,9 +323,7 @@ def _unproven(view: Mapping[str, Any], _: Translate) -> str:
         message = _("That others had them: {count} of {total} entries are attested by fewer than {threshold} agencies.")
         lines.insert(0, message.format(count=len(late), total=1 + len(view["steps"]), threshold=view["threshold"]))
     if view["sealed"]:
-        lines.append(
-            _("That its other readers could open it: an audit with a reader's key shows that.")
-        )
+        lines.append(_("That its other readers could open it: an audit with a reader's key shows that."))
     if view["erased"]:
         lines.append(_("What the erased text said. Whoever kept it can show by its SHA-256 that it was this one."))
     if view["files"]:

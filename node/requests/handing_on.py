@@ -63,11 +63,22 @@ class Courier:
         for record in sorted(self.held.grants.keys() & self.opened.records.items.keys()):
             audiences = self.audiences(record)
             if audiences is not None and audiences.admits(self.ring.public):
-                entries = self.opened.records.to_hand_on(self.held.people.authority, record)
-                debts = [
-                    Debt(audiences, tell, audiences.owed(space, entries)) for space, tell in audiences.tells.items()
-                ]
-                yield from (debt for debt in debts if debt.entries)
+                for space, tell in audiences.tells.items():
+                    if owed := audiences.owed(space, self.entries(record, tell.author)):
+                        yield Debt(audiences, tell, owed)
+
+    def entries(self, record: EntryId, teller: PublicKey) -> list[EntryId]:
+        """All that goes with a told record. Whoever has an alert must also get its cancellation."""
+        records, who = self.opened.records, self.held.people
+        chain = [record] if records.is_withdrawn(who.authority, record) else records.with_sequels(record)
+        chain = [one for one in chain if self.restricted_to(one) in (None, who.agency(teller))]
+        return [entry for one in chain for entry in records.to_hand_on(who.authority, one)]
+
+    def admits(self, record: EntryId) -> bool:
+        """Whether this ring's owner reads an open record now, or the alert that it updates."""
+        told = {one.grant.record for one in self.held.handed.get(record, ())} & self.opened.records.items.keys()
+        records = {record, *(one for one in told if record in self.opened.records.with_sequels(one))}
+        return any(one is not None and one.admits(self.ring.public) for one in map(self.audiences, records))
 
     def pay(self, debts: Iterable[Debt], entropy: Entropy) -> list[Draft]:
         """The entries to be signed for these debts, in order."""

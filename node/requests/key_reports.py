@@ -13,7 +13,7 @@ from ledger.compartments.scope import effective_changes
 from ledger.records.view import author_view
 from node.requests.reader_names import list_text, reader_text
 from protocol.codec import Value
-from protocol.compartment import Addition
+from protocol.compartment import Addition, Definition
 from protocol.entry import EntryId
 
 _IDS_MAX: Final = 1000  # named for one person
@@ -75,13 +75,20 @@ def _only_person(who: People, keys: Set[PublicKey]) -> PublicKey | None:
 
 def crossings_view(held: Catalogue, agency: PublicKey | None) -> list[Value]:
     """The changes of lists that crossed, of which somebody of an agency wrote one."""
+    return (
+        [row for definition in named_lists(held) for row in crossing_rows(held, definition, agency)] if agency else []
+    )
+
+
+def crossing_rows(held: Catalogue, definition: Definition, agency: PublicKey | None = None) -> list[Value]:
+    """The same of one list; without an agency all of them."""
     who = held.people
     return [
         {"list": list_text(who, definition), "reader": reader_text(who, one.grantee),
          "added_by": author_view(who.authority, one.addition.author),
          "removed_by": author_view(who.authority, one.removal.author)}
-        for definition in named_lists(held) for one in crossings(held, definition)
-        if agency in (who.agency(one.addition.author), who.agency(one.removal.author))
+        for one in crossings(held, definition)
+        if agency in (None, who.agency(one.addition.author), who.agency(one.removal.author))
     ]  # fmt: skip
 
 

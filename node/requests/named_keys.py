@@ -23,6 +23,10 @@ def standings_named(authority: Authority, name: str) -> list[Standing]:
 def one_standing(authority: Authority, name: str) -> Standing:
     """The one that is meant. Raises UsageError where none is, or several are."""
     matches = standings_named(authority, name)
+    agency, _blank, person = name.casefold().partition(" ")
+    if not matches and person and agency in authority.agencies:  # "scc Aliyev", as after --to
+        matches = [one for one in standings_named(authority, person) if one.agency == agency]
+        name = name.partition(" ")[2] if matches else name
     chosen = [one for one in matches if one.key in meant(matches, name)]
     if len(chosen) != 1:
         raise refusal(name, several=bool(chosen))

@@ -19,6 +19,7 @@ class OpenRecords:
         self.items: dict[EntryId, Arrived] = {}
         self._record_of: dict[EntryId, EntryId] = {}  # of each step
         self._steps: dict[EntryId, list[Arrived]] = defaultdict(list)
+        self._sequels: dict[str, list[Arrived]] = defaultdict(list)  # the alerts that update or cancel one, by its id
         self._retractions: dict[EntryId, dict[EntryId, Step]] = defaultdict(dict)
 
     def add(self, items: Iterable[Arrived]) -> None:
@@ -28,6 +29,8 @@ class OpenRecords:
             if entry.id in self.items:
                 continue
             self.items[entry.id] = item
+            for earlier in _replaced_by(item):
+                self._sequels[earlier].append(item)
             if (step := _step_in(item)) is not None:
                 self._record_of[entry.id] = step.record
                 self._steps[step.record].append(item)
@@ -44,6 +47,16 @@ class OpenRecords:
         if first is None or first.disputed or first.entry.kind != "record":
             return []
         return [first, *(one for one in self._steps.get(record, ()) if one.space == first.space and not one.disputed)]
+
+    def with_sequels(self, record: EntryId) -> list[EntryId]:
+        """A record, and the alerts in its compartment that update or cancel it, or one of these."""
+        chain, rest = {record}, [record]
+        while rest:
+            sequels = self._sequels.get(rest.pop().hex(), ())
+            more = {one.entry.id for one in sequels if one.space == self.items[record].space} - chain
+            chain |= more
+            rest += more
+        return sorted(chain)
 
     def to_hand_on(self, authority: Authority, record: EntryId) -> list[EntryId]:
         """The entries that a record's audiences are to get: of a withdrawn one only those that say so."""
@@ -88,6 +101,20 @@ def _step_in(item: Arrived) -> Step | None:
         return parse_step(item.entry.body or b"") if item.entry.kind == "step" else None
     except FormatError:
         return None
+
+
+def _replaced_by(item: Arrived) -> list[str]:
+    """The ids of the alerts that an alert updates or cancels."""
+    body = item.entry.body or b""
+    try:
+        record = parse_record(body) if item.entry.kind == "record" and b"alert" in body else None
+    except FormatError:
+        return []
+    links = record.fields.get("links") if record is not None and record.type == "alert" else None
+    return [
+        str(link.get("to")) for link in (links if isinstance(links, list) else ())
+        if isinstance(link, dict) and link.get("relation") in ("updates", "cancels")
+    ]  # fmt: skip
 
 
 def _emptied(item: Arrived) -> Arrived:

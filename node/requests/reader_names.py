@@ -54,11 +54,22 @@ def access_view(holders: Holders, entry: Envelope, audiences: Audiences, stated:
     for tell in sorted(audiences.tells.values(), key=lambda one: one.time_ms):
         by: dict[str, Value] = {"told_by": author_view(authority, tell.author), "told_ms": tell.time_ms}
         rows += [row | by for row in grantee_rows(held, held.definitions[tell.space])]
-    former: list[Value] = [
-        author_view(authority, key) | {"ended": not authority.may_write(key) or key in held.people.forks}
-        for key in sorted(holders.of_entry(entry) - audiences.people)
+    return view | {"readers": rows, "former": former_rows(held.people, holders.of_entry(entry) - audiences.people)}
+
+
+def former_rows(who: People, keys: Iterable[PublicKey]) -> list[Value]:
+    """Keys that read no longer, and whether each has ended."""
+    return [
+        author_view(who.authority, key) | {"ended": not who.authority.may_write(key) or key in who.forks}
+        for key in sorted(keys)
     ]
-    return view | {"readers": rows, "former": former}
+
+
+def compartment_text(held: Catalogue, definition: Definition) -> str:
+    """A list by its name, any other compartment by its readers."""
+    if list_name(definition):
+        return list_text(held.people, definition)
+    return ", ".join(sorted(reader_text(held.people, one) for one in members_of(held, definition)))
 
 
 def names_of(held: Catalogue, reader: Grantee) -> list[str]:

@@ -193,7 +193,11 @@ class Opened:
             case {"op": "show" | "history", "prefix": str() as known} if not self.ledger.opened(bytes.fromhex(known)):
                 return None
             case {"op": "show", "prefix": str() as known} if self._is_withdrawn(EntryId(bytes.fromhex(known))):
-                return cast("dict[str, Value]", self.desk.look_up(question)) | {"withdrawn": True}
+                return cast("dict[str, Value]", self.desk.look_up(question)) | {
+                    "withdrawn": True,
+                    "note": "",
+                    "told": None,
+                }
             case _:
                 return self.desk.look_up(question)
 

@@ -20,7 +20,7 @@ from keys.errors import DamagedError, FormatError, LocalError
 from keys.signing import PublicKey, SigningKey
 from ledger.compartments.catalogue import Catalogue, hold
 from ledger.compartments.encryption import NoWriterError, Unread, prepare, prepare_any, read_sealed
-from ledger.compartments.holders import Envelope, Holders
+from ledger.compartments.holders import Envelope, Holders, envelope_of
 from ledger.compartments.key_repair import WAIT_MS, Draft, Lack, help_out, lacks, wanting
 from ledger.compartments.people import People, people
 from ledger.compartments.plain_entries import open_all
@@ -223,8 +223,7 @@ class SealedReader:
         audiences = max(options, key=lambda one: (len(one.tells), one.record), default=None)
         if audiences is None or audiences.home.space(courier.held.network_id) != space:
             audiences = courier.audiences(known)
-        envelope = Envelope(known, space, (entry.body or b"")[_EPOCH])
-        return access_view(self._holders, envelope, audiences, self._stated.get(space)) if audiences else None
+        return access_view(self._holders, envelope_of(entry), audiences, self._stated.get(space)) if audiences else None
 
     @property
     def _courier(self) -> Courier:
@@ -324,13 +323,17 @@ class SealedReader:
     def status(self) -> dict[str, Value]:
         """The sealed part of a node's status: readable records by type ("types"), and who lacks keys."""
         counts: dict[str, Value] = dict(self._opened.counts()) if self._opened is not None else {}
+        return self.answer(None) | {"types": counts, "lacking": self.lacking()} | self.key_facts(self._me)
+
+    def key_facts(self, node: PublicKey) -> dict[str, Value]:
+        """For the agency of a node: what only one of its people can open, and which of its changes of lists crossed."""
         holders = self._holders
-        agency = holders.held.people.agency(self._me)
+        agency = holders.held.people.agency(node)
         closed = (Envelope(known, *key) for key, arrivals in self._closed.items() for known in arrivals)
-        return self.answer(None) | {
-            "types": counts, "lacking": self.lacking(), "sole_readers": sole_readers_view(holders, closed, agency),
+        return {
+            "sole_readers": sole_readers_view(holders, closed, agency),
             "crossed_lists": crossings_view(holders.held, agency),
-        }  # fmt: skip
+        }
 
     def lacking(self) -> list[Value]:
         """The readers who lack keys, and the nodes that could give them."""

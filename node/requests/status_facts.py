@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Final, Literal
 
 from keys.translatable import joined
+from node.access_text import crossing_text, sole_reader_text
 from node.i18n import _, noted, spoken
 from node.render import last_heard
 from node.requests.checkpoint_lines import agreement, disagreeing, is_alarmed, late_nodes, mismatches
@@ -121,8 +122,28 @@ def _swapped(_answer: Answer) -> Lines:
 def _lacking_keys(answer: Answer) -> Lines:
     text = _("{name} ({agency}) cannot read yet what is for them; one of these nodes has to run: {nodes}")
     for item in answer["lacking_keys"]:
+        if not item["helpers"] and item.get("people"):
+            waits = _("{name} ({agency}) cannot read yet what is for them, until one of these reads it: {names}")
+            yield (
+                _("lacks keys"),
+                waits.format(name=item["name"], agency=item["agency"], names=", ".join(item["people"])),
+            )
+            continue
         nodes = ", ".join(map(str, item["helpers"])) or "-"
         yield _("lacks keys"), text.format(name=item["name"], agency=item["agency"], nodes=nodes)
+
+
+def _sole_readers(answer: Answer) -> Lines:
+    rows = answer["sole_readers"]
+    for row in rows[:_MISSING_SHOWN]:
+        yield _("one key"), sole_reader_text(row)
+    if len(rows) > _MISSING_SHOWN:
+        yield _("one key"), _("and more; --json lists them")
+
+
+def _crossed_lists(answer: Answer) -> Lines:
+    for row in answer["crossed_lists"]:
+        yield _("unsettled"), crossing_text(row)
 
 
 def _unlinked(answer: Answer) -> Lines:
@@ -177,6 +198,8 @@ FACTS: Final = (
     StatusFact("swapped", trouble=_swapped),
     StatusFact("lacking_keys", trouble=_lacking_keys),
     # good to know
+    StatusFact("sole_readers", note=_sole_readers),
+    StatusFact("crossed_lists", note=_crossed_lists),
     StatusFact("unlinked", live="unlinked", note=_unlinked),
     StatusFact("conflicts", lambda at: len(at.sources.index.listed(unsettled=True)) if at.indexed else 0,
                note=_line(noted("unsettled"), "{conflicts} (hamkor conflicts)")),

@@ -51,6 +51,7 @@ class SessionMemory:
     opened: "dict[EntryId | None, Mine | None]" = field(default_factory=dict)  # by the entry wanted; None: all
     choices: dict[tuple[str, tuple[str, ...]], int] = field(default_factory=dict)  # (question, options) -> answer
     exercise_named: bool = False
+    readers_shown: str = ""  # the sentence on who will read, to which the person has agreed in a form
     has_answers: bool = False  # the person has typed something that a failure would lose
     asks_to_open: bool = True  # whether a passphrase is asked for to read what is sealed
     written: EntryId | None = None  # the last entry, of which the person hears whether it was sent (`sending.py`)
@@ -94,7 +95,7 @@ class Session:
         """Write plain entries in the officer's name; returns their ids once they are durable."""
         path, owner = self.key
         if owner.rank == "officer":  # any other key is refused below
-            tell_plain(self.home, owner.public)
+            tell_plain(self.home, owner.public, already_said=bool(self.memory.readers_shown))
         signer, _owner = self.signer(path)
         with self.node() as node, ProgressBar(shown=show_progress and len(drafts) > 1) as bar:
             ids = self.sign(node, signer, path, kind, drafts, lambda done: bar.count(done, len(drafts)))

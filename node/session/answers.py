@@ -2,9 +2,10 @@
 
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
-from typing import Any
+from typing import Any, cast
 
 from keys.errors import UsageError
+from node.access_text import awaited_text
 from node.client import Node
 from node.errors import not_understood
 from node.i18n import _
@@ -12,6 +13,7 @@ from node.render import last_heard, note, print_json
 from node.requests.arguments import COUNTED_MAX, LIMIT_MAX
 from node.requests.index_lag import is_partial
 from node.session import Session
+from node.session.officer_files import officer_of
 from node.session.purpose import ask, follow, reader
 from protocol.codec import Value
 from protocol.frame import Run
@@ -42,13 +44,21 @@ class _Reading:
     def ask(self, op: str, **fields: Value) -> Value:
         """See `Node.ask`. It prompts for a passphrase only if the key would open something more."""
         answer = ask(self._session, self._node, op, fields)
-        if isinstance(answer, dict) and not (answer.get("sealed_unread") or _is_closed(op, answer)):
+        if isinstance(answer, dict) and not (
+            answer.get("sealed_unread") or _is_closed(op, answer) or self._may_add(op, answer)
+        ):
             return answer
         if answer is None or (isinstance(answer, list) and op != "conflicts"):
             return answer
         from node.session.sealed import with_mine  # not above: most of what is read is in plain
 
         return with_mine(self._session, self._node, {"op": op, **fields}, answer)
+
+    def _may_add(self, op: str, answer: Mapping[str, Value]) -> bool:
+        """Whether a key that is at hand may open sealed comments on the plain record in an answer."""
+        if op not in ("show", "history") or answer.get("masked") or answer.get("sealed"):
+            return False
+        return bool(officer_facts(self._session, self._node).get("arrivals")) and reader(self._session) is not None
 
     def submit(self, run: Run) -> Value:
         """See `Node.submit`."""
@@ -90,15 +100,31 @@ def fit_text(hit: Mapping[str, Any]) -> str:
     return _("matches «{words}»").format(words=" ".join(hit["fits"]))
 
 
+def officer_facts(session: Session, node: Node) -> dict[str, Any]:
+    """What the node knows without the officer's key: entries for them, keys that they await, changes of their lists."""
+    officer = officer_of(session)
+    return {} if officer is None else answer_map(node.ask("unread_for", key=officer[1].public))
+
+
+def add_awaited(session: Session, node: Node, answer: dict[str, Any]) -> None:
+    """Let "keys_awaited" in an answer speak of the officer rather than the node, where the officer awaits any."""
+    if answer.get("sealed_unread") and (awaited := officer_facts(session, node).get("awaited")):
+        answer["keys_awaited"] = awaited
+
+
 def tell_unread(answer: Mapping[str, Value]) -> None:
     """Say how many sealed entries could not be read, so that an empty result is not taken as final."""
-    if not answer.get("sealed_unread"):
+    unread = cast("int", answer.get("sealed_unread") or 0)
+    if isinstance(awaited := answer.get("keys_awaited"), dict):
+        note(awaited_text(awaited))
+        unread -= cast("int", awaited["count"])
+    if unread <= 0:
         return
     if answer.get("must_run"):
         told = _("sealed entries: {count}; the node opens those that are for it once it runs (hamkor run)")
-        note(told.format(count=answer["sealed_unread"]))
+        note(told.format(count=unread))
     else:
-        note(_("sealed for others, and not searched: {count}").format(count=answer["sealed_unread"]))
+        note(_("sealed for others, and not searched: {count}").format(count=unread))
 
 
 def tell_left_out(answer: Mapping[str, Value]) -> None:

@@ -8,13 +8,11 @@ from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
 
-from keys.errors import HamkorError, LocalError, UsageError
+from keys.errors import HamkorError, LocalError
 from keys.files import replace_file
 from keys.keyfile import KeyOwner, read_owner
-from keys.mark import mark_path
-from node.client import Node
 from node.home import Home
-from node.i18n import _, spoken
+from node.i18n import _
 from node.render import note
 from node.session import Session
 from protocol.codec import Value
@@ -29,21 +27,6 @@ def officer_of(session: Session) -> tuple[Path, KeyOwner] | None:
         owner = read_owner(path)
         return (path, owner) if owner.rank == "officer" else None
     return None
-
-
-def clean_mark(session: Session, node: Node) -> None:
-    """Remove erased texts from the high-water mark of the officer's key."""
-    officer = officer_of(session)
-    if officer is None or not mark_path(officer[0]).exists():
-        return
-    from node.client.marks import forget_erased  # not above: it loads what stores entries
-
-    try:
-        forget_erased(node, officer[1].public, officer[0])
-    except UsageError:
-        return  # a node that was not started again since the upgrade
-    except HamkorError as error:
-        note(spoken(error.told))
 
 
 def own_file(session: Session, what: str) -> Path:

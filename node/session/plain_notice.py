@@ -9,12 +9,12 @@ from node.i18n import _
 from node.render import note
 
 
-def tell_plain(home: Home, officer: PublicKey) -> None:
+def tell_plain(home: Home, officer: PublicKey, *, already_said: bool = False) -> None:
     """Warn an officer, once per machine and before signing, that every agency reads plain records."""
     known = ""
     with suppress(OSError):
         known = home.told_path.read_text(encoding="ascii", errors="replace")
-    if officer.hex() in known.split():
+    if already_said or officer.hex() in known.split():
         return
     note(_("what you write is in plain: every agency of this network can read it, and keeps it. For some only:"
            " hamkor add --to, rfi new --sealed, alert send --sealed"))  # fmt: skip

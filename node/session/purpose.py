@@ -110,6 +110,7 @@ def reader(session: Session) -> SigningKey | None:
 def asked(mark: str) -> str:
     """Prompt for the purpose. Raises UsageError if there is no terminal, or the answer is empty."""
     if sys.stdin.isatty() and sys.stderr.isatty():
+        note(_("Your answer stays in the ledger for ever: give a case number, and no name."))
         sys.stderr.write(_("This record is marked {mark}. Why do you need to read it? ").format(mark=mark))
         sys.stderr.flush()
         said = sys.stdin.readline().strip()

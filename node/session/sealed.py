@@ -11,9 +11,13 @@ from keys.entropy import system_entropy
 from keys.errors import HamkorError, LocalError, PassphraseError, UsageError
 from keys.keyfile import load_key_file, read_owner
 from keys.locked_memory import close_to_others
-from ledger.compartments.encryption import NoWriterError, prepare
+from ledger.compartments.catalogue import Catalogue
+from ledger.compartments.encryption import NoWriterError, prepare, prepare_any
+from ledger.compartments.key_repair import Draft as SpacedDraft
 from ledger.compartments.key_repair import help_out, lacks_now
-from node.client import Node, write
+from ledger.compartments.lists import members_of
+from ledger.compartments.ring import Ring
+from node.client import Node
 from node.client.sealed_access import Mine, Sealed, fetch
 from node.i18n import _, spoken
 from node.machine import account_name
@@ -21,15 +25,16 @@ from node.render import note
 from node.requests.join import joined, question
 from node.requests.masking import content_rows, hide, record_id_of
 from node.requests.one_event import InPlain, read_same
-from node.requests.reader_names import names_of, reader_text
+from node.requests.reader_names import compartment_text, list_text, names_of, reader_text
 from node.requests.signed_reading import check_purpose
 from node.session import Session
 from node.session.misuse import misuse
 from node.session.passphrase import ask_passphrase, try_passphrases
+from node.session.prompt import can_ask
 from node.session.purpose import ask
-from protocol.body import Consultation, encode_consultation
+from protocol.body import Consultation, encode_consultation, parse_record, parse_step
 from protocol.codec import Value
-from protocol.compartment import Definition, Space
+from protocol.compartment import Definition, Grantee, Space, list_name
 from protocol.entry import EntryId
 from protocol.frame import Draft
 from protocol.limits import CONSULTED_MAX
@@ -90,12 +95,23 @@ def help_newcomers(session: Session, node: Node, mine: Mine | None) -> None:
     held, ring = mine.sealed.held, mine.ring
     drafts = help_out(held, ring, lacks_now(held, ring), system_entropy)
     try:
-        write(
-            node, session.signer(path)[0], path, "keys", [(one.kind, one.body, ()) for one in drafts],
-            spaces=[one.space for one in drafts],
-        )  # fmt: skip
+        sign_drafts(session, node, [*drafts, *mine.courier.pay(mine.courier.debts(), system_entropy)])
     except HamkorError as error:
         note(_("others lack keys to read this, and could not be given them: {why}").format(why=spoken(error.told)))
+
+
+def hand_on_steps(session: Session, node: Node, ring: Ring) -> None:
+    """Give the keys of what was just written to all who were told its record. Other readers make up for a failure."""
+    help_newcomers(session, node, Mine(fetch(session.home, node), ring))
+
+
+def sign_drafts(session: Session, node: Node, drafts: Sequence[SpacedDraft]) -> list[EntryId]:
+    """Sign entries of compartments with the officer's key, in this order; returns their ids once they are durable."""
+    path = session.own_key()
+    assert path is not None, "whoever writes has named a key"
+    kind = "sealed" if any(one.kind == "sealed" for one in drafts) else "keys"
+    entries = [(one.kind, one.body, ()) for one in drafts]
+    return session.sign(node, session.signer(path)[0], path, kind, entries, spaces=[one.space for one in drafts])
 
 
 # -- answers ------------------------------------------------------------------------------------------
@@ -113,7 +129,7 @@ def with_mine(session: Session, node: Node, request: Mapping[str, Value], answer
     opened = mine.opened
     opened.in_plain = partial(_in_plain, session, node, request)
     unread = answer.get("sealed_unread") if isinstance(answer, dict) else None
-    left = unread - len(opened.ledger.found()) if isinstance(unread, int) else 0
+    left = unread - len(opened.records.items) if isinstance(unread, int) else 0
     both = joined(request, answer, {"answer": opened.answer({**asked, "why": "own"}), "unread": max(0, left)})
     rows = [row for row in content_rows(str(request["op"]), both) if row["marked"] and not row.get("masked")]
     own = [row for row in rows if opened.ledger.opened(bytes.fromhex(str(row.get("id") or row.get("record"))))]
@@ -163,7 +179,7 @@ def _opened(session: Session, node: Node, only: EntryId | None) -> Mine | None:
         return None
     mine = open_mine(session, fetch(session.home, node, cast("list[int]", arrivals)), only)
     if mine is not None:
-        if only is not None and mine.opened.ledger.entry(only) is None and mine.reads(only):
+        if only is not None and only not in mine.opened.records.items and mine.reads(only):
             note(_("you may read this, but its key has not arrived. It comes when another reader's program is online"))
         help_newcomers(session, node, mine)
         known[only] = mine
@@ -177,6 +193,13 @@ def sealed_target(session: Session, node: Node, known: str) -> tuple[Value, Mine
     found = mine.desk.look_up({"op": "record", "prefix": known}) if mine is not None else None
     if mine is None or not isinstance(found, dict):
         raise closed(known)
+    audiences = mine.courier.audiences(EntryId(cast("bytes", found["record"])))
+    if audiences is not None and can_ask():
+        names = ", ".join(
+            compartment_text(sealed.held, one)
+            for one in (audiences.home, *(sealed.held.definitions[space] for space in audiences.tells))
+        )
+        note(_("{id} and what you add to it are sealed for: {readers}").format(id=known[:7], readers=names))
     space = next(item.entry.space for item in sealed.entries if item.entry.id == found["record"])
     return found, mine, sealed.held.definitions[Space(space or b"")]
 
@@ -196,31 +219,45 @@ def closed(known: str) -> LocalError:
 
 def told_readers(sealed: Sealed, definition: Definition) -> str:
     """All readers, and the people behind each, in one line."""
+    readers = grantees_text(sealed.held, members_of(sealed.held, definition))
+    if not list_name(definition):
+        return readers
+    text = _("{readers}; and whoever is put on the list {name} later")
+    return text.format(readers=readers, name=list_text(sealed.held.people, definition))
+
+
+def grantees_text(held: Catalogue, grantees: Iterable[Grantee]) -> str:
+    """The same of any readers. A person's keys are listed unless there is exactly one."""
     parts = []
-    for reader in definition.readers:
-        text, names = reader_text(sealed.held.people, reader), names_of(sealed.held, reader)
-        parts.append(text if reader.name else f"{text} ({', '.join(names) or '-'})")
-    return "; ".join(parts)
+    for reader in set(grantees):
+        text, names = reader_text(held.people, reader), names_of(held, reader)
+        parts.append(text if names == [reader.name] else f"{text} ({', '.join(names) or '-'})")
+    return "; ".join(sorted(parts))
 
 
 def seal(session: Session, node: Node, mine: Mine, where: Definition, drafts: Sequence[Draft]) -> list[EntryId]:
     """Seal entries for the readers of a compartment, sign them and hand them in; returns their ids."""
-    path = session.own_key()
-    assert path is not None, "whoever writes has named a key"
+    held = mine.sealed.held
+    records = {parse_step(body).record for kind, body, _refs in drafts if kind == "step"}
+    told = records & held.handed.keys()
+    is_guest = bool(told) and all(map(mine.courier.admits, records))
+    ids = _seal(session, node, mine, where, drafts, is_guest=is_guest)
+    if told or (
+        held.handed and any(kind == "record" and parse_record(body).type == "alert" for kind, body, _refs in drafts)
+    ):
+        hand_on_steps(session, node, mine.ring)
+    return ids
+
+
+def _seal(
+    session: Session, node: Node, mine: Mine, where: Definition, drafts: Sequence[Draft], *, is_guest: bool
+) -> list[EntryId]:
     try:
-        pen = prepare(mine.sealed.held, mine.ring, where, system_entropy)
+        pen = (prepare_any if is_guest else prepare)(mine.sealed.held, mine.ring, where, system_entropy)
     except NoWriterError:
         raise LocalError(_("you are not among its readers, so you cannot write to it")) from None
-    signed = [*pen.drafts, *(pen.seal(contents(kind, refs, body)) for kind, body, refs in drafts)]
-    ids = session.sign(
-        node,
-        session.signer(path)[0],
-        path,
-        "sealed",
-        [(one.kind, one.body, ()) for one in signed],
-        spaces=[one.space for one in signed],
-    )
-    return ids[len(pen.drafts) :]
+    sealed = [pen.seal(contents(kind, refs, body)) for kind, body, refs in drafts]
+    return sign_drafts(session, node, [*pen.drafts, *sealed])[len(pen.drafts) :]
 
 
 def note_reading(
@@ -242,4 +279,5 @@ def note_reading(
             read = Consultation(part, command, mine.ring.public, account_name(os.getuid()), why)
             with misuse():
                 bodies.append(encode_consultation(read))
-        seal(session, node, mine, mine.sealed.held.definitions[space], [("consultation", body, ()) for body in bodies])
+        drafts: list[Draft] = [("consultation", body, ()) for body in bodies]
+        _seal(session, node, mine, mine.sealed.held.definitions[space], drafts, is_guest=True)  # or a former reader

@@ -88,6 +88,9 @@ class _Own:
         opened = self._opened or Opened(InMemory(sealed.charter_file, sealed.charter, authority))
         self._mine, self._opened = Mine(sealed, ring), opened
         opened.ledger.authority, before = authority, opened.ledger.arrival()
+        opened.viewers, ledger = frozenset([self._signer.public]), opened.ledger
         found = open_all(sealed.held, ring, sealed.entries)
         opened.take(item for item in found if opened.ledger.opened(item.entry.id) is None)
+        if opened.ledger is not ledger:  # a withdrawal has renumbered them; those that just came are the last
+            return sum(item.arrival < min(arrivals, default=0) for item in opened.ledger.found())
         return before

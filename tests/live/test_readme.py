@@ -34,6 +34,7 @@ hamkor() {{
     *" import "*" --yes "*) {python} -m node.cli "$@" --passphrase-fd 9 9<<<'secret' ;;
     *" types "* | *" list "*) {python} -m node.cli "$@" ;;
     *" sign "* | *" certify "* | *" unit "* | *" team "* | *" add "* | *" amend "* | *" fix "* | *" comment "* \
+      | *" tell "* | *" readers "* \
       | *" tag "* | *" send "* | *" import"* | *" rfi new "* | *" revoke "* | *" propose "* | *" approve "* \
       | " find "* | " show "* | *" prove "* | *" audit "*" --key "*)
       {python} -m node.cli "$@" --passphrase-fd 9 9<<<'secret' ;;

@@ -38,6 +38,7 @@ COMMANDS = dict(leaves(build_parser()))
 
 def test_issue_commands_are_all_there() -> None:
     wanted = """agency new|agency card|charter draft|charter sign|charter show|charter verify|charter merge|init|join
+        |tell|readers
         |officer new|officer card|certify|unit|team|invite|run|status|peers|offline|online|add|step|show|find|log|who
         |export|heads|import|audit|forks|reindex|amend|comment|link|tag|retract|accept|history|conflicts|attach|fetch
         |same|rfi new|rfi ack|rfi reply|rfi refuse|rfi delay|rfi list|rfi due|alert send|alert ack|alert list

@@ -6,7 +6,7 @@ from keys.errors import UsageError
 from ledger.authority import evaluate
 from ledger.authority.council import ActEntry
 from ledger.compartments.people import People, people
-from node.commands.access.seal import readers_named
+from node.commands.access.typed_readers import readers_named
 from protocol.acts import Certify, encode_act
 from protocol.compartment import Grantee
 from protocol.entry import Place, open_row, sign_row

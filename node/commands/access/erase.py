@@ -1,6 +1,6 @@
 """`hamkor erase`: erase texts that may no longer be kept; needs two keys of the agency."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Any, cast
 
@@ -8,8 +8,9 @@ from keys.errors import UsageError
 from keys.keyfile import KeyOwner
 from keys.unlocked_key import OpenedKey
 from node.cli.arguments import Parser, add_key, list_of, runs
-from node.commands.access.erasure_state import STATES, erasure_rows, tell_old_nodes
-from node.i18n import _
+from node.commands.access.erasure_reason import without_names
+from node.commands.access.erasure_state import STATES, erasure_rows, lost_node_lines, tell_old_nodes
+from node.i18n import _, spoken
 from node.render import note, print_json, say, say_row, when, who_of
 from node.session import Session
 from node.session.misuse import misuse
@@ -17,6 +18,7 @@ from node.session.prompt import confirmed
 from protocol.entry import EntryId
 from protocol.erasure import Erasure, encode_erasure
 from protocol.limits import ERASED_AT_ONCE_MAX
+from protocol.sentences import GROUNDS_TOLD
 
 
 def declare(parser: Parser) -> None:
@@ -24,16 +26,16 @@ def declare(parser: Parser) -> None:
     runs(parser, erase, "hamkor erase 3fa9c1d --reason 'five years have passed' --ground expired")
     list_of(parser, "ids", str, "ID", nargs="*")
     parser.add_argument("--void", metavar="NAME", help=_("all void entries of a revoked key"))
-    parser.add_argument("--reason", required=True, metavar="TEXT", help=_(
-        "the reason; it is kept for ever, so do not quote the text"
-    ))
+    parser.add_argument(
+        "--reason", required=True, metavar="TEXT", help=_("the reason; it is kept for ever, so do not quote the text")
+    )
     parser.add_argument(
         "--ground", choices=("expired", "unfounded", "court", "person"), default="expired",
         help=_("on what ground (default: expired)"),
     )  # fmt: skip
-    parser.add_argument("--undo", action="store_true", help=_(
-        "cancel this key's order to erase, while the text is still here"
-    ))
+    parser.add_argument(
+        "--undo", action="store_true", help=_("cancel this key's order to erase, while the text is still here")
+    )
     parser.add_argument("--yes", action="store_true", help=_("do not ask"))
     add_key(parser)
 
@@ -55,7 +57,7 @@ def _erase_these(
 ) -> int:
     rows = erasure_rows(session, ids, owner.public)
     for row in rows:
-        if row["kind"] == "keys":
+        if row["kind"] in ("grant", "keys"):
             raise UsageError(_("{id} holds keys and no text; others need these keys to open their texts").format(
                 id=row["short"]))  # fmt: skip
         if not row["can_go"]:
@@ -67,6 +69,10 @@ def _erase_these(
         for row in rows:
             _tell(row)
         tell_old_nodes(rows[0])
+        for line in dict.fromkeys(line for row in rows for line in lost_node_lines(row)):
+            note(line)
+        if not undo:
+            say(_("ground: {ground}; for another, give --ground").format(ground=spoken(GROUNDS_TOLD[ground])))
         note(_("copies saved elsewhere are not erased: pages, tables, bundles, backups"))
     steps = [step for row in rows for step in row.get("sealed_steps") or ()]
     mine = [step["id"] for step in steps if step["agency"] == owner.agency]
@@ -81,6 +87,7 @@ def _erase_these(
         session,
         path,
         [*(bytes.fromhex(row["id"]) for row in rows), *map(bytes.fromhex, mine)],
+        rows,
         undo=undo,
         ground=ground,
         reason=reason,
@@ -111,7 +118,7 @@ def _erase_void(
         raise UsageError(whose.format(name=author["name"] or author["key"][:12], agency=agencies))
     if not session.json:
         say(_("void, by {who}: {kinds}").format(who=who_of(texts), kinds=kinds))
-    known = _sign(session, path, texts["ids"], undo=undo, ground=ground, reason=reason)
+    known = _sign(session, path, texts["ids"], (), undo=undo, ground=ground, reason=reason)
     if known is None:
         return 1
     after = _void(session, owner, void=void)
@@ -127,14 +134,21 @@ def _void(session: Session, owner: KeyOwner, *, void: str | None) -> dict[str, A
 
 
 def _sign(
-    session: Session, path: Path, ids: Iterable[bytes], *, reason: str, ground: str, undo: bool
+    session: Session,
+    path: Path,
+    ids: Iterable[bytes],
+    rows: Sequence[dict[str, Any]],
+    *,
+    reason: str,
+    ground: str,
+    undo: bool,
 ) -> EntryId | None:
     """Sign that these texts are to go; the id of the last entry that says so, or None where nobody confirmed."""
     texts = sorted({EntryId(known) for known in ids})
     parts = [texts[at : at + ERASED_AT_ONCE_MAX] for at in range(0, len(texts), ERASED_AT_ONCE_MAX)]
     basis = None if undo else ground
     with misuse():
-        drafts = [("erasure", encode_erasure(Erasure(tuple(part), basis, reason)), ()) for part in parts]
+        encode_erasure(Erasure(tuple(parts[0]), basis, reason))  # refuses a bad reason before anything is asked
     if not confirmed(yes=session.yes):
         note(_("nothing was signed"))
         return None
@@ -142,6 +156,9 @@ def _sign(
     signer = before[path][0] if path in before else None
     if signer is None or isinstance(signer, OpenedKey):  # an open key may read; to destroy, a passphrase is typed
         signer, _owner = session.unlock(path, "officer", "admin", "agency")
+    reason = without_names(session, signer, rows, reason)
+    with misuse():
+        drafts = [("erasure", encode_erasure(Erasure(tuple(part), basis, reason)), ()) for part in parts]
     with session.node() as node:
         return session.sign(node, signer, path, "erasure", drafts)[-1]
 
@@ -157,3 +174,4 @@ def _tell(row: dict[str, Any]) -> None:
     if row["read_by"]:
         names = ", ".join(dict.fromkeys((one["officer"] or {}).get("name") or one["user"] for one in row["read_by"]))
         say("  " + _("read by {names}").format(names=names))
+        say("  " + _("the purposes that they gave stay: hamkor consultations {id}").format(id=row["short"]))

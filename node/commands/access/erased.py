@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from node.cli.arguments import Parser, runs
-from node.commands.access.erasure_state import STATES, erasure_rows, tell_old_nodes
+from node.commands.access.erasure_state import STATES, erasure_rows, lost_node_lines, tell_old_nodes
 from node.i18n import _, spoken
 from node.render import entry_head, print_json, say, say_row, when, who_of
 from node.session import Session
@@ -41,10 +41,12 @@ def erased(session: Session, *, id_: str) -> int:
         return 0 if row["state"] == "erased" else 1
     say_row(f"{row['short']}  {STATES[row['state']]()}")
     _say_words(row["words"])
-    nodes = row["nodes"]
+    nodes, lost = row["nodes"], lost_node_lines(row)
     if row["state"] == "erased":
         gone = sum(one["state"] == "gone" for one in nodes)
-        say(_("gone on {gone} of {count} nodes").format(gone=gone, count=len(nodes)))
+        say(_("gone on {gone} of {count} nodes").format(gone=gone, count=len(nodes) + len(lost)))
+        for line in lost:
+            say("  " + line)
         for one in nodes:
             if one["state"] == "unheard" and one["last_ms"] is None:
                 say("  " + _("{node} has said nothing yet").format(node=one["node"]["name"]))

@@ -5,10 +5,10 @@ from typing import Any, cast
 from keys.errors import UsageError
 from node.client import Node
 from node.i18n import _
-from node.render import note
+from node.render import note, when
 from node.session import Session
+from node.session.leftovers import drop_leftovers
 from node.session.misuse import digits
-from node.session.officer_files import clean_mark
 from protocol.codec import Value
 
 STATES = {
@@ -21,7 +21,7 @@ STATES = {
 def erasure_rows(session: Session, ids: list[str], key: bytes | None = None) -> list[dict[str, Any]]:
     """The node's erasure facts for each of these texts. Raises UsageError for an unknown id."""
     with session.node() as node:
-        clean_mark(session, node)
+        drop_leftovers(session, node)
         found = [(known, _with_sealed_steps(session, node, digits(known), key)) for known in ids]
     for known, row in found:
         if row is None:
@@ -46,3 +46,9 @@ def tell_old_nodes(row: dict[str, Any]) -> None:
     if old:
         keeps = _("{names}: runs 0.1. It keeps the text if it has it; if not, it gets nothing more by that author")
         note(keeps.format(names=old))
+
+
+def lost_node_lines(row: dict[str, Any]) -> list[str]:
+    """A line for each revoked or removed node that no erasure reaches."""
+    text = _("{node} was shut out on {day}: it never hears of this, and keeps the text if it had it")
+    return [text.format(node=one["node"]["name"], day=when(one["ended_ms"])[:10]) for one in row.get("lost_nodes", ())]

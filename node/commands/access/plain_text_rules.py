@@ -1,5 +1,6 @@
 """Decides which records may be written in plain, and which are sealed (`seal.py`) or refused."""
 
+from argparse import ArgumentParser
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final, TypeAlias
 
@@ -12,6 +13,14 @@ if TYPE_CHECKING:
 
 Readers: TypeAlias = "list[str] | Definition | None"  # names as typed after --to, or the readers of an earlier record
 _NEVER_PLAIN: Final = ("RED", "AMBER+STRICT")
+
+
+def add_readers(parser: ArgumentParser) -> None:
+    """The option that says for whom to seal."""
+    parser.add_argument(
+        "--to", dest="readers", action="append", metavar="NAME,...",
+        help=_("seal it for a list, or for your own unit and these units, agencies or persons"),
+    )  # fmt: skip
 
 
 def never_plain(fields: Mapping[str, Value]) -> str:
@@ -41,4 +50,7 @@ def refuse_mark(before: Mapping[str, Value], changed: Mapping[str, Value]) -> No
 def refuse_editor(*, sealed: bool) -> None:
     """Raise UsageError if a sealed text would be handed to an editor."""
     if sealed:
-        raise UsageError(_("an editor would leave the sealed text on the disk in plain: give the words without --edit"))
+        raise UsageError(_(
+            "an editor would leave sealed text on the disk. Leave out --edit and the text, and you are asked for it;"
+            " for a new record: hamkor new TYPE --to WHO"
+        ))  # fmt: skip

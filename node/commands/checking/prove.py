@@ -89,7 +89,11 @@ def prove(session: Session, *, id_: str, output: Path, partial: bool, force: boo
     say(attested_by(view, _) if proven else shortfall(view, _))
     if view["erased"]:
         say(erased_by(view, _))
-    if seals:
+    if seals and view["opens_files"]:
+        text = _("whoever has this file reads the sealed texts in it ({count}), and can open these attached files:"
+                 " {names}. To leave them out, choose the steps with --steps")  # fmt: skip
+        say(text.format(count=seals, names=", ".join(view["opens_files"])))
+    elif seals:
         say(_("whoever has this file reads the sealed texts in it ({count}), and nothing else that is sealed").format(
             count=seals))  # fmt: skip
     say(_("check it with: {command}").format(command=f"hamkor verify {output} --charter CHARTER"))

@@ -3,9 +3,10 @@
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from keys.errors import FormatError
+from keys.errors import FormatError, UsageError
 from ledger.compartments.disclosure import seal_of
 from node.client.sealed_access import fetch
+from node.i18n import _
 from node.session import Session
 from node.session.sealed import closed, open_mine
 from protocol.body import parse_step
@@ -30,6 +31,8 @@ def shown_by_key(session: Session, known: EntryId) -> Shown:
         raise closed(known.hex())
     about = {item.entry.id: _record_of(mine.opened.ledger.entry(item.entry.id)) for item in sealed.entries}
     record = about[known] or known
+    if record in mine.opened.hidden:
+        raise UsageError(_("{id} was taken back by its agency, so it is not handed on").format(id=record.hex()[:7]))
     own = [item.entry for item in sealed.entries if about[item.entry.id] == record]
     return Shown(record, {entry.id: seal_of(sealed.held, mine.ring, entry) for entry in own})
 

@@ -1,6 +1,7 @@
 """`hamkor certify`: certify nodes, officers or admins of your agency by their cards."""
 
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from keys.errors import KeyFileError, UsageError
@@ -8,7 +9,9 @@ from keys.keyfile import KeyOwner, read_owner
 from keys.signing import PublicKey, SigningKey
 from node.cli.arguments import Parser, add_signing, list_of, runs
 from node.client import open_node
+from node.client.sealed_access import fetch_people
 from node.commands.membership.cards import roles_of
+from node.commands.membership.namesakes import with_own_names
 from node.home import Home
 from node.i18n import _
 from node.render import print_json, say
@@ -32,17 +35,33 @@ def declare(parser: Parser) -> None:
         "--role", action="append", choices=("officer", "coordinator", "auditor", "admin"),
         help=_("instead of what the cards ask for; may be repeated"),
     )  # fmt: skip
+    parser.add_argument("--name", help=_("instead of the name on the one card, where somebody else has or had it"))
+    parser.add_argument("--same-person", action="store_true", help=_("a name that was used is the same person's"))
     add_signing(parser)
 
 
 def certify(
-    session: Session, *, cards: list[Path], key: Path, rank: str | None, unit: str | None, role: list[str] | None
+    session: Session,
+    *,
+    cards: list[Path],
+    key: Path,
+    rank: str | None,
+    unit: str | None,
+    role: list[str] | None,
+    name: str | None = None,
+    same_person: bool = False,
 ) -> int:
     """`certify`: one act a card, in the certifier's log in this home."""
     applicants = read_cards(cards)
+    if name is not None and len(applicants) != 1:
+        raise UsageError(_("--name is for one card"))
+    applicants = applicants if name is None else [replace(applicants[0], name=name)]
     home = session.home
     signer, owner = session.unlock(key, "agency", "admin")
     acts = [certificate(card, owner, rank, unit, role) for card in applicants]
+    with open_node(home) as node:
+        who = fetch_people(home.charter(), node)
+    acts = with_own_names(who, owner.public, acts, same_person=same_person)
     with misuse():
         drafts = [("act", encode_act(act), ()) for act in acts]
     with open_node(home) as node:

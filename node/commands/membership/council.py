@@ -287,7 +287,7 @@ def propose(session: Session, *, key: Path, options: ChangeOptions) -> int:
         more = ledger.authority.council.threshold - (name in able)
     if not session.json:
         say(_("{agency} proposes: {what}").format(agency=name, what=change_sentence(change)))
-        _say_cutoffs(change)
+        _say_effects(change)
         say_moved(losses)
         say_returning(back)
     answer = {"what": change_sentence(change), "would_change": losses, "would_return": back, "more": more}
@@ -364,7 +364,9 @@ def entry_of(ledger: Ledger, key: PublicKey, prefix: str) -> Entry:
     return found[0]
 
 
-def _say_cutoffs(change: Change) -> None:
+def _say_effects(change: Change) -> None:
+    if isinstance(change, Admit):
+        say("  " + _("{agency} will read all that was ever written in plain").format(agency=change.agency.name))
     cutoffs = change.cutoffs if isinstance(change, Remove) else ()
     for cutoff in cutoffs:
         last = _("nothing counts") if cutoff.id is None else _("counts up to entry {seq}").format(seq=cutoff.seq)
@@ -397,7 +399,7 @@ def approve(session: Session, *, id_: str, key: Path) -> int:
         passed = _deciding_acts(ledger.authority)
     if not session.json:
         say(_("{agency} says yes to: {what}").format(agency=name, what=what))
-        _say_cutoffs(proposal.change)
+        _say_effects(proposal.change)
         say_moved(losses)
         say_returning(back)
     body = encode_act(Approve(proposal.id))

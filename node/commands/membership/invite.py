@@ -55,7 +55,7 @@ def invite(session: Session, *, output: Path | None, text: bool, key: Path | Non
     home = session.home
     _warn_of_foreign_address(home)
     if output is None and not text:
-        return _by_code(session, home, key=key)
+        return invite_by_code(session, home, key=key)
     invitation, logs = invitation_of(home)
     content = encode_invitation(invitation)
     about = {"bytes": len(content), "logs": logs, "addresses": list(invitation.addresses)}
@@ -91,8 +91,9 @@ def invitation_of(home: Home) -> tuple[Invitation, int]:
     return Invitation(home.charter_file(), buffer.getvalue(), chosen), len(logs)
 
 
-def _by_code(session: Session, home: Home, *, key: Path | None) -> int:
-    certifier = session.unlock(key, "agency", "admin") if key is not None else None  # before anybody is called
+def invite_by_code(session: Session, home: Home, *, key: Path | None) -> int:
+    """Show a code and wait for the machine that types it. The key is opened before anybody is called."""
+    certifier = None if key is None else session.memory.unlocked.get(key) or session.unlock(key, "agency", "admin")
     with open_node(home) as node:
         if not node.running:
             raise BusyError("a code needs a running node: hamkor run; or make a file: hamkor invite -o FILE")

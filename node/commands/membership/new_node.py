@@ -4,7 +4,7 @@ import argparse
 import os
 import tempfile
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 from shutil import rmtree
@@ -26,6 +26,7 @@ from node.render import say
 from node.session import Session
 from node.session.files import write_key
 from node.session.misuse import misuse
+from node.submit import commit_bundle
 from protocol.card import Card, encode_card_file
 from protocol.charter import decode_charter_file, verify_charter
 from protocol.codec import Value
@@ -94,14 +95,22 @@ def make_node(session: Session, charter_file: bytes, *, plan: NodePlan) -> Home:
 
 
 @contextmanager
-def new_home(session: Session, charter_file: bytes, plan: NodePlan, *, keeps_files: bool = False) -> Iterator[Home]:
-    """As `make_node`; the home is removed again if the block fails. keeps_files: it fetches every attached file."""
+def new_home(
+    session: Session, charter_file: bytes, plan: NodePlan, *, keeps_files: bool = False, members: Sequence[str] = ()
+) -> Iterator[Home]:
+    """As `make_node`; the home is removed again if the block fails. keeps_files: it fetches every attached file.
+
+    members: the council now, where that is known; otherwise the founders are taken.
+    """
     path = session.home_path
     charter = verify_charter(decode_charter_file(charter_file))
-    if plan.agency is None or charter.agency(plan.agency) is None:
-        names = ", ".join(agency.name for agency in charter.agencies)
+    agencies = members or [agency.name for agency in charter.agencies]
+    if plan.agency is None or plan.agency not in agencies:
         raise LocalError(
-            "{agency} is not an agency of this charter; its agencies are {names}", agency=plan.agency, names=names
+            "{agency} is not an agency of this charter; its agencies are {names}. One admitted later needs a new"
+            " invitation: hamkor setup FILE",
+            agency=plan.agency,
+            names=", ".join(agencies),
         )
     signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
     settings = Settings(listen_addresses(plan), tuple(plan.announce))
@@ -148,6 +157,18 @@ def _create_store(home: Home, charter_file: bytes) -> None:
         create(storage, charter_file)
     finally:
         storage.close()
+
+
+def council_in(invitation: Invitation) -> list[str]:
+    """The agencies in the council, by the signed acts in an invitation."""
+    from ledger.entries.ledger import create
+    from ledger.storage.lmdb_store import open_lmdb
+
+    with tempfile.TemporaryDirectory() as folder, closing(open_lmdb(Path(folder, "store"))) as storage:
+        (bundle := Path(folder, "bundle")).write_bytes(invitation.bundle)
+        ledger = create(storage, invitation.charter_file)
+        ledger.apply(commit_bundle(ledger, str(bundle)))
+        return sorted(ledger.authority.council.members)
 
 
 def take_in(home: Home, invitation: Invitation, also: Iterable[str] = ()) -> tuple[Value, tuple[str, ...]]:

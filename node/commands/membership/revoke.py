@@ -72,12 +72,13 @@ def revoke(session: Session, *, name: str, last: str | None, all_: bool, reason:
         return 1
     signer, _owner = session.unlock(key, "agency", "admin")
     with session.node() as node:
-        known = session.sign(node, signer, key, "act", [("act", body, ())])[0]
+        known = session.memory.written = session.sign(node, signer, key, "act", [("act", body, ())])[0]
     if session.json:
         print_json({"id": known, "subject": subject.key, "seq": seq, "last": last_id, "endorses": endorses,
                     "changes": losses, "would_return": back})  # fmt: skip
         return 0
     say(f"{known.hex()[:12]}  " + _("{name} can no longer write with that key").format(name=subject.name))
+    say(_("That key still opens what was sealed for it: hamkor stolen {key}").format(key=subject.key.hex()[:12]))
     if subject.rank == "node":
         say(_("the node makes a new key (hamkor rekey); then: hamkor certify NEW.card --key {key}").format(
             key=key))  # fmt: skip

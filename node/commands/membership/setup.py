@@ -18,6 +18,7 @@ from node.commands.membership.certify import certify_own_node
 from node.commands.membership.new_node import (
     NodePlan,
     add_node_options,
+    council_in,
     new_home,
     own_key,
     refuse_home,
@@ -63,7 +64,7 @@ def setup(session: Session, *, invitation: list[str], plan: NodePlan) -> int:
     charter = verify_charter(decode_charter_file(received.charter_file))
     if not session.yes and can_ask() and not is_theirs(charter):
         return 1
-    home, file = _create_node(session, charter, received, plan=plan)
+    home, file = _create_node(session, received, plan=plan)
     if session.json:
         print_json({"home": str(home.path), "key": own_key(home), "card": str(home.card_path)})
         return 0
@@ -79,7 +80,7 @@ def _by_code(session: Session, visit: Visit, *, plan: NodePlan) -> int:
     charter = verify_charter(decode_charter_file(invitation.charter_file))
     if not session.json:
         say(_("Network {name}, of {agencies}").format(name=charter.network, agencies=_names(charter)))
-    home, file = _create_node(session, charter, invitation, visit.addresses(), plan=plan)
+    home, file = _create_node(session, invitation, visit.addresses(), plan=plan)
     if not session.json:
         say(_("Waiting for {host} to confirm ...").format(host=visit.host))
     answer = _wait(visit, file)
@@ -115,15 +116,15 @@ def announce(own_host: str, *, plan: NodePlan) -> None:
 
 
 def _create_node(
-    session: Session, charter: Charter, invitation: Invitation, also: list[str] | None = None, *, plan: NodePlan
+    session: Session, invitation: Invitation, also: list[str] | None = None, *, plan: NodePlan
 ) -> tuple[Home, bytes]:
     """Ask for what is not given and make the node; returns it, and its card or, with --key, its certificate."""
-    names, key_path = [agency.name for agency in charter.agencies], session.key_option
+    names, key_path = council_in(invitation), session.key_option
     if key_path is not None:
         plan.agency = plan.agency or read_owner(key_path).agency
     plan.agency = plan.agency or names[choose(_("Which agency does it belong to?"), names)]
     ask_names(plan=plan)
-    with new_home(session, invitation.charter_file, plan, keeps_files=key_path is not None) as home:
+    with new_home(session, invitation.charter_file, plan, keeps_files=key_path is not None, members=names) as home:
         take_in(home, invitation, also or ())
         file = _certify(session, home, key_path, by_code=bool(also)) if key_path else home.card_path.read_bytes()
     if not session.json:

@@ -1,26 +1,46 @@
-"""`hamkor stolen`: what a key could read, what it signed, and what revoking it would change; signs nothing."""
+"""`hamkor stolen`: what a lost key or machine could read and signed; with --key, close all its keys."""
 
 import shlex
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from pathlib import Path
 from typing import Any, Final
 
+from keys.errors import UsageError
+from keys.keyfile import read_owner
 from keys.signing import PublicKey
 from ledger.authority import Authority, Standing
 from ledger.entries.ledger import Ledger
-from ledger.entries.what_if import if_root_ended, moved, with_acts
+from ledger.entries.what_if import if_root_ended, moved, why_not_revoke, with_acts
 from ledger.records.view import entry_view, plain, short_id, standing_view
+from ledger.search import Index
 from ledger.search.marked_records import record_marks
 from ledger.search.moments import span
 from ledger.search.stolen_keys import changed_records, entries_of
-from node.cli.arguments import Parser, add_why, runs
+from node.cli.arguments import Parser, add_signing, add_why, runs
 from node.client.direct import up_to_date
 from node.clock import wall_ms
-from node.commands.membership.council import entry_of, moved_view, returning_view, say_moved, say_returning
+from node.commands.access.exposure import exposed_records, say_exposed
+from node.commands.membership.council import (
+    NoEffectError,
+    entry_of,
+    moved_view,
+    returning_view,
+    say_moved,
+    say_returning,
+)
+from node.commands.membership.lost_machine import (
+    close_keys,
+    crew_of,
+    keys_text,
+    machine_of,
+    replace_machine,
+    say_open_keys,
+)
 from node.commands.membership.revoke import key_named
 from node.commands.membership.who import became
 from node.i18n import _
-from node.render import entry_line, print_json, say, say_row, table, when
+from node.render import entry_line, note, print_json, say, say_row, table, when
 from node.requests.masking import hide, record_id_of
 from node.session import Session
 from node.session.purpose import consult, tell_masked
@@ -35,28 +55,128 @@ _RECORDS_SHOWN: Final = 20
 
 def declare(parser: Parser) -> None:
     """The arguments of `stolen`."""
-    runs(parser, stolen, "hamkor stolen tosheva --since 2026-03-14T22:00")
+    runs(parser, stolen, "hamkor stolen imt-4 --since 2026-03-14T22:00 --key scc.key")
     parser.add_argument("name", metavar="KEY_OR_NAME")
     one_of = parser.add_mutually_exclusive_group()
     one_of.add_argument("--since", metavar="TIME", help=_("since when it may be in other hands: 2026-03-14T22:00, 3d"))
     one_of.add_argument("--last", metavar="ENTRY", help=_("the last entry that is to count"))
+    parser.add_argument(
+        "--with", action="append", metavar="NAME",
+        help=_("a key that lay on the machine, or: none (default: the officers of its unit)"),
+    )  # fmt: skip
+    parser.add_argument("--key", metavar="FILE", type=Path, help=_("close the keys with this root key, or an admin's"))
+    parser.add_argument("--yes", action="store_true", help=_("do not ask whether to sign"))
+    add_signing(parser)
     add_why(parser)
 
 
-def stolen(session: Session, *, name: str, since: str | None, last: str | None) -> int:
-    """`stolen`: what a key could read, what it signed, and what a revocation would change. Signs nothing."""
-    home = session.home
+def stolen(
+    session: Session, *, name: str, since: str | None, last: str | None, with_: list[str] | None = None,
+    key: Path | None = None,
+) -> int:  # fmt: skip
+    """`stolen`: without --key it signs nothing. Exit 1 when the person does not agree."""
+    since_ms = span("since", since, wall_ms())[0] if since else None
+    with open_reader(session.home) as ledger:
+        subject = _subject(ledger, name)
+        crew = (
+            [key_named(ledger, one) for one in with_ if one != "none"] if with_ else crew_of(ledger.authority, subject)
+        )
+    if crew is None:
+        question = _("Whose keys lay on {name}? Name each with --with NAME, or give --with none").format(
+            name=subject.name
+        )
+        if key is not None:
+            raise UsageError(question)
+        note(question)
+    keys = list({one.key: one for one in (subject, *(crew or ()))}.values())
+    exposed = exposed_records(session, {one.key for one in keys})
+    if key is not None:
+        return _close(session, key, keys, exposed, since_ms, last)
+    _report(session, keys, exposed, since_ms, last)
+    if subject.rank == "node" and subject.ended is None and not session.json:
+        options = [("--since", since), ("--last", last), *(("--with", one) for one in with_ or ())]
+        words = [word for option, value in options if value for word in (option, value)]
+        say(_("To close all keys on that machine with one question:"))
+        say("  " + shlex.join(["hamkor", "stolen", name, *words, "--key", f"{subject.agency}.key"]))
+    return 0
+
+
+def _subject(ledger: Ledger, name: str) -> Standing:
+    """The key of that name; for a unit, its machine."""
+    try:
+        return key_named(ledger, name)
+    except UsageError:
+        if (machine := machine_of(ledger.authority, name)) is None:
+            raise
+        return machine
+
+
+def _close(
+    session: Session, key: Path, keys: Sequence[Standing], exposed: list[dict[str, Any]], since_ms: int | None,
+    last: str | None,
+) -> int:  # fmt: skip
+    """Revoke those of the keys that this one may, and name the others."""
+    actor = read_owner(key).public
+    with open_reader(session.home) as ledger:
+        acts = [
+            Revoke(one.key, *_proposed_end(ledger, one, since_ms, last=last if one is keys[0] else None), "stolen")
+            for one in keys
+        ]
+        refusals = {act.subject: why_not_revoke(ledger, ledger.authority.of(actor), act) for act in acts}
+        acts = [act for act in acts if refusals[act.subject] is None]
+        if not acts:
+            raise NoEffectError(refusals[keys[0].key] or "")
+        after = with_acts(ledger, [(actor, act) for act in acts])
+        losses, back = [moved_view(ledger, row) for row in moved(ledger, after)], returning_view(ledger, after)
+        could_read = _could_read(ledger, up_to_date(session.home, ledger))
+    closing = [one for one in keys if refusals[one.key] is None]
+    others = [one for one in keys if one not in closing and one.ended is None]
+    if not session.json:
+        _say_access(keys, could_read, exposed)
+        say_moved(losses)
+        say_returning(back)
+        if since_ms is None and not last:
+            say(_("All that these keys have signed so far counts. If the thief has written, give --since TIME."))
+    ids = close_keys(session, key, acts, keys_text(closing))
+    if ids and session.json:
+        print_json({"ids": ids, "closed": [one.key for one in closing], "open": [one.key for one in others],
+                    "could_read": could_read, "sealed": exposed, "void": losses, "would_return": back})  # fmt: skip
+    elif ids:
+        say(_("Closed: {names}").format(names=keys_text(closing)))
+        session.memory.written = ids[-1]
+        say_open_keys(others)
+        replace_machine(session, key, closing)
+    return 0 if ids else 1
+
+
+def _could_read(ledger: Ledger, search: Index) -> dict[str, int]:
+    return {
+        "records": sum(count for one, count in search.counts().items() if one),
+        "files": len(search.attached(ledger, -1)),
+    }
+
+
+def _say_access(keys: Sequence[Standing], could_read: dict[str, int], exposed: list[dict[str, Any]]) -> None:
+    if len(keys) > 1:
+        say(_("Keys taken to be on it (to name others: --with): {names}").format(names=keys_text(keys)))
+    say(_("It could read all that is here in plain ({records} records, {files} files).").format(**could_read))
+    say_exposed(exposed)
+
+
+def _report(
+    session: Session, keys: Sequence[Standing], exposed: list[dict[str, Any]], since_ms: int | None, last: str | None
+) -> None:
+    """What the keys could read, what the first one signed, and what revoking it would change."""
+    home, subject = session.home, keys[0]
     with open_reader(home) as ledger:
         search = up_to_date(home, ledger)
-        subject = key_named(ledger, name)
-        since_ms = span("since", since, wall_ms())[0] if since else None
         seq, last_id = _proposed_end(ledger, subject, since_ms, last=last)
         answer = _signed_since(ledger, subject, since_ms if since_ms is not None else 0)
         answer |= {
             "key": standing_view(ledger, subject),
             "chain": [standing_view(ledger, step) for step in ledger.authority.chain(subject.key)],
-            "could_read": {"records": sum(count for one, count in search.counts().items() if one),
-                           "files": len(search.attached(ledger, -1))},
+            "could_read": _could_read(ledger, search), "sealed": exposed,
+            "with": [standing_view(ledger, one) for one in keys[1:]],
             "cutoff": {"seq": seq if last_id is not None else None, "id": last_id},
             "command": _command(subject, last_id),
         }  # fmt: skip
@@ -83,9 +203,8 @@ def stolen(session: Session, *, name: str, since: str | None, last: str | None) 
     if session.json:
         print_json(answer)
     else:
-        _say_stolen(answer)
+        _say_stolen(answer, keys)
         tell_masked(marked)
-    return 0
 
 
 def _hide(answer: dict[str, Any]) -> None:
@@ -162,7 +281,7 @@ def _command(subject: Standing, last: EntryId | None) -> str:
     return f"hamkor revoke {subject.key.hex()} {end} --reason {shlex.quote('stolen')} --key {subject.agency}.key"
 
 
-def _say_stolen(answer: dict[str, Any]) -> None:
+def _say_stolen(answer: dict[str, Any], keys: Sequence[Standing]) -> None:
     key = answer["key"]
     say(_("{name}, {rank} of {agency}, key {key}").format(
         name=key["name"], rank=key["rank"], agency=key["agency"], key=key["key"]))  # fmt: skip
@@ -170,10 +289,7 @@ def _say_stolen(answer: dict[str, Any]) -> None:
         say("  " + _("certified by ") + f"{step['name']} ({step['rank']}, {step['key'][:12]})")
     for line in became(key):
         say("  " + line)
-    message = _(
-        "It could read all that is here in plain ({records} records, {files} files), and all that was sealed for it."
-    )
-    say(message.format(**answer["could_read"]))
+    _say_access(keys, answer["could_read"], answer["sealed"])
     since = when(answer["since_ms"]) if answer["since_ms"] else _("the beginning")
     say(_("It signed {count} entries since {since}.").format(count=answer["signed"], since=since))
     if answer["by_day"]:

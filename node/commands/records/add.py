@@ -10,7 +10,7 @@ from keys.errors import FormatError, UsageError
 from keys.keyfile import KeyOwner
 from node.cli.arguments import Parser, add_fields_from, list_of, runs
 from node.clock import wall_ms
-from node.commands.access.plain_text_rules import Readers, is_sealed, refuse_editor
+from node.commands.access.plain_text_rules import Readers, add_readers, is_sealed, refuse_editor
 from node.commands.records.fields import edited_fields, given_fields
 from node.commands.records.fit_to_type import fill_record
 from node.commands.records.record_ids import whole_ids
@@ -40,10 +40,7 @@ def declare(parser: Parser) -> None:
         parser, "fields", str, "FIELD=VALUE", nargs="*",
         text=_("name=text, a.b=text, a[0]=text, a[]=text (one more item), a:=JSON; - reads JSON"),
     )  # fmt: skip
-    parser.add_argument(
-        "--to", dest="readers", action="append", metavar="NAME,...",
-        help=_("seal it: only these units, agencies or persons can read it, and your own people there"),
-    )  # fmt: skip
+    add_readers(parser)
     parser.add_argument("--yes", action="store_true", help=_("do not ask whether these are the right readers"))
     add_fields_from(parser)
     parser.add_argument("--edit", action="store_true", help=_("write the fields in $EDITOR"))

@@ -10,7 +10,7 @@ from keys.errors import HamkorError, KeyFileError
 from keys.keyfile import KeyOwner
 from node.cli.arguments import Parser, add_key, list_of, runs
 from node.clock import wall_ms
-from node.commands.access.plain_text_rules import Readers, is_sealed
+from node.commands.access.plain_text_rules import Readers, add_readers, is_sealed
 from node.commands.records.fields import parse_fields
 from node.commands.records.fit_to_type import fill_record
 from node.commands.records.forms import Answers, Question, photo_of, questions_of, told
@@ -31,11 +31,17 @@ def declare(parser: Parser) -> None:
     """The arguments of `new`."""
     runs(parser, new, "hamkor new person")
     parser.add_argument("type", help=_("such as person, vehicle, intel; see: hamkor types"))
-    list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_(
-        "fields given here are not asked for; as for hamkor add"
-    ))
+    list_of(
+        parser,
+        "fields",
+        str,
+        "FIELD=VALUE",
+        nargs="*",
+        text=_("fields given here are not asked for; as for hamkor add"),
+    )
     parser.add_argument("--photo", action="append", default=[], type=Path, metavar="FILE", help=_("attach it"))
     parser.add_argument("--yes", action="store_true", help=_("sign without asking whether it is right"))
+    add_readers(parser)
     add_key(parser)
 
 
@@ -65,20 +71,28 @@ def new(session: Session, *, fields: list[str], photo: list[Path], type_: str, r
     filled = fill_record(type_, given, owner, now_ms)
     if not can_ask() or (given and not record_problems(type_, filled)):
         return _send(session, type_, filled, [path.resolve() for path in photo], readers=readers)
-    answers = (None if given else _resume_draft(session, questions, type_=type_)) or Answers(
+    is_secret = is_sealed(filled, readers=readers)
+    who_reads = _who_reads(session, type_, filled, readers)  # a wrong name shows before anything is typed
+    answers = (None if given or is_secret else _resume_draft(session, questions, type_=type_)) or Answers(
         type_, given=filled if given else {}, began_ms=now_ms
     )
     answers.given = {name: value for name, value in answers.given.items() if name != "counting_agency"}
     if photo:
         answers.lines["photos"] = [str(path) for path in photo]
         answers.values["photos"] = [photo_of(str(path)) for path in photo]
-    _note_whole(_("Enter: what is in [ ], else nothing.  =: what is in ( ).  <: back.  Ctrl-C: stop; it is kept."))
+    _note_whole(
+        _("Enter: what is in [ ], else nothing.  =: what is in ( ).  <: back.  Ctrl-C: stop; a sealed one is not kept.")
+        if is_secret
+        else _("Enter: what is in [ ], else nothing.  =: what is in ( ).  <: back.  Ctrl-C: stop; it is kept.")
+    )
     again = False
     while True:
         try:
             ask_all(session, questions, answers, again=again, readers=readers)
             note("-" * min(room(), 62))
             _note_whole(told(answers, questions), strong=True)
+            _note_whole(who_reads)
+            session.memory.readers_shown = who_reads
             if not session.yes and not _is_right():
                 again = True
                 continue
@@ -89,6 +103,14 @@ def new(session: Session, *, fields: list[str], photo: list[Path], type_: str, r
             if (answers.lines or answers.typed) and not is_sealed(answers.given, readers=readers):
                 note(_("Kept; to go on: hamkor {command}").format(command=session.command))
             return 130
+
+
+def _who_reads(session: Session, type_name: str, fields: Mapping[str, Value], readers: Readers) -> str:
+    if not is_sealed(fields, readers=readers):
+        return _("Every agency will read it. For some only, begin again with --to WHO.")
+    from node.commands.access.seal import readers_sentence  # imported late: few forms are sealed
+
+    return readers_sentence(session, type_name, fields, readers)
 
 
 def _note_whole(text: str, *, strong: bool = False) -> None:
@@ -123,7 +145,8 @@ def _finish(
                 raise KeyboardInterrupt from None
             continue
         except HamkorError:
-            note(_("It is kept, and was not sent; to go on: hamkor {command}").format(command=session.command))
+            if not is_sealed(fields, readers=readers):
+                note(_("It is kept, and was not sent; to go on: hamkor {command}").format(command=session.command))
             raise
         return status
 

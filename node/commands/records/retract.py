@@ -16,11 +16,14 @@ def declare(parser: Parser) -> None:
     add_id(parser)
     list_of(parser, "reason", str, "WORD", nargs="*")
     parser.add_argument("--undo", action="store_true", help=_("let it stand again"))
+    parser.add_argument(
+        "--keep-text", action="store_true", help=_("of a sealed record: other agencies go on seeing it")
+    )
     add_key(parser)
 
 
-def retract(session: Session, *, id_: str, reason: list[str], undo: bool) -> int:
-    """`retract`: the record stays and is shown as retracted."""
+def retract(session: Session, *, id_: str, reason: list[str], undo: bool, keep_text: bool = False) -> int:
+    """`retract`: the record stays and is shown as retracted. A sealed one is hidden from other agencies."""
     target = target_of(session, id_)
     refs = target.refs([RETRACTED])
     if undo:
@@ -28,4 +31,10 @@ def retract(session: Session, *, id_: str, reason: list[str], undo: bool) -> int
     if not any(reason) and (reason or not can_ask()):
         raise UsageError(_("give the reason, or --undo"))
     with text_to_sign(session, reason, _("Why?"), target.record.hex(), secret=target.is_secret) as text:
-        return write_step(session, target, "retract", {"reason": text}, refs)
+        if target.mine is None or keep_text or session.key[1].agency != target.agency:
+            return write_step(session, target, "retract", {"reason": text}, refs)
+        status = write_step(session, target, "retract", {"reason": text, "hide": True}, refs)
+    from node.commands.access.withdrawal import report_withdrawal  # imported late: most records are plain
+
+    report_withdrawal(session, target.mine, target.record)
+    return status

@@ -11,6 +11,7 @@ from node.home import Home
 from node.i18n import _
 from node.render import print_json, table
 from node.session import Session
+from node.session.leftovers import forget_subjects
 from node.session.officer_files import saved_searches
 
 _SAVED_MAX: Final = 200
@@ -40,6 +41,7 @@ def save_search(home: Home, name: str, words: str) -> None:
     known = saved_searches(home)
     if not name.isidentifier() or len(name) > 40 or len(known) >= _SAVED_MAX:
         raise UsageError(_("a saved search has a short name of letters and digits, such as surxon"))
+    forget_subjects(home, name)
     _write_saved(home, known | {name: words})
 
 
@@ -58,6 +60,7 @@ def searches(session: Session, *, forget: str | None) -> int:
     if forget:
         if forget not in saved:
             raise UsageError(_("there is no saved search {name}; see: hamkor searches").format(name=forget))
+        forget_subjects(home, forget)
         _write_saved(home, {name: words for name, words in saved.items() if name != forget})
         return 0
     if session.json:

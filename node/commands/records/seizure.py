@@ -3,6 +3,7 @@
 from pathlib import Path
 
 from node.cli.arguments import Parser, add_key, list_of, runs
+from node.commands.access.plain_text_rules import add_readers
 from node.commands.records.new import new
 from node.i18n import _
 
@@ -11,9 +12,15 @@ def declare(parser: Parser) -> None:
     """The arguments of `seizure`."""
     runs(parser, new, "hamkor seizure")
     parser.set_defaults(type="seizure")
-    list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_(
-        "fields given here are not asked for; as for hamkor add"
-    ))
+    list_of(
+        parser,
+        "fields",
+        str,
+        "FIELD=VALUE",
+        nargs="*",
+        text=_("fields given here are not asked for; as for hamkor add"),
+    )
     parser.add_argument("--photo", action="append", default=[], type=Path, metavar="FILE", help=_("attach it"))
     parser.add_argument("--yes", action="store_true", help=_("sign without asking whether it is right"))
+    add_readers(parser)
     add_key(parser)

@@ -47,7 +47,11 @@ def show(session: Session, *, id_: str) -> int:
         from node.commands.access.erased import gone_page
 
         gone_page(found)
-    elif found.get("kind") == "record" and found.get("fields") and found.get("status") != "malformed":
+    elif (
+        found.get("kind") == "record"
+        and (found.get("fields") or found.get("withdrawn"))
+        and found.get("status") != "malformed"
+    ):
         from node.commands.records.record_page import record_page
 
         record_page(found, wall_ms())

@@ -27,7 +27,7 @@ def declare(parser: Parser) -> None:
 def step(session: Session, *, id_: str, step: str, fields: list[str], file: str | None) -> int:
     """`step`: any step that the record's type has."""
     target = target_of(session, id_)
-    if step in ("amend", "accept", "tag", "link", "retract", "attach"):
+    if step in ("amend", "accept", "tag", "link", "retract", "attach", "tell"):
         raise UsageError(_("this step has its own command: hamkor {step} --help").format(step=step))
     if (target.type, step) == ("evidence", "give"):
         check_holder(session, target)

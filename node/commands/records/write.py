@@ -124,6 +124,15 @@ def write_steps(session: Session, target: Target, drafts: list[Draft]) -> list[E
         return seal(session, node, target.mine, target.readers, drafts)
 
 
+def write_sealed_step(
+    session: Session, target: Target, step: str, fields: Mapping[str, Value], readers: list[str]
+) -> EntryId:
+    """Write a step on a plain record that only some can read. It changes nothing in the record (SPEC.md 4.8)."""
+    from node.commands.access.seal import write_sealed  # imported late: few commands seal
+
+    return write_sealed(session, step, [({}, step_draft(target, step, fields))], readers=readers)[0]
+
+
 def write_record(
     session: Session, type_name: str, fields: Mapping[str, Value], *, to_units: bool = False, readers: Readers = None
 ) -> int:

@@ -14,7 +14,8 @@ from node.home import SETTINGS
 from node.i18n import _
 from node.render import bold, hanging, height, red, room, say, say_lines, when
 from node.session import Session
-from node.session.officer_files import clean_mark, officer_of, own_file, read_own, write_own
+from node.session.leftovers import drop_leftovers
+from node.session.officer_files import officer_of, own_file, read_own, write_own
 from node.session.prompt import can_ask, choose
 
 _LINES_MAX: Final = 60
@@ -37,7 +38,7 @@ def here(session: Session) -> int:
     with open_reading(session) as node:
         unsent = unsent_sentence(node)
         answer = node.ask("status")
-        clean_mark(session, node)
+        drop_leftovers(session, node)
         assert isinstance(answer, dict)
         try:
             found: Gathered | None = gathered(session, node, answer)
@@ -121,5 +122,5 @@ def stray(session: Session, *, words: list[str]) -> int:
     plate = plate_key(word)
     if plate is not None and not word.isdigit():
         path = own_file(session, "seen")
-        write_own(path, read_own(path) | {"plate": plate})  # offered when a seizure is written
+        write_own(path, read_own(path) | {"plate": plate, "plate_about": []})  # offered when a seizure is written
     return dispatch(parse([*home, "find", word]), session)

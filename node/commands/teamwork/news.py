@@ -1,16 +1,21 @@
 """`hamkor news`: what has arrived since you last looked."""
 
+from collections.abc import Mapping
 from pathlib import Path
+from typing import Any
 
 from ledger.search.moments import span
+from node.access_text import crossing_text, list_change_text
 from node.cli.arguments import Parser, add_passphrase, add_why, runs
+from node.client import Node
 from node.commands.teamwork.news_lines import closed_sentence, other_blocks, pressing_sections, say_sections
 from node.i18n import _
 from node.render import alarm, height, note, print_json, say, when
 from node.session import Session
-from node.session.answers import answer_map, open_reading, tell_cut, tell_unread
+from node.session.answers import answer_map, officer_facts, open_reading, tell_cut, tell_unread
 from node.session.inbox import gathered, mark_read
-from node.session.officer_files import clean_mark
+from node.session.leftovers import drop_leftovers
+from node.session.officer_files import last_look, officer_of
 from node.session.purpose import tell_masked
 
 
@@ -28,18 +33,21 @@ def news(session: Session, *, since: str | None, limit: int) -> int:
     """`news`: exit 1 when nothing came. What is shown is not shown again, unless it waits or `--since` asks for it."""
     with open_reading(session) as node:
         status = answer_map(node.ask("status"))
-        clean_mark(session, node)
+        drop_leftovers(session, node)
         inbox = gathered(session, node, status, since=since)
+        changes = _list_changes(session, node, status)
     if session.json:
         print_json(inbox.answer)
         return 0 if inbox.answer["rows"] else 1
     rows = [*inbox.questions, *inbox.answers, *inbox.mine, *(row for _name, row in inbox.watched), *inbox.others]
-    came = bool(rows or inbox.happens or any(row.get("new") or row.get("steps") for row in inbox.alerts))
+    came = bool(rows or changes or inbox.happens or any(row.get("new") or row.get("steps") for row in inbox.alerts))
     began_ms = start_of(since, inbox.now_ms) if since else inbox.since_ms
     if came:
         say(_("since {time}:").format(time=when(began_ms)) if began_ms else _("all so far:"))
     else:
         say(_("nothing new since {time}").format(time=when(began_ms)) if began_ms else _("nothing new"))
+    for line in changes:
+        alarm(line)
     others = list(other_blocks([row for row in inbox.others if not row.get("sealed")], inbox.now_ms))
     shown = others[: max(0, limit)]
     say_sections([*pressing_sections(inbox), *([(_("others"), shown)] if shown else [])], height() - 2)
@@ -54,6 +62,21 @@ def news(session: Session, *, since: str | None, limit: int) -> int:
         mark_read(session, status, inbox)
     tell_masked([*inbox.alerts, *rows])
     return 0 if came else 1
+
+
+def _list_changes(session: Session, node: Node, status: Mapping[str, Any]) -> list[str]:
+    """The lists of readers that this officer was put on or taken off since the last look, and changes that crossed."""
+    officer, facts = officer_of(session), officer_facts(session, node)
+    if officer is None:
+        return []
+    me, seen = officer[1].public.hex(), last_look(session, (status["node"] or {}).get("key", ""))[0]
+    crossed = [
+        row for row in facts.get("crossed_lists", ()) if me in (row["added_by"]["key"], row["removed_by"]["key"])
+    ]
+    return [
+        *(list_change_text(row) for row in facts.get("lists", ()) if row["arrival"] > seen),
+        *map(crossing_text, crossed),
+    ]
 
 
 def start_of(since: str, now_ms: int) -> int:

@@ -13,8 +13,9 @@ from node.i18n import _
 from node.render import masked_text, note, print_json, table, type_shown, when, who_of
 from node.session import Session
 from node.session.answers import answer_map, answer_rows, open_reading, tell_cut, tell_unread
+from node.session.leftovers import drop_leftovers
 from node.session.misuse import misuse
-from node.session.officer_files import clean_mark, officer_of
+from node.session.officer_files import officer_of
 from node.session.purpose import tell_masked
 from node.values import in_words
 from protocol.body import encode_step
@@ -76,7 +77,7 @@ def due(session: Session, *, all_: bool, limit: int) -> int:
     agency = "*" if all_ else officer[1].agency if officer is not None else None
     with open_reading(session) as node:
         answer = answer_map(node.ask("review", agency=agency, **session.purpose()))
-        clean_mark(session, node)
+        drop_leftovers(session, node)
     rows = answer_rows(answer["rows"])
     if session.json:
         print_json(answer)

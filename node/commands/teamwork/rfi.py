@@ -15,7 +15,7 @@ from node.cli.arguments import (
     command,
     subcommands,
 )
-from node.commands.records.write import target_of, write_record, write_step
+from node.commands.records.write import target_of, write_record, write_sealed_step, write_step
 from node.commands.teamwork.boards import (
     check_addressees,
     given_values,
@@ -106,9 +106,9 @@ def rfi_ack(session: Session, *, id_: str, fields: list[str]) -> int:
     return write_step(session, target_of(session, id_, "rfi"), "ack", given_values(fields))
 
 
-def rfi_reply(session: Session, *, id_: str, answer: list[str], fields: list[str]) -> int:
+def rfi_reply(session: Session, *, id_: str, answer: list[str], fields: list[str], sealed: bool = False) -> int:
     """`rfi reply`."""
-    return _answer(session, id_, "reply", answer, given_values(fields))
+    return _answer(session, id_, "reply", answer, given_values(fields), sealed=sealed)
 
 
 def rfi_refuse(session: Session, *, id_: str, reason: list[str], fields: list[str]) -> int:
@@ -121,11 +121,18 @@ def rfi_delay(session: Session, *, id_: str, reason: list[str], until: str, fiel
     return _answer(session, id_, "delay", reason, given_values(fields, until=until))
 
 
-def _answer(session: Session, id_: str, step: str, words: list[str], values: dict[str, Value]) -> int:
+def _answer(
+    session: Session, id_: str, step: str, words: list[str], values: dict[str, Value], *, sealed: bool = False
+) -> int:
     name, question = ("answer", _("Answer?")) if step == "reply" else ("reason", _("Why?"))
     target = target_of(session, id_, "rfi")
     tell_answered(session, target)
-    with text_to_sign(session, words, question, target.record.hex(), secret=target.is_secret) as text:
+    with text_to_sign(session, words, question, target.record.hex(), secret=target.is_secret or sealed) as text:
+        if sealed and target.mine is None:  # a plain step beside it stops the clock at every node
+            asker = f"unit {target.unit}" if target.unit else f"agency {target.agency}"
+            known = write_sealed_step(session, target, step, {name: text, **values}, [asker])
+            pointer = _("The answer is sealed: hamkor show {id}").format(id=known.hex()[:10])
+            return write_step(session, target, step, {name: pointer})
         return write_step(session, target, step, given_values([], **{name: text}) | values)
 
 

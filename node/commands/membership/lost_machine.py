@@ -1,0 +1,94 @@
+"""Which keys lay on a lost machine, and ending them together.
+
+The ledger does not know where key files lie. A small unit with one machine keeps them there; otherwise the person says.
+"""
+
+import shlex
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Final
+
+from keys.errors import UsageError
+from ledger.authority import Authority, Standing
+from node.commands.membership.invite import invite_by_code
+from node.i18n import _
+from node.render import alarm, note, say
+from node.session import Session
+from node.session.misuse import misuse
+from node.session.prompt import agreed, can_ask
+from node.session.sending import tell_sent
+from protocol.acts import Revoke, encode_act
+from protocol.entry import EntryId
+
+_CREW_MAX: Final = 8  # officers who share one laptop; a larger unit is an office, whose server holds no officer's key
+
+
+def machine_of(authority: Authority, unit: str) -> Standing | None:
+    """The node of a unit that has exactly one."""
+    nodes = _serving(authority, unit.casefold(), "node")
+    return nodes[0] if len(nodes) == 1 else None
+
+
+def crew_of(authority: Authority, node: Standing) -> list[Standing] | None:
+    """The officers whose keys are taken to have been on a machine; None: that cannot be told."""
+    crew = _serving(authority, node.serves, "officer") if node.rank == "node" else []
+    is_shared = all(one.key == node.key for one in _serving(authority, node.serves, "node")) and len(crew) <= _CREW_MAX
+    return crew if is_shared or not crew else None
+
+
+def _serving(authority: Authority, unit: str, rank: str) -> list[Standing]:
+    standings = [one for one in authority.standings.values() if one.rank == rank and one.ended is None]
+    return sorted((one for one in standings if authority.unit_of(one.key) == unit), key=lambda one: one.name)
+
+
+def keys_text(keys: Sequence[Standing]) -> str:
+    """Keys as people know them."""
+    return ", ".join(f"{one.name} ({_(one.rank)}, {one.agency})" for one in keys)
+
+
+def close_keys(session: Session, key: Path, acts: Sequence[Revoke], names: str) -> list[EntryId]:
+    """Ask once, and sign all revocations in one go; returns their ids, or none if the person says no."""
+    if not session.yes and not can_ask():
+        raise UsageError(_("nothing was signed: to close these keys without a question, give --yes"))
+    if not session.yes and not agreed(_("Close for good: {names}?").format(names=names), default=False):
+        note(_("nothing was signed"))
+        return []
+    with misuse():
+        drafts = [("act", encode_act(act), ()) for act in acts]
+    signer, _owner = session.memory.unlocked[key] = session.unlock(key, "agency", "admin")
+    with session.node() as node:
+        return session.sign(node, signer, key, "act", drafts)
+
+
+def say_open_keys(others: Sequence[Standing]) -> None:
+    """Name the keys on the machine that another key must close."""
+    for one in others:
+        command = f"hamkor stolen {one.key.hex()[:12]} --key {one.agency}.key"
+        text = _("STILL OPEN: the key of {name}. Telephone {agency}, who close it with: {command}")
+        alarm(text.format(name=one.name, agency=one.agency, command=command))
+
+
+def replace_machine(session: Session, key: Path, closed: Sequence[Standing]) -> None:
+    """Say how the people get new keys, and give the code for the new machine."""
+    for one in closed:
+        if one.rank == "officer":
+            unit = ["--unit", one.unit] if one.unit else []
+            say(_("a new key for {name}; under the same name it reads what the old one did:").format(name=one.name))
+            say(
+                "  "
+                + shlex.join(
+                    ["hamkor", "officer", "new", "--name", one.name, "--agency", one.agency, *unit, "-o", "NEW.key"]
+                )
+            )
+    if all(one.rank != "node" for one in closed):
+        return
+    say(_("A code for the new machine, at any time: hamkor invite --key {key}").format(key=key))
+    with session.node() as node:
+        can_invite = node.running and can_ask() and not session.yes
+    if can_invite:
+        tell_sent(session)
+        note(_("Here is one now. Ctrl-C ends the wait; the keys stay closed."))
+        try:
+            invite_by_code(session, session.home, key=key)
+        except KeyboardInterrupt:
+            note("")
