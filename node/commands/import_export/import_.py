@@ -37,6 +37,7 @@ from node.session.officer_files import own_file, read_own, write_own
 from node.session.prompt import Unranked, agreed, can_ask, choose
 from node.session.purpose import to_write
 from node.texts import decoded
+from node.values import label, type_label
 from protocol.body import encode_step
 from protocol.codec import Value
 from protocol.entry import EntryId
@@ -230,10 +231,14 @@ def _keep(session: Session, header: Sequence[str], type_name: str, found: Map) -
 
 def _tell(table: Table) -> None:
     """The map, a column a line, and the columns that it leaves out."""
-    note(_("these seem to be records of type {type}:").format(type=table.type))
+    note(_("these seem to be records of type {type}:").format(type=type_label(table.type)))
     for source in table.map.sources:
         columns = " + ".join(filter(None, (*source.columns, source.grams)))
-        note(f"    {columns or '-'}  ->  {source.field} {source.value}".rstrip())
+        name, value = source.field, source.value
+        if can_ask():
+            name = _("unit of measure") if name == UNIT else label(name.rpartition(".")[2])
+            value = f"= {_(value)}" if value else ""
+        note(f"    {columns or '-'}  ->  {name} {value}".rstrip())
     if unread := [name for at in table.unread() if (name := table.names[at].strip())]:
         note(_("left out: {columns}").format(columns=", ".join(unread)))
 

@@ -39,8 +39,9 @@ from node.progress import ProgressBar
 from node.render import note, print_json, say
 from node.session import Session
 from node.session.files import check_target
-from node.session.prompt import choose
+from node.session.prompt import can_ask, choose
 from node.session.purpose import to_write
+from node.values import is_bookkeeping, label, page_lines
 from protocol.body import encode_record
 from protocol.codec import Value
 from protocol.entry import EntryId
@@ -190,9 +191,8 @@ class _Taking:
         if self._shown < _SHOWN:
             self._shown += 1
             note(_("line {line} would be signed as:").format(line=one.line))
-            for field_name, text in lines_of(filled, ""):
-                if not field_name.startswith("import_"):
-                    note(f"    {field_name}: {text}")
+            for name, text in _preview(filled):
+                note(f"    {name}: {text}")
         return _Ready(tuple(filter(None, (import_id, one.before, one.record))), draft, filled)
 
     def _choose(self, question: str, options: Sequence[str]) -> int:
@@ -223,6 +223,14 @@ class _Taking:
         self._counts.fresh += len(fresh)
         if fresh and not self._options.dry_run:
             self._counts.written += len(write_all(self._session, "record", fresh))
+
+
+def _preview(fields: dict[str, Value]) -> list[tuple[str, str]]:
+    """(name, value) of what would be signed: in words for a person who is asked, else as a map names it."""
+    if can_ask():
+        shown = [name for name in fields if not is_bookkeeping(name)]
+        return [(label(name), page_lines(name, fields[name]).replace("\n", "; ")) for name in shown]
+    return [(name, text) for name, text in lines_of(fields, "") if not name.startswith("import_")]
 
 
 def _import_id(owner: KeyOwner, type_name: str, one: Brought) -> str:
