@@ -141,7 +141,7 @@ def test_example_of_each_type_works_when_pasted(office: Office, name: str) -> No
 
 def test_all_that_is_wrong_is_named_at_once_with_what_is_allowed(office: Office) -> None:
     status, out, err = office.run(
-        0, "add", "seizure", "seized_at=yesterday", "items[0].form=powdr", "regio=UZ-SU", "vehicles[0]=?", by=0
+        0, "add", "seizure", "seized_at=soon", "items[0].form=powdr", "regio=UZ-SU", "vehicles[0]=?", by=0
     )
     assert (status, out) == (2, "")
     for told in (
@@ -489,7 +489,7 @@ def test_operations_that_meet_are_told_to_both_and_absence_is_unknown_while_a_no
     assert far[0] == 0
     assert office.json(0, "op", "list")["rows"][0]["meets"] == []
     turned = ("--from", "2036-03-15", "--to", "2036-03-14 06:00", "--radius", "2", "--at", "41,69", "--kind", "search")
-    assert "RFC 3339" in office.run(0, "op", "add", *turned, by=0)[2]  # a day is no time
+    assert "a day and an hour" in office.run(0, "op", "add", *turned, by=0)[2]  # a day is no time
     turned = ("--from", "2036-03-15 10:00", *turned[2:])
     assert "ends before it begins" in office.run(0, "op", "add", *turned, by=0)[2]
     assert "LATITUDE,LONGITUDE" in office.run(0, "op", "add", "--kind", "search", "--at", "x", *window, by=0)[2]
