@@ -18,7 +18,7 @@ from protocol.entry import EntryId
 
 
 class DefiningEntry(NamedTuple):
-    """The first entry that counts and says what a compartment is."""
+    """The first entry that counts and defines a compartment."""
 
     time_ms: int
     author: PublicKey

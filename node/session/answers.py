@@ -34,7 +34,7 @@ def answer_rows(value: Value) -> list[dict[str, Any]]:
 
 
 class _Reading:
-    """A node whose answers have among them what only the officer's own key opens."""
+    """A node whose answers include the records that only the officer's own key opens."""
 
     def __init__(self, session: Session, node: Node) -> None:
         self._session = session

@@ -745,7 +745,7 @@ def test_table_comes_in_without_a_map_once_for_each_agency_and_can_be_taken_back
     status, out, err = office.run(0, "import", table, "--yes", "--refused", bad, by=0)
     assert status == 1
     assert "3 rows: 2 written, 0 were here already, 1 refused" in out
-    assert "line 6 adds up" in err
+    assert "line 6 is a total" in err
     assert "0 written, 2 were here already" in office.run(0, "import", table, "--yes", by=2)[1]  # of the same agency
     assert "2 written, 0 were here already" in office.run(1, "import", table, "--yes", by=1)[1]
     bad.write_text(bad.read_text("utf-8-sig").replace("когда-то", "03.07.2035"), "utf-8-sig")

@@ -143,7 +143,7 @@ def _sign(
     ground: str,
     undo: bool,
 ) -> EntryId | None:
-    """Sign that these texts are to go; the id of the last entry that says so, or None where nobody confirmed."""
+    """Sign the erasure of these texts. Returns the last entry's id, or None if the user did not confirm."""
     texts = sorted({EntryId(known) for known in ids})
     parts = [texts[at : at + ERASED_AT_ONCE_MAX] for at in range(0, len(texts), ERASED_AT_ONCE_MAX)]
     basis = None if undo else ground

@@ -24,7 +24,7 @@ def add_readers(parser: ArgumentParser) -> None:
 
 
 def never_plain(fields: Mapping[str, Value]) -> str:
-    """The TLP word in a record's handling by which it may not be written in plain; empty: there is none."""
+    """The record's TLP level if that forbids writing it in plain; else ""."""
     handling = fields.get("handling")
     tlp = handling.get("tlp") if isinstance(handling, dict) else None
     return tlp if isinstance(tlp, str) and tlp in _NEVER_PLAIN else ""

@@ -16,7 +16,7 @@ from protocol.proof import Seal
 
 @dataclass(frozen=True)
 class Shown:
-    """A record, and what opens each of its entries that is sealed, and nothing else."""
+    """A record, and the keys that open its sealed entries and nothing else."""
 
     record: EntryId
     seals: Mapping[EntryId, Seal]

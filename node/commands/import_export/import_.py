@@ -53,7 +53,7 @@ def declare(parser: Parser) -> None:
     """The arguments of `import`."""
     runs(parser, import_file, "hamkor import seizures.xlsx")
     parser.add_argument("file", type=Path, nargs="?", metavar="FILE", help=_("- reads standard input"))
-    parser.add_argument("--type", help=_("such as seizure; else it is found out from the columns"))
+    parser.add_argument("--type", help=_("such as seizure (default: detected from the columns)"))
     parser.add_argument("--map", type=Path, metavar="MAPFILE", help=_("which column is which field (TOML)"))
     add_import_options(parser)
     parser.add_argument("--undo", metavar="NAME", help=_("retract all records that came from the file of this name"))
@@ -79,7 +79,7 @@ def import_file(session: Session, *, file: Path | None, undo: str | None, option
 
 
 def _is_ours(path: Path) -> bool:
-    """Whether it is one of hamkor's own files, or none at all: what is wrong is said where bundles are read."""
+    """Whether the path is a hamkor file, or no file at all. The bundle reader reports either case."""
     if str(path) == "-":
         return False
     if not path.is_file():
@@ -159,7 +159,7 @@ def _table(session: Session, path: Path, name: str, *, options: ImportOptions) -
         show_first(session, table, name, options=options)
         if not session.yes:
             if not can_ask():
-                told = _("nobody can be asked whether this is right: give --yes, or a map of your own with --map")
+                told = _("there is no terminal to confirm this on: give --yes, or a map of your own with --map")
                 raise UsageError(told)
             if not agreed(_("Is this right?")):
                 note(_("nothing was written; change the map, and give it with --map:"))

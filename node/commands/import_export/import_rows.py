@@ -1,7 +1,7 @@
 """Files become records: signed in parts, so that memory does not grow with the file, and each row only once.
 
-A row is known by its key, or by its file and all that stands in it; `brought.py` says so. Two agencies that import the
-same table have each written theirs, and what was retracted can be imported again.
+A row is identified by its key, or by its file and cells (`table_rows.py`). Two agencies that import the
+same table have each written theirs, and a retracted row can be imported again.
 """
 
 import argparse
@@ -50,7 +50,7 @@ from protocol.schema import record_problems
 
 _TOGETHER: Final = 5000  # records that are compared with the ledger, signed and handed in at once
 _ASK_AT_ONCE: Final = 2000
-_TOLD_MAX: Final = 1000  # refused rows that are told as JSON
+_TOLD_MAX: Final = 1000  # refused rows listed in JSON
 _ABOVE_MAX: Final = 100  # rows that are no records: a title, the header
 _SHOWN: Final = 3  # records that are shown before anything is signed
 
@@ -77,7 +77,7 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
 
 @dataclass(slots=True)
 class _Counts:
-    """What became of the rows."""
+    """The counts of an import."""
 
     rows: int = 0
     fresh: int = 0
@@ -151,7 +151,7 @@ def take(
 
 
 def show_first(session: Session, brought: Iterable[Brought], name: str, *, options: ImportOptions) -> None:
-    """Show the first records as they would be signed, and what is wrong with the first that cannot be."""
+    """Preview the first records as they would be signed, and the faults of those that are refused."""
     taking = _Taking(session, name, _Counts(), preview=True, options=options)
     for one in islice(brought, _SHOWN):
         if isinstance(ready := taking.ready(one), str):
@@ -159,7 +159,7 @@ def show_first(session: Session, brought: Iterable[Brought], name: str, *, optio
 
 
 class _Taking:
-    """What records of a file have in common on their way into the ledger."""
+    """The shared state of one file's import."""
 
     def __init__(self, session: Session, name: str, counts: _Counts, *, preview: bool, options: ImportOptions) -> None:
         self._options = options
@@ -196,7 +196,7 @@ class _Taking:
         return _Ready(tuple(filter(None, (import_id, one.before, one.record))), draft, filled)
 
     def _choose(self, question: str, options: Sequence[str]) -> int:
-        """The answer of whoever sits there, which holds wherever the same is asked again."""
+        """Ask the user, and reuse the answer whenever the same question comes again."""
         asked = question, tuple(options)
         if asked not in self._said:
             self._said[asked] = choose(question, options)
@@ -207,7 +207,7 @@ class _Taking:
         if not waiting:
             return
         with self._session.node() as node:
-            if not self._options.dry_run and not self._begun:  # what was signed before a crash counts as imported
+            if not self._options.dry_run and not self._begun:  # rows signed before a crash count as imported
                 resubmit(node, self._owner.public, self._key_path, "record")
                 self._begun = True
             known: set[str] = set()
@@ -286,7 +286,7 @@ def _as_lines(out: TextIO) -> Callable[[Brought, str], None]:
 
 
 def _as_table(append: Callable[[Sequence[str]], object], header: Sequence[str]) -> Callable[[Brought, str], None]:
-    """The rows as they were, with why before them, and at the end what they are known by when they return."""
+    """A writer of refused rows: the reason, the original cells, and the id by which a later import knows the row."""
     kept = [at for at, name in enumerate(header) if name not in (WHY, FROM)]
     append([WHY, *(unguarded(header[at]) for at in kept), FROM])
 
@@ -309,7 +309,7 @@ def _tell(session: Session, counts: _Counts, left_out: int, *, options: ImportOp
     if counts.refused > 20:
         note(_("and {count} more").format(count=counts.refused - 20))
     if left_out:
-        note(_("line {line} adds up the others, and was left out").format(line=left_out))
+        note(_("line {line} is a total of the others, and was left out").format(line=left_out))
     if options.dry_run:
         told = _("{rows} rows: {fresh} would be written, {known} are here already, {refused} are refused")
     else:

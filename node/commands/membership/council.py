@@ -217,7 +217,7 @@ def _nothing_view(ledger: Ledger, entry: Any, act: Any, why: str) -> dict[str, A
 
 
 def moved_view(ledger: Ledger, row: Moved) -> dict[str, Any]:
-    """A log of which another part would count."""
+    """The view of a log whose counted part would change."""
     return {
         **author_view(ledger.authority, row.standing.key), "counts": row.now, "stays": row.then, "void": row.void,
         "ended": row.cutoff is not None, "certified": row.certified,
@@ -355,7 +355,7 @@ def _last_of(ledger: Ledger, key: PublicKey, given: str | None) -> tuple[int, En
 
 
 def entry_of(ledger: Ledger, key: PublicKey, prefix: str) -> Entry:
-    """The entry of that log whose id begins so. Raises UsageError."""
+    """The entry of that log with this id prefix. Raises UsageError."""
     with misuse():
         found = [entry for known in ledger.ids_with(prefix) if (entry := ledger.entry(known)) and entry.key == key]
     if len(found) != 1:

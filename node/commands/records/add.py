@@ -80,7 +80,7 @@ def add(
 
 
 def _is_table(*, fields: list[str], file: str | None) -> bool:
-    """Whether the fields come as a table. What is on standard input is looked at and stays there."""
+    """Whether the fields come as a table. Peeks at standard input without consuming it."""
     if file == "-" or (file is None and fields == ["-"]):
         start = cast("BufferedReader", sys.stdin.buffer).peek().lstrip(b"\xef\xbb\xbf\xff\xfe\x00 \t\r\n")
         return start[:1] not in (b"", b"{", b"[")
@@ -98,7 +98,7 @@ def _add_table(session: Session, *, type_: str, readers: Readers = None, file: s
 
 
 def _edited(type_name: str, fields: dict[str, Value], owner: KeyOwner, text: Typed) -> dict[str, Value]:
-    """The fields from an editor, to which they go back with their mistakes named until they are right."""
+    """Get the fields from an editor, reopening it with the mistakes named until they are valid."""
     mistakes: list[str] = []
     while True:
         fields = edited_fields(fields, [*mistakes, *editor_hints(type_name)], text)
@@ -110,7 +110,7 @@ def _edited(type_name: str, fields: dict[str, Value], owner: KeyOwner, text: Typ
 
 
 def _template(*, type_: str, fields: list[str], file: str | None) -> dict[str, Value]:
-    """What an editor starts from: the fields given, then the required ones, empty."""
+    """The editor's initial content: the given fields, then the required ones, empty."""
     given = given_fields(empty=True, fields=fields, file=file)[0][1]
     required: list[str] = type_schema(type_)["required"]
     return given | {name: "" for name in required if name not in given and name != "counting_agency"}

@@ -43,7 +43,7 @@ def here(session: Session) -> int:
         try:
             found: Gathered | None = gathered(session, node, answer)
         except UsageError:
-            found = None  # a node that was not started again since the upgrade does not know what is new
+            found = None  # a node still running an older version has no news
     me = answer["node"]
     name = str(me["name"]) if isinstance(me, dict) and me["name"] else _("node without a name")
     who = officer[1].name if officer else _("no key yet: hamkor help writing")
@@ -101,7 +101,7 @@ def _nowhere(session: Session) -> int:
 
 
 def stray(session: Session, *, words: list[str]) -> int:
-    """A word that is no command: asked about where it is one letter off one, else looked for."""
+    """Handle a first word that is not a command: suggest one if it is one letter off, else search for it."""
     word = " ".join(words)
     home = ["--home", str(session.home_option)] if session.home_option else []
     similar = near(word, COMMANDS)

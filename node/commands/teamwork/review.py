@@ -34,14 +34,14 @@ def declare(parser: Parser) -> None:
     add_own_key(parser)
     commands = parser.add_subparsers(metavar="COMMAND", required=False)
 
-    sub = command(commands, "due", due, _("those that are due now, the longest first"), "hamkor review due")
+    sub = command(commands, "due", due, _("the records due now, the longest overdue first"), "hamkor review due")
     sub.add_argument("--all", action="store_true", help=_("those of all agencies"))
     sub.add_argument("--limit", type=int, default=40)
     add_why(sub)
     add_own_key(sub)
 
     sub = command(
-        commands, "keep", keep, _("they stay until they are due again"),
+        commands, "keep", keep, _("keep records until they are due again"),
         "hamkor review keep 3fa9c1d --reason 'the case is open'",
     )  # fmt: skip
     sub.add_argument("--until", metavar="DAY", help=_("such as 2031-05 (default: as the type has it)"))
@@ -50,7 +50,7 @@ def declare(parser: Parser) -> None:
     add_key(sub)
 
     sub = command(
-        commands, "erase", erase, _("let them go, as hamkor erase does; a second key of the agency confirms"),
+        commands, "erase", erase, _("erase records, as hamkor erase does; a second key of the agency confirms"),
         "hamkor review erase 3fa9c1d --reason 'no ground is left'",
     )  # fmt: skip
     sub.add_argument("--yes", action="store_true", help=_("do not ask"))
@@ -59,11 +59,11 @@ def declare(parser: Parser) -> None:
     add_key(sub)
 
     sub = command(
-        commands, "terms", terms, _("after how long records of a type are due; or set it for your agency"),
+        commands, "terms", terms, _("show when records of each type are due, or set that for your agency"),
         "hamkor review terms person --months 36 --reason 'order 114'",
     )  # fmt: skip
     sub.add_argument("type", nargs="?", help=_("such as person; see: hamkor types"))
-    sub.add_argument("--months", type=int, metavar="N", help=_("until a record is looked at again"))
+    sub.add_argument("--months", type=int, metavar="N", help=_("the time until a record must be reviewed"))
     sub.add_argument(
         "--closed-days", type=int, metavar="N", help=_("days after which searches leave it out (default: 90)")
     )
@@ -104,7 +104,7 @@ def keep(session: Session, *, until: str | None, ids: list[str], reason: str) ->
     now_ms, agency = wall_ms(), session.key[1].agency
     until_ms = span("until", until, now_ms, "future")[0] if until else None
     if until_ms is not None and until_ms <= now_ms:
-        raise UsageError(_("{day} is no day to come").format(day=until))
+        raise UsageError(_("{day} is not in the future").format(day=until))
     targets = [target_of(session, known) for known in ids]
     for known, target in zip(ids, targets, strict=True):
         if target.agency != agency:
@@ -126,7 +126,7 @@ def keep(session: Session, *, until: str | None, ids: list[str], reason: str) ->
             written += write_steps(session, target, [draft])
     written += session.write("step", plain) if plain else []
     if not session.json:
-        note(_("to be looked at again on {days}").format(days=", ".join(sorted(days))))
+        note(_("next review on {days}").format(days=", ".join(sorted(days))))
     return tell_ids(session, written)
 
 
@@ -136,7 +136,7 @@ def _months(session: Session, target: Target) -> int:
 
 
 def months_of(answer: dict[str, Value], agency: str, type_name: str) -> int:
-    """After how many months an agency's records of a type are due, as a node told it."""
+    """The review term in months for an agency's records of a type, from a node's answer."""
     months: Any = answer["months"]
     said = {(row["agency"], row["type"]): int(row["months"]) for row in answer_rows(answer["said"])}
     return said.get((agency, type_name), int(months.get(type_name, months[""])))
