@@ -43,13 +43,13 @@ class Styled(str):
     __slots__ = ()
 
     def __add__(self, other: str) -> "Styled":
-        return Styled(str.__add__(self, _shown(other)))
+        return Styled(str.__add__(self, _display_text(other)))
 
     def __radd__(self, other: str) -> "Styled":
-        return Styled(str.__add__(_shown(other), self))
+        return Styled(str.__add__(_display_text(other), self))
 
 
-def _shown(text: str) -> str:
+def _display_text(text: str) -> str:
     return text if isinstance(text, Styled) else safe(text)
 
 
@@ -62,19 +62,19 @@ def print_json(value: object) -> None:
 
 def say(text: str = "") -> None:
     """One line, or several."""
-    _write(_shown(text) if isinstance(text, Styled) else flowing(_shown(text), sys.stdout))
+    _write(_display_text(text) if isinstance(text, Styled) else flowing(_display_text(text), sys.stdout))
 
 
 def say_row(text: str) -> None:
     """Print exactly one row: line breaks in users' text become spaces."""
-    row = " ".join(_shown(text).split("\n"))
+    row = " ".join(_display_text(text).split("\n"))
     _write(row if isinstance(text, Styled) else flowing(row, sys.stdout))
 
 
 def say_lines(lines: Iterable[str]) -> None:
     """Lines that were laid out already."""
     for line in lines:
-        _write(_shown(line))
+        _write(_display_text(line))
 
 
 def hanging(start: str, text: str, indent: int, style: Callable[[str], str] = str) -> list[str]:
@@ -123,7 +123,7 @@ def _write(text: str) -> None:
 
 def note(text: str) -> None:
     """Print a line for the user on standard error."""
-    sys.stderr.write(flowing(_shown(text), sys.stderr) + "\n")
+    sys.stderr.write(flowing(_display_text(text), sys.stderr) + "\n")
 
 
 def alarm(text: str) -> None:
@@ -249,8 +249,8 @@ def span(time_ms: int) -> str:
     days, hours, minutes = minutes // 1440, minutes // 60 % 24, minutes % 60
     if days:
         return _("{days} d {hours} h").format(days=days, hours=hours)
-    told = _("{hours} h {minutes} min") if hours else _("{minutes} min")
-    return told.format(hours=hours, minutes=minutes)
+    message = _("{hours} h {minutes} min") if hours else _("{minutes} min")
+    return message.format(hours=hours, minutes=minutes)
 
 
 def time_left(unit: Mapping[str, Any], now_ms: int) -> str:
@@ -269,8 +269,8 @@ def who_of(item: Mapping[str, Any]) -> str:
     if not isinstance(author, Mapping):
         return "?"
     if author.get("claims"):
-        told = _("{agency} {name}, who does not speak for {unit}")
-        return _one_line(told.format(agency=author["agency"], name=author["name"], unit=author["claims"]))
+        message = _("{agency} {name}, who does not speak for {unit}")
+        return _one_line(message.format(agency=author["agency"], name=author["name"], unit=author["claims"]))
     where = f"{author.get('agency') or _('uncertified')}/{author.get('unit') or str(author['key'])[:8]}"
     return _one_line(f"{where} {author.get('name') or ''}").rstrip()
 
@@ -358,7 +358,7 @@ def entry_head(entry: Mapping[str, Any], indent: str = "") -> None:
     if entry.get("header_ms"):
         told = _("its log is dated {time} there: the writer's clock had been ahead before")
         say(f"{indent}  " + told.format(time=when(entry["header_ms"])))
-    _marked(entry, indent)
+    _print_handling(entry, indent)
     if entry.get("withdrawn"):
         _warn(indent, _("TAKEN BACK: its text is hidden from other agencies"))
     if (said := entry_note(entry)) and not (isinstance(entry.get("sealed"), Mapping) and entry.get("fields")):  # opened
@@ -380,7 +380,7 @@ def entry_ties(entry: Mapping[str, Any], indent: str = "") -> None:
     """Print a record's conflicts, proposals, links, tags and files."""
     from node.values import relation_label  # not above: help needs none of it
 
-    _unsettled(entry, indent)
+    _print_conflicts(entry, indent)
     for item in entry.get("links") or ():
         say_row(f"{indent}  → {relation_label(item['relation'])} {item['to'][:12]} ({', '.join(item['by'])})")
     for item in entry.get("linked_from") or ():
@@ -398,13 +398,13 @@ def entry_ties(entry: Mapping[str, Any], indent: str = "") -> None:
 def entry_faults(entry: Mapping[str, Any], indent: str = "") -> None:
     """Print warnings about steps that have no effect, or whose record is missing."""
     if entry.get("left_out"):
-        told = _("{count} steps have no effect: their agency has reached its size limit in this record")
-        _warn(indent, told.format(count=entry["left_out"]))
+        message = _("{count} steps have no effect: their agency has reached its size limit in this record")
+        _warn(indent, message.format(count=entry["left_out"]))
     if entry.get("waits_for"):
         say(f"{indent}  " + _("waits for record {id}, which is not here").format(id=entry["waits_for"][:12]))
 
 
-def _marked(entry: Mapping[str, Any], indent: str) -> None:
+def _print_handling(entry: Mapping[str, Any], indent: str) -> None:
     if not entry.get("marked"):
         return
     say(f"{indent}  " + _("marked {mark}").format(mark=entry["marked"]))
@@ -437,19 +437,19 @@ def field_shown(name: str) -> str:
     return _one_line(name if shows_codes() else label(name))
 
 
-def _unsettled(entry: Mapping[str, Any], indent: str) -> None:
+def _print_conflicts(entry: Mapping[str, Any], indent: str) -> None:
     for name, values in (entry.get("conflicts") or {}).items():
         _warn(indent, _("{field}: IN CONFLICT").format(field=field_shown(name)))
         for said in values:
-            _said(said.get("value"), said, indent, removed=bool(said.get("removed")))
+            _print_value(said.get("value"), said, indent, removed=bool(said.get("removed")))
     proposals = entry.get("proposals")
     for proposal in proposals if isinstance(proposals, list) else ():
         for name, value in proposal["set"].items():
             say(indent + "  " + _one_line(_("{field}: proposed").format(field=field_shown(name))))
-            _said(value, proposal, indent, removed=value is None)
+            _print_value(value, proposal, indent, removed=value is None)
 
 
-def _said(value: Any, said: Mapping[str, Any], indent: str, *, removed: bool) -> None:
+def _print_value(value: Any, said: Mapping[str, Any], indent: str, *, removed: bool) -> None:
     text = _("removed") if removed else value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
     value, by = _one_line(text), f"({who_of(said)}, {when(said['time_ms'])}, {said['short']})"
     if sys.stdout.isatty() and len(indent) + 8 + len(value) + len(by) > room():

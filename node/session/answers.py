@@ -121,8 +121,8 @@ def tell_unread(answer: Mapping[str, Value]) -> None:
     if unread <= 0:
         return
     if answer.get("must_run"):
-        told = _("sealed entries: {count}; the node opens those that are for it once it runs (hamkor run)")
-        note(told.format(count=unread))
+        message = _("sealed entries: {count}; the node opens those that are for it once it runs (hamkor run)")
+        note(message.format(count=unread))
     else:
         note(_("sealed for others, and not searched: {count}").format(count=unread))
 
@@ -130,8 +130,8 @@ def tell_unread(answer: Mapping[str, Value]) -> None:
 def tell_left_out(answer: Mapping[str, Value]) -> None:
     """Say how many marked records took no part in an answer, because no purpose was given."""
     if answer.get("marked_left_out"):
-        told = _("marked records left out of this answer: {count}; --why TEXT includes them")
-        note(told.format(count=answer["marked_left_out"]))
+        message = _("marked records left out of this answer: {count}; --why TEXT includes them")
+        note(message.format(count=answer["marked_left_out"]))
 
 
 def cut_sentence(shown: int, total: Value, *, counted: bool = False) -> str:

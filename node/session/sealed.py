@@ -57,8 +57,8 @@ def open_mine(session: Session, sealed: Sealed, only: EntryId | None = None) -> 
         if not session.memory.asks_to_open:
             return None
         if session.passphrase_fd is None and not sys.stdin.isatty():
-            told = _("sealed entries for {name}: {count}; to read them, give the passphrase with --passphrase-fd N")
-            note(told.format(name=owner.name, count=len(here)))
+            message = _("sealed entries for {name}: {count}; to read them, give the passphrase with --passphrase-fd N")
+            note(message.format(name=owner.name, count=len(here)))
             return None
         if only is None and not _unlock_if_wanted(session, path, owner.name):
             return None
@@ -123,7 +123,7 @@ def with_mine(session: Session, node: Node, request: Mapping[str, Value], answer
     if asked is None:
         return answer
     one = asked.get("prefix")
-    mine = _opened(session, node, EntryId(bytes.fromhex(one)) if isinstance(one, str) else None)
+    mine = _open_own(session, node, EntryId(bytes.fromhex(one)) if isinstance(one, str) else None)
     if mine is None:
         return answer
     opened = mine.opened
@@ -163,12 +163,12 @@ def note_or_hide(
             hide(row)
 
 
-def _opened(session: Session, node: Node, only: EntryId | None) -> Mine | None:
+def _open_own(session: Session, node: Node, only: EntryId | None) -> Mine | None:
     """The entries that only the officer's key opens, cached for the command; None if none, or it stays locked."""
-    known = session.memory.opened
-    if only in known:
-        return known[only]
-    known[only] = None
+    cache = session.memory.opened
+    if only in cache:
+        return cache[only]
+    cache[only] = None
     path = session.own_key()
     if path is None or not (path.exists() or session.key_option is not None):
         return None
@@ -182,8 +182,8 @@ def _opened(session: Session, node: Node, only: EntryId | None) -> Mine | None:
         if only is not None and only not in mine.opened.records.items and mine.reads(only):
             note(_("you may read this, but its key has not arrived. It comes when another reader's program is online"))
         help_newcomers(session, node, mine)
-        known[only] = mine
-    return known[only]
+        cache[only] = mine
+    return cache[only]
 
 
 def sealed_target(session: Session, node: Node, known: str) -> tuple[Value, Mine, Definition]:

@@ -53,7 +53,7 @@ class _Own:
         before = self._take(arrivals)
         answer = self._answer({**self._asked, "op": "find", "after": before - 1, "limit": LIMIT_MAX, "why": "own"})
         rows = [{**hit, "sealed": True} for hit in reversed(cast("list[dict[str, Any]]", answer["hits"]))]
-        yield from self._told(rows)
+        yield from self._disclose(rows)
 
     def entry(self, row: dict[str, Value], arrival: int) -> Value:
         """An entry of the log, opened, where that can be."""
@@ -62,9 +62,9 @@ class _Own:
         self._take([arrival])
         found = self._answer({"op": "entries", "ids": [row["id"]]})
         both = joined({"op": "log"}, {"entries": [row]}, {"answer": found})
-        return next(self._told(cast("dict[str, Any]", both)["entries"]))
+        return next(self._disclose(cast("dict[str, Any]", both)["entries"]))
 
-    def _told(self, rows: list[dict[str, Value]]) -> Iterator[Value]:
+    def _disclose(self, rows: list[dict[str, Value]]) -> Iterator[Value]:
         if self._mine is not None:
             note_or_hide(self._session, self._node, self._mine, self._asked, [row for row in rows if "marked" in row])
         yield from rows

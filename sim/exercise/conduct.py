@@ -140,8 +140,8 @@ class Conductor:
             try:
                 until(lambda: bool(on) and self.network.has(unit, on), _HERE_WAIT_S, "")
             except BusyError:
-                told = _("{officer} cannot go on: {name} has not reached them")
-                return told.format(officer=move.officer, name=move.on)
+                message = _("{officer} cannot go on: {name} has not reached them")
+                return message.format(officer=move.officer, name=move.on)
             self.network.run("show", on, "--why", "exercise", unit=unit)
         fields = with_ids(spoken_in(move.fields, self.language), self.ids)
         match move.do:

@@ -100,16 +100,16 @@ def _is_json(path: Path) -> bool:
 
 
 def _json(session: Session, path: Path, name: str, *, options: ImportOptions) -> int:
-    found = list(read_json(str(path)))
-    if found and (is_export(list(found[0])) or found[0].get("type") == "FeatureCollection"):
-        brought = list(exported_objects(iter(found)))
+    records = list(read_json(str(path)))
+    if records and (is_export(list(records[0])) or records[0].get("type") == "FeatureCollection"):
+        brought = list(exported_objects(iter(records)))
         return take(session, brought, (), len(brought), name, options=options)
-    if found and (options.map is not None or (options.type is None and likeliest(list(found[0])))):
-        return _as_table(session, found, name, options=options)
+    if records and (options.map is not None or (options.type is None and likeliest(list(records[0])))):
+        return _as_table(session, records, name, options=options)
     if options.type is None:
         raise UsageError(_("which type of record is it? say --type; see: hamkor types"))
     type_schema(options.type)
-    return take(session, _objects(found, name), (), len(found), name, options=options)
+    return take(session, _objects(records, name), (), len(records), name, options=options)
 
 
 def _as_table(session: Session, found: Sequence[dict[str, Value]], name: str, *, options: ImportOptions) -> int:
@@ -159,8 +159,8 @@ def _table(session: Session, path: Path, name: str, *, options: ImportOptions) -
         show_first(session, table, name, options=options)
         if not session.yes:
             if not can_ask():
-                told = _("there is no terminal to confirm this on: give --yes, or a map of your own with --map")
-                raise UsageError(told)
+                message = _("there is no terminal to confirm this on: give --yes, or a map of your own with --map")
+                raise UsageError(message)
             if not agreed(_("Is this right?")):
                 note(_("nothing was written; change the map, and give it with --map:"))
                 say(written_map(found).rstrip())
@@ -214,8 +214,8 @@ def _map(
             raise UsageError(_("which type of record is it? say --type; see: hamkor types"))
         return type_name, given, True
     if not found:
-        told = _("{file}: no column is known here: {columns}; say which is which field with --map")
-        raise UsageError(told.format(file=name, columns=", ".join(filter(None, header))[:200]))
+        message = _("{file}: no column is known here: {columns}; say which is which field with --map")
+        raise UsageError(message.format(file=name, columns=", ".join(filter(None, header))[:200]))
     return found[0].type, found[0].map, False
 
 

@@ -311,11 +311,11 @@ def _tell(session: Session, counts: _Counts, left_out: int, *, options: ImportOp
     if left_out:
         note(_("line {line} is a total of the others, and was left out").format(line=left_out))
     if options.dry_run:
-        told = _("{rows} rows: {fresh} would be written, {known} are here already, {refused} are refused")
+        message = _("{rows} rows: {fresh} would be written, {known} are here already, {refused} are refused")
     else:
-        told = _("{rows} rows: {written} written, {known} were here already, {refused} refused")
+        message = _("{rows} rows: {written} written, {known} were here already, {refused} refused")
     values: Mapping[str, int] = {
         "rows": counts.rows, "fresh": counts.fresh, "written": counts.written, "known": counts.known,
         "refused": counts.refused,
     }  # fmt: skip
-    say(told.format(**values))
+    say(message.format(**values))

@@ -108,8 +108,8 @@ def stray(session: Session, *, words: list[str]) -> int:
     if similar:
         names = ", ".join(f"hamkor {name}" for name in similar)
         if not can_ask():
-            told = _("there is no command {word}; do you mean: {names}? To look for it: hamkor find {word}")
-            raise UsageError(told.format(word=word, names=names))
+            message = _("there is no command {word}; do you mean: {names}? To look for it: hamkor find {word}")
+            raise UsageError(message.format(word=word, names=names))
         at = choose(_("What do you mean?"), [*(f"hamkor {name}" for name in similar), f"hamkor find {word}"])
         if at < len(similar):
             return dispatch(parse([*home, similar[at]]))
