@@ -88,13 +88,13 @@ def joined_status(status: Mapping[str, Value], read: Mapping[str, Value]) -> dic
 # -- one record ---------------------------------------------------------------------------------------
 
 
-def _ask_show(_: _Map, plain: _Map) -> _Row | None:
+def _ask_show(request: _Map, plain: _Map) -> _Row | None:
     if plain.get("kind") == "sealed":
-        return {"op": "show", "prefix": plain["id"]}
+        return {"op": "show", "prefix": plain["id"], "history": request.get("history")}
     return {"op": "about", "record": plain["id"]} if plain.get("kind") == "record" else None
 
 
-def _merge_show(_: _Map, plain: Value, read: _Map) -> Value:
+def _merge_show(request: _Map, plain: Value, read: _Map) -> Value:
     """A sealed record opened, or a plain one with the sealed steps on it."""
     answer, opened = _map(plain), _map(read.get("answer"))
     if answer.get("kind") == "sealed" or "sealed" in answer:
@@ -104,7 +104,7 @@ def _merge_show(_: _Map, plain: Value, read: _Map) -> Value:
     answer["tags"] = sorted({*answer.get("tags", ()), *opened["tags"]})
     for name in ("steps", "links", "files", "linked_from"):
         answer[name] = [*_rows(answer.get(name)), *_flag_sealed(opened[name])]
-    return answer
+    return _merge_history(request, answer, read) if "history" in answer else answer
 
 
 def _ask_history(_: _Map, plain: _Map) -> _Row | None:

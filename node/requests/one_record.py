@@ -1,6 +1,7 @@
 """Requests about one entry or record: its state, its history, what a step on it must know."""
 
 from collections.abc import Iterable, Mapping
+from typing import cast
 
 from keys.errors import IndexBehindError, UsageError
 from ledger.records.document import FIELD, Document
@@ -31,6 +32,8 @@ def show(sources: Sources, request: Request) -> Value:
         view |= validity(sources.ledger, sources.index, str(view["type"]), found[1], sources.clock())
     else:
         view = marked_views(sources, [entry])[0]
+    if request.get("history") is True and found is not None and gone_view(sources.ledger, entry) is None:
+        view["history"] = cast("dict[str, Value]", history(sources, request))["history"]  # both in one reading
     steps: list[Value] = []
     for step_id in sources.index.all_steps_of(entry.id, HISTORY_MAX):
         step = sources.ledger.entry(step_id)

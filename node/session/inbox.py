@@ -50,14 +50,16 @@ class Gathered:
     closed: int = 0  # entries sealed for the officer, whose key is not open
 
 
-def gathered(session: Session, node: Node, status: Mapping[str, Value], *, since: str | None = None) -> Gathered:
+def gathered(
+    session: Session, node: Node, status: Mapping[str, Value], *, since: str | None = None, limit: int | None = None
+) -> Gathered:
     """Ask the node for all of it: from `since` on, else since the officer's last look."""
     officer, unit = officer_of(session), own_unit(session, status)
     asker: dict[str, Value] = {"by": officer[1].public if officer else None, **session.purpose()}
     after, since_ms = last_look(session, _key_of(status))
     own_after = min(after, last_look(session, _key_of(status) + _OWN)[0])
     personal = _personal(node, asker["by"], own_after) if officer and not since else []
-    answer = answer_map(node.ask("news", after=after, since=since, closed=[*personal], **asker))
+    answer = answer_map(node.ask("news", after=after, since=since, closed=[*personal], limit=limit, **asker))
     inbox = Gathered(None if since else since_ms, int(str(answer["now_ms"])), answer)
     rows = answer_rows(answer["rows"])
     waiting = waiting_for(node, unit, asker)
