@@ -51,6 +51,10 @@ class OpenedKey(SigningKey):
         """Close the connection to the keeper."""
         self._stream.close()
 
+    def close(self) -> None:
+        """Close this connection now. The key stays open."""
+        self._stream.close()
+
     def signing(self) -> Callable[[bytes], Signature]:
         """`sign`."""
         return lambda message: Signature(self._ask(b"s" + message))

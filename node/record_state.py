@@ -19,6 +19,11 @@ def has_ended(row: _Row) -> bool:
     return bool(row.get("retracted") or row.get("ended_ms") or _last_word(row))
 
 
+def is_alert_in_force(hit: _Row) -> bool:
+    """Whether a hit of a search is an alert on which somebody is still to act."""
+    return hit["type"] == "alert" and not has_ended(hit) and hit["fields"].get("kind") != "cancel"
+
+
 def state_word(row: _Row) -> str:
     """CANCELLED, REPLACED, RETRACTED or EXPIRED; empty while the record holds."""
     later = _last_word(row)

@@ -44,7 +44,7 @@ def hit_line(hit: _Row) -> None:
     """Print a hit: id, the day when it happened, by whom, type, what it is about, what is unsettled."""
     now_ms, terminal = wall_ms(), sys.stdout.isatty()
     day, day_written = days_of(hit)
-    marks = _marks(hit)
+    marks = row_marks(hit)
     if day_written:
         marks.append(_("written {day}").format(day=day_written) if terminal else _("happened {day}").format(day=day))
     region = str((hit.get("fields") or {}).get("region", ""))
@@ -65,11 +65,12 @@ def hit_line(hit: _Row) -> None:
         say_lines([f"    {more}"])
 
 
-def _marks(hit: _Row) -> list[str]:
+def row_marks(hit: _Row) -> list[str]:
+    """Words for what is unsettled in a row, or limits it."""
     flags = {
         "conflicts": _("conflict"), "proposals": _("proposed"), "sealed": _("sealed"), "alike": _("similar spelling"),
     }  # fmt: skip
     if not sys.stdout.isatty():  # scripts filter by these
         flags |= {"retracted": _("retracted"), "ended_ms": _("expired")}
-    status = [] if hit.get("status") == "ok" else [_(str(hit.get("status")))]
+    status = [] if "units" in hit or hit.get("status", "ok") == "ok" else [_(str(hit.get("status")))]
     return status + [word for flag, word in flags.items() if hit.get(flag)]

@@ -131,8 +131,8 @@ def _none(missing: Sequence[str], _: Translate) -> str:
 def map_figure(report: Mapping[str, Any], _: Translate) -> str:
     """The map of regions with its caption."""
     given = report.get("regions") or {}
-    regions = {code: _region(code, given.get(code) or {}, _) for code in MAP_REGIONS}
-    drawn = region_map(regions, lambda mass: _mass(mass, _), _)
+    regions = {code: map_region(code, given.get(code) or {}, _) for code in MAP_REGIONS}
+    drawn = region_map(regions, lambda mass: mass_text(mass, _), _)
     note = _("Schematic map: borders are drawn roughly. Darker is more mass; the figure in a box counts seizures.")
     lines = [note]
     elsewhere = sum(map(_count, report.get("agencies") or ())) - sum(region.count for region in regions.values())
@@ -141,10 +141,11 @@ def map_figure(report: Mapping[str, Any], _: Translate) -> str:
     return f"<figure>{drawn}<figcaption>{escaped(' '.join(lines))}</figcaption></figure>"
 
 
-def _region(code: str, row: Mapping[str, Any], _: Translate) -> Region:
+def map_region(code: str, row: Mapping[str, Any], _: Translate) -> Region:
+    """A region for the map, from its row of statistics with its name."""
     name, count, mass = cleaned(row.get("name") or code), _count(row), _grams(row.get("mass_g"))
     message = _("{count} seizures").format(count=count)
-    return Region(name, count, mass, f"{name}: {message}, {_mass(mass, _)} ({_exact(mass, _)})")
+    return Region(name, count, mass, f"{name}: {message}, {mass_text(mass, _)} ({_exact(mass, _)})")
 
 
 def month_figure(rows: Sequence[Mapping[str, Any]], _: Translate) -> str:
@@ -198,7 +199,7 @@ def _bars(slots: Sequence[tuple[str, Mapping[str, Any]]], _: Translate) -> str:
             continue
         tall = round(_BAR_PX * count / most)
         counted = _("{count} seizures").format(count=count)
-        told = escaped(f"{month}: {counted}, {_mass(mass, _)} ({_exact(mass, _)})")
+        told = escaped(f"{month}: {counted}, {mass_text(mass, _)} ({_exact(mass, _)})")
         words = [f'<text x="{middle:g}" y="{base + 15}" font-size="11" text-anchor="middle">{month[5:]}</text>']
         if count:
             words.append(
@@ -207,7 +208,7 @@ def _bars(slots: Sequence[tuple[str, Mapping[str, Any]]], _: Translate) -> str:
                 f' text-anchor="middle">{count}</text>'
             )
         if mass > 0:
-            words.append(_beneath(middle, base + 50, _mass(mass, _), upright=upright))
+            words.append(_beneath(middle, base + 50, mass_text(mass, _), upright=upright))
         if month[:4] != year:
             year = month[:4]
             words.append(
@@ -387,7 +388,7 @@ def _grams(value: object) -> Decimal:
     return found if found.is_finite() and abs(found.adjusted()) < _DIGITS_MAX else Decimal(0)
 
 
-def _mass(grams: Decimal, _: Translate) -> str:
+def mass_text(grams: Decimal, _: Translate) -> str:
     """A mass for people: 950 g, 24.35 kg, 1.2 t."""
     if grams >= 1_000_000:
         return _("{mass} t").format(mass=_rounded(grams / 1_000_000))
@@ -406,4 +407,4 @@ def _exact(grams: Decimal, _: Translate) -> str:
 
 def _told_mass(grams: Decimal, _: Translate) -> str:
     """HTML: a mass for people, with the exact grams where the pointer rests."""
-    return f'<span title="{escaped(_exact(grams, _))}">{escaped(_mass(grams, _))}</span>'
+    return f'<span title="{escaped(_exact(grams, _))}">{escaped(mass_text(grams, _))}</span>'

@@ -5,9 +5,10 @@ neighbours always meet. Written by hand to about a tenth of a degree: good for t
 Darker is more mass, and the count stands on every region in figures: nothing is said by colour alone.
 """
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
+from functools import cache
 from html import escape
 from math import cos, radians
 from typing import Final
@@ -160,22 +161,26 @@ class Region:
     title: str
 
 
-def region_map(regions: Mapping[str, Region], tell_mass: Callable[[Decimal], str], translate: Translate) -> str:
-    """The map as an SVG element. regions: every one of MAP_REGIONS."""
+def region_map(
+    regions: Mapping[str, Region], tell_mass: Callable[[Decimal], str], translate: Translate, *,
+    fills: Sequence[str] = _FILLS, pins: Mapping[int, Point] | None = None,
+) -> str:  # fmt: skip
+    """The map as an SVG element. regions: every one of MAP_REGIONS. pins: numbered places of operations."""
     _ = translate
     bounds = bounds_of(max(regions[code].mass for code in MAP_REGIONS))
     shapes, words = [], []
     for code in MAP_REGIONS:
         region = regions[code]
         step = step_of(region.mass, bounds)
-        shapes.append(_shape(code, step, region.title))
+        shapes.append(_shape(code, fills[step], region.title))
         words.append(_words(code, region, step, tell_mass(region.mass) if region.mass > 0 else ""))
+    words += _pins(pins or {})
     wide, high = _SIZE_PX
     title = escape(_("Seizures by region"))
     return (
         f'<svg viewBox="0 0 {wide} {high}" width="{wide}" height="{high}" role="group" '
         f'aria-label="{title}" class="map">\n'
-        + "\n".join(shapes) + "\n" + "\n".join(words) + "\n" + _legend(bounds, tell_mass, _) + "\n</svg>"
+        + "\n".join(shapes) + "\n" + "\n".join(words) + "\n" + _legend(bounds, fills, tell_mass, _) + "\n</svg>"
     )  # fmt: skip
 
 
@@ -207,16 +212,36 @@ def _pixel(point: Point) -> tuple[float, float]:
     return round(_MARGIN_PX + east, 1), round(_MARGIN_PX + (_NORTH - lat) * _DEGREE_PX, 1)
 
 
-def _shape(code: str, step: int, title: str) -> str:
+def _pins(pins: Mapping[int, Point]) -> list[str]:
+    """A diamond at each place. One that would cover another stands beside it."""
+    placed: dict[int, Point] = {}
+    for number, point in pins.items():
+        x, y = _pixel(point)
+        for other_x, other_y in sorted(placed.values()):
+            if abs(x - other_x) < _BADGE_PX > abs(y - other_y):
+                x = other_x + _BADGE_PX
+        placed[number] = x, y
+    return [
+        f'<path class="operation" d="M{x:g} {y - 12:g}l12 12-12 12-12-12z"/>'
+        f'<text x="{x:g}" y="{y + 4:g}">{number}</text>'
+        for number, (x, y) in placed.items()
+    ]
+
+
+@cache
+def _polygon(code: str) -> str:
+    return " ".join(f"{x:g},{y:g}" for x, y in map(_pixel, _OUTLINES[code]))
+
+
+def _shape(code: str, fill: str, title: str) -> str:
     if code == _CITY[0]:
         x, y = _pixel(_CITY[1])
         drawn = f'<circle cx="{x}" cy="{y}" r="11" fill="#ffffff"/><circle cx="{x}" cy="{y}" r="9"'
     else:
-        points = " ".join(f"{x:g},{y:g}" for x, y in map(_pixel, _OUTLINES[code]))
-        drawn = f'<polygon points="{points}"'
+        drawn = f'<polygon points="{_polygon(code)}"'
     return (
         f'<g id="{code}" role="img" aria-label="{escape(title)}"><title>{escape(title)}</title>'
-        f'{drawn} fill="{_FILLS[step]}" stroke="{_LINE}" stroke-width="1.2" stroke-linejoin="round"/></g>'
+        f'{drawn} fill="{fill}" stroke="{_LINE}" stroke-width="1.2" stroke-linejoin="round"/></g>'
     )
 
 
@@ -250,7 +275,7 @@ def _short(code: str, region: Region) -> str:
     return " ".join(word for word in region.name.split() if word not in _GENERIC) or region.name
 
 
-def _legend(bounds: tuple[Decimal, ...], tell_mass: Callable[[Decimal], str], _: Translate) -> str:
+def _legend(bounds: Sequence[Decimal], fills: Sequence[str], tell_mass: Callable[[Decimal], str], _: Translate) -> str:
     x, y = _LEGEND_PX
     rows = [(0, _("no mass known here"))]
     for step, bound in enumerate(bounds, start=1):
@@ -262,7 +287,7 @@ def _legend(bounds: tuple[Decimal, ...], tell_mass: Callable[[Decimal], str], _:
     for at, (step, message) in enumerate(rows):
         top = y + 24 * at
         lines.append(
-            f'<rect x="{x}" y="{top}" width="30" height="18" fill="{_FILLS[step]}" stroke="{_LINE}"/>'
+            f'<rect x="{x}" y="{top}" width="30" height="18" fill="{fills[step]}" stroke="{_LINE}"/>'
             f'<text x="{x + 40}" y="{top + 13}" font-size="12">{escape(message)}</text>'
         )
     top = y + 24 * len(rows)

@@ -20,6 +20,7 @@ from typing import IO, Any, Final, TextIO
 from ledger.records.workflow import decimal, time_ms
 from node.commands.import_export.cells import Cell, cell_text, guarded, split_long, workbook_rows, would_change
 from node.commands.import_export.column_maps import schema_of
+from node.entities import entities_in
 from node.field_lines import lines_of
 from node.i18n import _, language
 from node.render import note
@@ -34,11 +35,6 @@ _NUMBERS: Final = ("amount", "decimal", "count")
 _DIGITS_MAX: Final = 15  # of a number that a spreadsheet keeps whole
 _COLUMNS_MAX: Final = 10_000  # a sheet has 16,384; further fields share one column, and long texts need more
 _PLAIN: Final = re.compile(r"-?[0-9]+(\.[0-9]+)?")
-_LINKED: Final = {  # field -> (what it names, how that is tied to the record)
-    "suspects": ("Person", "suspect"), "names": ("Person", "name"), "owner": ("Person", "owner"),
-    "vehicles": ("Vehicle", "vehicle"), "plate": ("Vehicle", "plate"), "phones": ("Phone", "phone"),
-    "msisdn": ("Phone", "number"), "place": ("Location", "place"), "region": ("Location", "region"),
-}  # fmt: skip
 _ITSELF: Final = {"vehicle": "plate", "phone": "msisdn", "person": "names"}  # types that are what this field names
 _I2: Final = (
     "Entity 1 type", "Entity 1", "Link", "Date", "Details", "Entity 2 type", "Entity 2", "Agency", "Record", "Marked",
@@ -184,15 +180,14 @@ def _i2_rows(rows: Rows, append: Callable[[Sequence[str]], None]) -> int:
         count += 1
         fields = row["fields"]
         own = _ITSELF.get(row["type"], "")
-        named = _texts(fields.get(own)) if own else []
-        entity = (_LINKED[own][0], named[0]) if named else ("Event", f"{row['type']} {row['id'][:10]}")
+        named = [(kind, text) for name, kind, _link, text in entities_in(fields) if name == own]
+        entity = named[0] if named else ("Event", f"{row['type']} {row['id'][:10]}")
         about = [str(_happened(row)), " ".join(str(fields.get("narrative") or "").split())]
         marks = (exercise_name(str(fields.get("exercise", ""))), row["marked"])
         ends = [row["agency"] or "", _short_id(row["id"]), " · ".join(filter(None, marks))]
-        for name, (kind, link) in _LINKED.items():
-            for text in _texts(fields.get(name)):
-                if (kind, text) != entity:
-                    append([*entity, link, *about, kind, text, *ends])
+        for _name, kind, tie, text in entities_in(fields):
+            if (kind, text) != entity:
+                append([*entity, tie, *about, kind, text, *ends])
         for link in row["links"]:
             if isinstance(link, dict) and link.get("to"):
                 other = ("Event", f"record {str(link['to'])[:10]}")
@@ -210,10 +205,3 @@ def _happened(row: Mapping[str, Any]) -> str:
 
     told = happened(row["fields"])
     return told if isinstance(told, str) else local_time(row["time_ms"]).isoformat()
-
-
-def _texts(value: object) -> list[str]:
-    """The names in a field: a text, or a list of texts or of objects with a name."""
-    listed = value if isinstance(value, list) else [value]
-    found = [one.get("name") if isinstance(one, dict) else one for one in listed]
-    return [one for one in found if isinstance(one, str) and one]

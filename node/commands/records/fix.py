@@ -13,7 +13,7 @@ from node.clock import wall_ms
 from node.commands.records.amend import amend
 from node.commands.records.fields import amended_fields
 from node.commands.records.fit_to_type import fit
-from node.commands.records.forms import Answers, questions_of
+from node.commands.records.forms import Answers, Question, questions_of
 from node.commands.records.questionnaire import ask_all
 from node.commands.records.write import Target, shown_target, write_changes
 from node.i18n import _
@@ -149,6 +149,19 @@ def _ask_changes(session: Session, target: Target) -> dict[str, Value]:
     """Let the user edit the current answers, and return the changed fields."""
     type_name, now = target.type, target.values
     questions = [question for question in questions_of(type_name, wall_ms()) if question.name != "photos"]
+    answers = current_answers(type_name, now, questions)
+    try:
+        ask_all(session, questions, answers, again=True)
+    except (KeyboardInterrupt, EOFError):
+        so_far = differences(now, answers.fields(questions))
+        with kept_until_signed(session, target.record.hex(), so_far, secret=target.is_secret or not so_far):
+            note("")
+            raise KeyboardInterrupt from None
+    return differences(now, answers.fields(questions))
+
+
+def current_answers(type_name: str, now: Mapping[str, Value], questions: Sequence[Question]) -> Answers:
+    """A record's fields as answers to the questions of its form."""
     asked = {question.name.partition(".")[0] for question in questions}
     asked |= {"region"} if type_name == "seizure" else set()
     answers = Answers(type_name, given={name: value for name, value in now.items() if name not in asked}, kept=False)
@@ -159,16 +172,10 @@ def _ask_changes(session: Session, target: Target) -> dict[str, Value]:
         values = value if question.many and isinstance(value, list) else [value] if value else []
         answers.values[question.name] = list(values)
         answers.lines[question.name] = [question.show(one) for one in values]
-    try:
-        ask_all(session, questions, answers, again=True)
-    except (KeyboardInterrupt, EOFError):
-        so_far = _differences(now, answers.fields(questions))
-        with kept_until_signed(session, target.record.hex(), so_far, secret=target.is_secret or not so_far):
-            note("")
-            raise KeyboardInterrupt from None
-    return _differences(now, answers.fields(questions))
+    return answers
 
 
-def _differences(now: Mapping[str, Value], after: Mapping[str, Value]) -> dict[str, Value]:
+def differences(now: Mapping[str, Value], after: Mapping[str, Value]) -> dict[str, Value]:
+    """The fields that changed; None for one that was taken away."""
     changed = {name: value for name, value in after.items() if now.get(name) != value}
     return changed | dict.fromkeys(name for name in now if name not in after)

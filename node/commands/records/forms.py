@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from keys.errors import UsageError
+from node.clock import wall_ms
 from node.commands.records.fields import put_field
 from node.commands.records.fit_to_type import AS_WRITTEN, fit
 from node.commands.records.parse_words import checked_item, place_of, place_text, plate_of, time_of
@@ -16,7 +17,7 @@ from node.i18n import _, noted
 from node.session.prompt import choose
 from node.values import item_text, item_told, value_text
 from protocol.codec import Value
-from protocol.schema import resolve, type_schema
+from protocol.schema import resolve, step_schemas, type_schema
 
 _NEVER_ASKED: Final = frozenset({
     "handling", "links", "tags", "import_id", "import_file", "position", "counting_agency", "participating_agencies",
@@ -95,6 +96,12 @@ def questions_of(type_name: str, now_ms: int) -> list[Question]:
     schema = type_schema(type_name)
     photos = Question("photos", noted("Photos?"), photo_of, many=True)
     return [*_from_schema(schema, "", now_ms, needed=True), photos]
+
+
+def step_questions(type_name: str, step: str) -> list[Question]:
+    """The questions for a step on a record of a type; none where the type has no such step."""
+    schema = step_schemas(type_name).get(step)
+    return [*_from_schema(schema, "", wall_ms(), needed=True)] if schema else []
 
 
 def _from_schema(schema: Mapping[str, Any], prefix: str, now_ms: int, *, needed: bool) -> Iterator[Question]:

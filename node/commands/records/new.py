@@ -4,7 +4,6 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 from textwrap import wrap
-from typing import Any, cast
 
 from keys.errors import HamkorError, KeyFileError
 from keys.keyfile import KeyOwner
@@ -14,7 +13,7 @@ from node.commands.access.plain_text_rules import Readers, add_readers, is_seale
 from node.commands.records.fields import parse_fields
 from node.commands.records.fit_to_type import fill_record
 from node.commands.records.forms import Answers, Question, photo_of, questions_of, told
-from node.commands.records.questionnaire import BACK, ask_all, drop, keep, read_drafts
+from node.commands.records.questionnaire import BACK, ask_all, drafts_of, drop, keep
 from node.commands.records.record_ids import whole_ids
 from node.commands.records.write import check, tell_ids, write_records
 from node.i18n import _, spoken
@@ -47,12 +46,7 @@ def declare(parser: Parser) -> None:
 
 def _resume_draft(session: Session, questions: Sequence[Question], *, type_: str) -> Answers | None:
     """The last draft of this type that was not sent, where the officer wants to go on with it."""
-    for began, draft in sorted(read_drafts(session).items(), reverse=True):
-        if not isinstance(draft, dict) or draft.get("type") != type_:
-            continue
-        kept = cast("dict[str, Any]", draft)
-        answers = Answers(type_, kept["lines"], kept["values"], kept["given"], int(began))
-        answers.unfinished, answers.typed = str(kept.get("unfinished") or ""), str(kept.get("typed") or "")
+    for answers in drafts_of(session, type_):
         _note_whole(
             _("Not sent, from {time}: {text}").format(time=when(answers.began_ms), text=told(answers, questions) or "-")
         )

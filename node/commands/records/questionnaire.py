@@ -4,8 +4,8 @@ Each answer is checked at once, and kept in a draft (`looked.py`) until the reco
 sealed leaves no draft: it would lie on the disk in plain.
 """
 
-from collections.abc import Sequence
-from typing import Final
+from collections.abc import Iterator, Sequence
+from typing import Any, Final
 
 from keys.errors import HamkorError, UsageError
 from node.commands.access.plain_text_rules import Readers, is_sealed
@@ -83,14 +83,14 @@ def _ask(session: Session, question: Question, answers: Answers, offered: str, *
                 break
             alarm("  " + _("this is needed"))
             continue
-        parts = [one.strip() for one in said.replace("\n", ";").split(";")] if question.many else [said]
+        parts = parts_of(question, said)
         for at, part in enumerate(parts):
             if not part:
                 continue
             answers.unfinished, answers.typed = question.name, "; ".join(parts[at:])  # to read it may take a question
             try:
                 value = values[before.index(part)] if part in before else question.read(part)
-                _check(question, answers.type, value)
+                check_answer(question, answers.type, value)
             except HamkorError as error:
                 alarm("  " + spoken(error.told))
                 if said == shown:
@@ -113,12 +113,22 @@ def _ask(session: Session, question: Question, answers: Answers, offered: str, *
     return True
 
 
+def parts_of(question: Question, text: str) -> list[str]:
+    """The answers in one line: where a question takes many, a semicolon separates them."""
+    return [part.strip() for part in text.replace("\n", ";").split(";")] if question.many else [text]
+
+
+def understood(question: Question, value: Value) -> str:
+    """An answer as it was understood."""
+    return item_told(value) if question.name == "items" else question.show(value)
+
+
 def _hint(question: Question, offered: str) -> str:
     """What Enter takes, in [ ], or = does, in ( )."""
     return "" if not offered else f" [{offered}]" if question.needed else f" (= {offered})"
 
 
-def _check(question: Question, type_name: str, value: Value) -> None:
+def check_answer(question: Question, type_name: str, value: Value) -> None:
     """Raise UsageError where the value does not fit the type's schema."""
     if question.name in ("photos", "seized_at"):  # their readers have checked them; a day gets its hour later
         return
@@ -134,7 +144,7 @@ def _check(question: Question, type_name: str, value: Value) -> None:
 
 def _say_known(session: Session, question: Question, value: Value, typed: str) -> None:
     """What was understood, where it is not what was typed, and whether it is known here, and to whom."""
-    text = item_told(value) if question.name == "items" else question.show(value)
+    text = understood(question, value)
     if question.about:
         note("    " + known(session, question.about, text))
     elif text != typed and question.name != "photos":
@@ -159,6 +169,17 @@ def _offered(session: Session, answers: Answers) -> dict[str, str]:
 def read_drafts(session: Session) -> dict[str, Value]:
     """The officer's unsent forms, by the time when each was begun."""
     return read_own(own_file(session, "drafts"))
+
+
+def drafts_of(session: Session, type_name: str) -> Iterator[Answers]:
+    """The unsent forms of one type, the latest first."""
+    drafts: dict[str, Any] = read_drafts(session)
+    for began, draft in sorted(drafts.items(), reverse=True):
+        if isinstance(draft, dict) and draft.get("type") == type_name:
+            yield Answers(
+                type_name, draft["lines"], draft["values"], draft["given"], int(began),
+                unfinished=str(draft.get("unfinished") or ""), typed=str(draft.get("typed") or ""),
+            )  # fmt: skip
 
 
 def keep(session: Session, answers: Answers, *, readers: Readers = None) -> None:

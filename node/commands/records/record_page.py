@@ -27,7 +27,7 @@ from node.render import (
 from node.values import GIST, code_label, gist, is_bookkeeping, label, step_sentence, tie_text, value_text
 from protocol.codec import Value
 
-_BY_NODES: Final = ("receipt", "read")  # steps that `alert list` sums up
+BY_NODES: Final = ("receipt", "read")  # steps that `alert list` sums up
 _NAME_CHARS: Final = 24
 
 
@@ -46,7 +46,7 @@ def record_page(record: Mapping[str, Any], now_ms: int) -> None:
         for at, part in enumerate(text.split("\n")):
             say_lines(hanging(f"  {'' if at else field_shown(name):<{width}}  ", part, width + 4))
     entry_ties(record)
-    steps = [step for step in record["steps"] if not (brief and step["type"] in _BY_NODES)]
+    steps = [step for step in record["steps"] if not (brief and step["type"] in BY_NODES)]
     for step, start in zip(steps, starts(steps, now_ms), strict=True):
         state = "" if step["status"] == "ok" else f"[{_(str(step['status']))}] "
         text = masked_text(step) or entry_note(step) or step_sentence(step["type"], step["fields"])
@@ -64,13 +64,17 @@ def starts(rows: Sequence[Mapping[str, Any]], now_ms: int) -> list[str]:
 def history_lines(row: Mapping[str, Any], start: str) -> Iterator[str]:
     """The lines for one operation: its time and author (`starts`), and its changes."""
     used = len(row["short"]) + len(start) + 2
-    told = [_first(row)] if row["step"] == "created" else _change_texts(row)
-    if row["state"]:
-        told[0] = f"[{_(str(row['state']))}] {told[0]}"
+    told = history_sentences(row)
     for at, part in enumerate([part for line in told for part in wrapped(line, room() - used)]):
         yield " " * used + part if at else "  " + bold(row["short"]) + start + (red(part) if row["state"] else part)
     for missing in row.get("not_here") or ():
         yield "    " + _("names entry {id}, which is not here").format(id=missing[:12])
+
+
+def history_sentences(row: Mapping[str, Any]) -> list[str]:
+    """What one operation wrote or changed, after its state where it does not simply count."""
+    first, *rest = [_first(row)] if row["step"] == "created" else _change_texts(row)
+    return [f"[{_(str(row['state']))}] {first}" if row["state"] else first, *rest]
 
 
 def _first(row: Mapping[str, Any]) -> str:

@@ -89,7 +89,7 @@ class TwinCheck:
         """The records, each with the person's answer about its twin. If nobody is asked, the twins are only named."""
         result = list(records)
         try:
-            twins = {} if self._session.json else self._twins(records)
+            twins = {} if self._session.json else self._twins([fields for fields, _draft in records])
         except HamkorError as error:  # a broken index must not keep anybody from writing
             self._warn(spoken(error.told))
             return result
@@ -108,17 +108,21 @@ class TwinCheck:
                 result[at] = fields, ("record", encode_record("seizure", fields), ())
         return result
 
-    def _twins(self, records: Sequence[NewRecord]) -> dict[int, dict[str, Any]]:
+    def twin_of(self, fields: Mapping[str, Value]) -> dict[str, Any] | None:
+        """Another unit's report that resembles this seizure and is not among its links."""
+        return self._twins([fields]).get(0)
+
+    def _twins(self, records: Sequence[Mapping[str, Value]]) -> dict[int, dict[str, Any]]:
         """The twin of each record that has one, by its place in `records`."""
         reports = {
-            at: self._facts(fields) for at, (fields, _draft) in enumerate(records)
+            at: self._facts(fields) for at, fields in enumerate(records)
             if "seized_at" in fields and len(_links(fields)) < _LINKS_MAX
             and not is_sealed(fields, readers=self._readers)  # even its day is no business of this node
         }  # fmt: skip
         self._fetch({day_number(report.at_ms) + step for report in reports.values() for step in (-1, 0, 1)})
         ids: dict[int, Value] = {}
         for at, report in reports.items() if self._held else ():
-            linked = {bytes.fromhex(link["to"]) for link in _links(records[at][0])}
+            linked = {bytes.fromhex(link["to"]) for link in _links(records[at])}
             if twin := self._pool.take_twin(report, linked):
                 ids[at] = twin.record
         briefs: list[Any] = []

@@ -57,15 +57,20 @@ def op_add(
         area={"point": {"latitude": latitude.strip(), "longitude": longitude.strip()}, "radius_m": radius},
         participants=list(participant),
     )  # fmt: skip
+    check_window(from_time, to_time)
+    status = write_record(session, "operation", values)
+    if not session.json:
+        op_list(session, all_=False)
+    return status
+
+
+def check_window(from_time: str, to_time: str) -> None:
+    """Raise UsageError where an operation would end before it begins."""
     now_ms = wall_ms()
     begin, end = time_ms(local_time(from_time, now_ms)), time_ms(local_time(to_time, now_ms, tense="future"))
     if begin is not None and end is not None and end < begin:
         raise UsageError(_("the operation ends before it begins: {begin} – {end}").format(
             begin=from_time, end=to_time))  # fmt: skip
-    status = write_record(session, "operation", values)
-    if not session.json:
-        op_list(session, all_=False)
-    return status
 
 
 def op_list(session: Session, *, all_: bool) -> int:
@@ -76,28 +81,38 @@ def op_list(session: Session, *, all_: bool) -> int:
     for row in rows:
         say_lines(operation_lines(row))
     if rows:
-        verdict = {
-            "conflict": _("operations meet: talk to the other unit before you move"),
-            "unknown": _("UNKNOWN whether others meet these: not heard from"),
-            "none": _("no operation known here meets another; every node is heard"),
-        }  # fmt: skip
-        is_whole = not is_partial() and (answer["answer"] != "unknown" or answer["not_heard"])
-        partly = _("UNKNOWN whether others meet these: not all could be compared")
-        note(verdict[str(answer["answer"])] if is_whole or answer["answer"] == "conflict" else partly)
+        note(verdict_sentence(answer))
         tell_missing(answer.get("not_heard"))
     return 0 if rows else 1
 
 
+def verdict_sentence(answer: Mapping[str, Any]) -> str:
+    """Whether any of the operations in an answer meet, and how sure that is."""
+    verdict = {
+        "conflict": _("operations meet: talk to the other unit before you move"),
+        "unknown": _("UNKNOWN whether others meet these: not heard from"),
+        "none": _("no operation known here meets another; every node is heard"),
+    }  # fmt: skip
+    is_whole = not is_partial() and (answer["answer"] != "unknown" or answer["not_heard"])
+    partly = _("UNKNOWN whether others meet these: not all could be compared")
+    return verdict[str(answer["answer"])] if is_whole or answer["answer"] == "conflict" else partly
+
+
 def operation_lines(row: Mapping[str, Any], indent: int = 0) -> list[str]:
     """An operation, and those that meet it."""
-    window, area = plain_map(row["window"]), plain_map(row["area"])
-    point = plain_map(area.get("point"))
-    what = masked_text(row) or (
-        f"{code_label('kind', row['kind'])}  {time_text(window.get('from'))} – {time_text(window.get('to'))}  "
-        f"{point.get('latitude')},{point.get('longitude')} ± " + _("{metres} m").format(metres=area.get("radius_m"))
-    )
+    what = masked_text(row) or operation_text(row)
     lines = row_lines(row, f"{row['lead_unit']}  {what}", wall_ms(), indent)
     for other in row["meets"]:
         met = _("meets {id} of {unit} in place and time").format(id=other["short"], unit=other["lead_unit"])
         lines += hanging(" " * (indent + 4), met, indent + 4, red)
     return lines
+
+
+def operation_text(row: Mapping[str, Any]) -> str:
+    """An operation's kind, time and place."""
+    window, area = plain_map(row["window"]), plain_map(row["area"])
+    point = plain_map(area.get("point"))
+    return (
+        f"{code_label('kind', row['kind'])}  {time_text(window.get('from'))} – {time_text(window.get('to'))}  "
+        f"{point.get('latitude')},{point.get('longitude')} ± " + _("{metres} m").format(metres=area.get("radius_m"))
+    )
