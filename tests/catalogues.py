@@ -13,6 +13,8 @@ from pathlib import Path
 from babel.messages.catalog import Catalog
 from babel.messages.mofile import write_mo
 from babel.messages.pofile import read_po, write_po
+from jinja2 import Environment
+from jinja2.ext import extract_from_ast
 
 from keys import errors
 
@@ -44,7 +46,7 @@ def parsed(path: Path) -> ast.Module:
 
 @cache
 def extracted() -> Catalog:
-    """Every message that a person may see: in the code, and in the schemas of the types."""
+    """Every message that a person may see: in the code, in templates, and in the schemas of the types."""
     catalogue = Catalog(project="hamkor", charset="utf-8")
     for path in SOURCES:
         for message in messages(parsed(path), whole=path in SAID):
@@ -52,6 +54,10 @@ def extracted() -> Catalog:
     for path in sorted((ROOT / "protocol" / "types").glob("*.json")):
         for description in descriptions(json.loads(path.read_text("utf-8"))):
             catalogue.add(description)
+    for path in sorted((ROOT / "node" / "web" / "templates").glob("*.html")):
+        for _line, _function, message in extract_from_ast(Environment().parse(path.read_text("utf-8")), ["_"]):
+            if message:
+                catalogue.add(message)
     return catalogue
 
 

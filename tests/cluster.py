@@ -150,16 +150,18 @@ class Cluster:
     @classmethod
     def found(
         cls, folder: Path, nodes: int, officers: int = 1, *, agencies: Sequence[str] = ("mia",),
-        hosts: Sequence[str] | None = None, **settings: int,
+        hosts: Sequence[str] | None = None, units: Sequence[str] = (), **settings: int,
     ) -> "Cluster":  # fmt: skip
         """Make it. Every home holds all certificates and every other node's address.
 
         agencies: the officers' in turn; those of the first serve at unit-0, of the second at unit-1, and so on.
         hosts: each node's address, where each has its own; else all are at 127.0.0.1.
+        units: the nodes', in place of unit-0, unit-1, and so on.
         """
         cluster = cls(folder, charter=charter_file())
         ports = free_ports(nodes) if hosts is None else [4090] * nodes
         hosts = hosts or ["127.0.0.1"] * nodes
+        units = units or [f"unit-{number}" for number in range(nodes)]
         keys = [seeded("node", number) for number in range(nodes)]
         cluster.officers = [seeded("officer", number) for number in range(officers)]
         addresses = [
@@ -167,7 +169,7 @@ class Cluster:
             for host, port, key in zip(hosts, ports, keys, strict=True)
         ]
         drafts = [
-            ("act", encode_act(Certify(key.public, "node", f"node-{number}", "mia", f"unit-{number}", ())))
+            ("act", encode_act(Certify(key.public, "node", f"node-{number}", "mia", units[number], ())))
             for number, key in enumerate(keys)
         ]
         by_agency = {"mia": drafts}
@@ -181,7 +183,7 @@ class Cluster:
             home = create_home(
                 folder / f"node-{number}", cluster.charter, Settings(listen=listen, peers=others, **settings)
             )
-            owner = KeyOwner(key.public, "node", f"node-{number}", "mia", f"unit-{number}")
+            owner = KeyOwner(key.public, "node", f"node-{number}", "mia", units[number])
             create_key_file(home.key_path, key, b"", owner, cost=CHEAP)
             with closing(open_lmdb(home.store_path)) as storage:
                 ledger = create(storage, cluster.charter)

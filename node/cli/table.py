@@ -25,6 +25,7 @@ GROUPS: Final = {
     "more": noted("more"),
 }
 COMMANDS: Final[Mapping[str, CommandRow]] = {
+    "page": CommandRow("look", "", noted("work in a window, without a terminal")),
     "find": CommandRow("look", "records.find", noted("find records: words, selectors, places, times"), daily=True),
     "show": CommandRow("look", "records.show",
         noted("show a record's current state, and what happened to it"), daily=True),

@@ -140,3 +140,5 @@ def _explain(network: Network, case: Case, tell: Any) -> None:
     tell(f"  hamkor exercise debrief {network.folder} --html debrief.html")
     pids = " ".join(str(node.process.pid) for node in network.nodes.values() if node.process is not None)
     tell(_("Stop it with: {command}").format(command=f"kill {pids}"))
+    tell(_("Or work in a window:"))
+    tell(f"  . {seat} && hamkor page")

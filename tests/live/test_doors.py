@@ -131,7 +131,8 @@ def questions(marked: Marked) -> dict[str, list[dict[str, Value]]]:
     ids: list[Value] = list(marked.ids.values())
     key = marked.office.cluster.officers[2].public
     return {
-        "show": [*each, {"prefix": marked.early}], "history": [*each, {"prefix": marked.early}], "record": each,
+        "show": [*each, *({**one, "history": True} for one in each), {"prefix": marked.early}],
+        "history": [*each, {"prefix": marked.early}], "record": each,
         "find": [{"words": "type:" + ",".join(type_names()), "limit": 1000}, {"words": WORD}, {"words": "since:2000"}],
         "stats": [{"by": by} for by in ("substance", "region", "month", "agency")],
         "log": [{"limit": 1000}, {"key": key.hex(), "limit": 1000}, {"newest": True}], "conflicts": [{}],
@@ -206,7 +207,8 @@ MAKING = {  # commands that make or check files of keys, acts and charters: no r
     "council propose threshold", "council approve", "council show", "revoke", "rekey", "init", "join", "officer new",
     "officer card", "text", "found", "demo", "exercise", "sim", "setup", "team", "unlock", "lock", "help",
 }  # fmt: skip
-AT_A_RUNNING_NODE = {"run", "peers", "offline", "online", "unlink", "watch"}  # `watch`: test_consultations.py
+# `watch` is tried in test_consultations.py, `page` in test_page.py
+AT_A_RUNNING_NODE = {"run", "peers", "offline", "online", "unlink", "watch", "page"}
 
 
 def ways(marked: Marked, folder: Path) -> dict[str, list[tuple[object, ...]]]:

@@ -40,7 +40,7 @@ def declare(parser: Parser) -> None:
 
 
 @dataclass(slots=True)
-class _File:
+class AttachedFile:
     """An attachment, and how far it has come. here: its name in a folder."""
 
     name: str
@@ -81,7 +81,7 @@ def fetch(session: Session, *, id_: str, output: Path | None, name: str | None, 
             from node.session.sealed import closed  # not above: most files are in plain
 
             raise closed(str(record["id"]))
-        files = [file for file in _attachments(record) if name in (None, file.name, file.here)]
+        files = [file for file in attached_files(record) if name in (None, file.name, file.here)]
         if not files:
             raise UsageError(_("{id} has no such file").format(id=id_))
         _bring(node, store, files, wait)
@@ -98,7 +98,20 @@ def fetch(session: Session, *, id_: str, output: Path | None, name: str | None, 
     return max(file.status for file in files)
 
 
-def _attachments(record: Mapping[str, Value]) -> list[_File]:
+def read_attached(session: Session, id_: str, here: str, wait_s: int) -> bytes:
+    """One file of a record, by its name here, in memory only. Raises HamkorError."""
+    with open_reading(session) as node, open_chunks(session.home) as store:
+        record = answer_map(read_one(session, node, "show", prefix=digits(id_)) or {})
+        file = next((file for file in attached_files(record) if file.here == here), None)
+        if file is None:
+            raise UsageError(_("{id} has no such file").format(id=id_))
+        _bring(node, store, [file], wait_s)
+        if file.missing:
+            raise file.problem or BusyError("{name} has not come yet; try again later", name=here)
+        return b"".join(store.pieces(file.list_hash, file.whole, here, file.key))
+
+
+def attached_files(record: Mapping[str, Value]) -> list[AttachedFile]:
     """A record's files, the oldest first, each with a name of its own; one that several attached alike is one."""
     rows = [row for row in answer_rows(record.get("files", [])) if _is_described(row)]
     rows.sort(key=lambda row: (row["time_ms"], row["sha256"]))
@@ -106,11 +119,11 @@ def _attachments(record: Mapping[str, Value]) -> list[_File]:
     named = [
         Named(row["name"], row["sha256"].lower(), row["by"]["agency"] == agency, row["time_ms"]) for row in rows
     ]  # fmt: skip
-    files: dict[str, _File] = {}
+    files: dict[str, AttachedFile] = {}
     for row, here in zip(rows, names_here(named), strict=True):
         chunks, whole = bytes.fromhex(row["chunks"]), bytes.fromhex(row["sha256"])
         key = bytes.fromhex(row["key"]) if "key" in row else None
-        files.setdefault(here, _File(row["name"], here, row["by"]["agency"], chunks, whole, row["size"], key))
+        files.setdefault(here, AttachedFile(row["name"], here, row["by"]["agency"], chunks, whole, row["size"], key))
     return list(files.values())
 
 
@@ -121,7 +134,7 @@ def _is_described(row: Mapping[str, Any]) -> bool:
     return known and isinstance(row.get("name"), str) and isinstance(row.get("size"), int)
 
 
-def _bring(node: Node, store: FileStore, files: Sequence[_File], wait_s: int) -> None:
+def _bring(node: Node, store: FileStore, files: Sequence[AttachedFile], wait_s: int) -> None:
     """Fetch until all files are here, or nothing has arrived for `wait_s`, or `wait_s` per file has passed."""
     start = moved = time.perf_counter()
     before, bar = -1, ProgressBar(shown=node.running)
@@ -141,7 +154,7 @@ def _bring(node: Node, store: FileStore, files: Sequence[_File], wait_s: int) ->
         time.sleep(max(_POLL_S, now - looked))
 
 
-def _ask(node: Node, store: FileStore, file: _File) -> None:
+def _ask(node: Node, store: FileStore, file: AttachedFile) -> None:
     """Want a file, and note how much of it is missing."""
     try:
         if node.running:
@@ -155,7 +168,7 @@ def _ask(node: Node, store: FileStore, file: _File) -> None:
         file.problem = error
 
 
-def _is_there(file: _File, folder: Path) -> bool:
+def _is_there(file: AttachedFile, folder: Path) -> bool:
     """Whether the folder has that file already."""
     if not is_file(folder / file.here, file.size, file.whole):
         return False
@@ -163,7 +176,7 @@ def _is_there(file: _File, folder: Path) -> bool:
     return True
 
 
-def _write_out(store: FileStore, file: _File, folder: Path, mode: int) -> None:
+def _write_out(store: FileStore, file: AttachedFile, folder: Path, mode: int) -> None:
     try:
         store.write_out(file.list_hash, file.whole, folder / file.here, mode=mode, key=file.key)
     except HamkorError as error:
@@ -172,7 +185,7 @@ def _write_out(store: FileStore, file: _File, folder: Path, mode: int) -> None:
         file.path = folder / file.here
 
 
-def _print_files(files: Sequence[_File], there: Sequence[_File]) -> None:
+def _print_files(files: Sequence[AttachedFile], there: Sequence[AttachedFile]) -> None:
     rows = [
         {
             "name": file.name, "here": file.here, "agency": file.agency, "sha256": file.whole, "missing": file.missing,
@@ -183,7 +196,7 @@ def _print_files(files: Sequence[_File], there: Sequence[_File]) -> None:
     print_json({"files": rows, "written": [str(file.path) for file in files if file.path and file not in there]})
 
 
-def _tell_files(files: Sequence[_File], there: Sequence[_File], name: str | None) -> None:
+def _tell_files(files: Sequence[AttachedFile], there: Sequence[AttachedFile], name: str | None) -> None:
     """Print the names of the fetched files, one a line, with notes on renamed and failed ones."""
     if len(files) > 1 and name is not None:
         note(_("{count} files are called {name}").format(count=len(files), name=_line(name)))

@@ -1,0 +1,65 @@
+"""The chart of links. The browser places its points (`static/layout.js`)."""
+
+from textwrap import wrap
+from typing import Any, Final
+
+from starlette.responses import Response
+
+from node.record_state import days_of, state_word
+from node.values import type_label
+from node.web.call import PageCall
+from node.web.links import KINDS, POINTS_MAX, Entity, LinkGraph
+from node.web.rendering import row_text
+
+_LABEL_CHARS: Final = 16
+
+
+def follow(call: PageCall) -> Response:
+    """Begin a chart at an entity, or add the records of further entities to the chart `from`."""
+    named = (text.partition(":") for text in call.fields("entity"))
+    entities = [Entity.named(kind, text) for kind, _colon, text in named if kind in KINDS]
+    followed = [*dict.fromkeys([*(call.shift.charts.get(call.field("from")) or ()), *entities])][:POINTS_MAX]
+    return call.go(f"/links/{call.shift.charts.add(followed)}")
+
+
+def chart(call: PageCall) -> Response:
+    """The records of every entity that was followed, and all that these name."""
+    followed = call.shift.charts.get(call.part("token"))
+    if not followed:
+        return call.go("/")
+    graph, complete = LinkGraph(followed[0]), set()
+    for entity in followed:
+        for hit in call.ask("find", words=entity.query, limit=POINTS_MAX, links=True)["hits"]:
+            graph.add(entity, hit)
+        if graph.left_out:
+            break
+        complete.add(entity)
+    graph.tie_records()
+    points = [
+        _entity_point(point, followed=point in complete) if isinstance(point, Entity)
+        else _record_point(graph.records[point])
+        for point in graph.points
+    ]  # fmt: skip
+    further = [one for one in graph.points if isinstance(one, Entity) and one not in complete]
+    return call.screen(
+        "chart", renews=False, start=followed[0], graph=graph, points=points, token=call.part("token"),
+        further=[one for one in further if one.kind != "Location"],  # a border post is in hundreds of records
+    )  # fmt: skip
+
+
+def _entity_point(entity: Entity, *, followed: bool) -> dict[str, Any]:
+    lines = wrap(entity.text, _LABEL_CHARS, max_lines=2, placeholder="…")
+    return {"kind": entity.kind, "title": entity.text, "lines": lines, "followed": followed}
+
+
+def _record_point(hit: Any) -> dict[str, Any]:
+    name, day, state = type_label(hit["type"]), days_of(hit)[0], state_word(hit)
+    title = f"{state} {name} {day}: {row_text(hit)}".strip()
+    return {
+        "kind": "record",
+        "id": hit["id"],
+        "title": title,
+        "lines": [state or name, day],
+        "day": day,
+        "ended": state,
+    }

@@ -1,0 +1,220 @@
+"""Writing a record of any type, and correcting one: the questions and the drafts of `hamkor new` and `hamkor fix`."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from itertools import zip_longest
+from typing import Final
+
+from starlette.responses import JSONResponse, Response
+
+from keys.errors import UsageError
+from ledger.records.workflow import names
+from node.clock import wall_ms
+from node.commands.access.plain_text_rules import Readers, is_sealed
+from node.commands.access.seal import readers_sentence
+from node.commands.records.addressees import ADDRESSED
+from node.commands.records.already_known import known_as
+from node.commands.records.fit_to_type import fill_record
+from node.commands.records.fix import current_answers, differences
+from node.commands.records.forms import Answers, Question, questions_of, told
+from node.commands.records.questionnaire import drafts_of, drop, keep, understood
+from node.commands.records.write import target_of, write_changes, write_record
+from node.commands.teamwork.op import check_window, verdict_sentence
+from node.i18n import _
+from node.render import note
+from node.session.misuse import digits
+from node.session.prompt import confirmed
+from node.web.call import PageCall
+from node.web.lines import FormLine, answers_from, read, texts_of
+from node.web.rendering import render
+from node.web.screens.files import attach_uploads
+from protocol.codec import Value
+from protocol.schema import resolve, type_schema
+
+_FIRST: Final = {  # of long forms, what is asked at once; the rest is folded
+    "alert": ("to", "instruction", "targets", "valid_until"), "rfi": ("to", "question", "urgency"),
+    "intel": ("narrative", "report_no", "source_grade", "info_grade", "vehicles", "phones", "persons"),
+}  # fmt: skip
+_Lines = Mapping[str, Sequence[FormLine]]
+
+
+def new(call: PageCall) -> Response:
+    """An empty form, or the draft that the address names."""
+    type_name = call.part("type")
+    questions = _questions(type_name)
+    drafts = {str(draft.began_ms): draft for draft in drafts_of(call.session, type_name)}
+    draft = drafts.pop(call.part("draft"), None)
+    if draft is None:
+        began_ms = call.shift.last_draft_ms = max(wall_ms(), call.shift.last_draft_ms + 1)  # exercise clocks may stand
+        draft, texts = Answers(type_name, began_ms=began_ms), _usual(call, type_name)
+    else:
+        given = current_answers(type_name, draft.given, questions).lines  # on a command line
+        texts = {question.name: texts_of(draft, question) or given[question.name] for question in questions}
+    return _form(
+        call, type_name, texts, draft=draft,
+        drafts=[(other.began_ms, told(other, questions) or other.typed) for other in drafts.values()],
+        marks=resolve(type_schema(type_name)["properties"]["handling"])["properties"]["tlp"]["enum"],
+    )  # fmt: skip
+
+
+def read_line(call: PageCall) -> Response:
+    """What one line means, and what is known of the plate, phone or person in it."""
+    type_name = call.part("type")
+    question = next((one for one in _questions(type_name) if one.name == call.field("name")), None)
+    if question is None:
+        return call.not_found()
+    line = read(Answers(type_name), question, call.field("text"), call.field("chosen"))
+    if line.is_open and not call.field("finished"):
+        return JSONResponse({"html": ""})
+    meanings = [understood(question, value) for _text, value in line.parts]
+    known = {text: known_as(call.session, question.about, text) for text in meanings if question.about}
+    return JSONResponse({"html": render("reading", line=line, meaning="; ".join(meanings), known=known)})
+
+
+def keep_draft(call: PageCall) -> Response:
+    """Keep what was typed beside the officer's key. What is to be sealed leaves no draft."""
+    answers, _lines = _typed(call)
+    is_secret = call.field(":sealed") or is_sealed(answers.given, readers=_readers(call, {}))
+    if is_secret or call.shift.sent_forms.get(str(answers.began_ms)):
+        drop(call.session, answers)
+    else:
+        keep(call.session, answers)
+    return Response(status_code=204)
+
+
+def drop_draft(call: PageCall) -> Response:
+    """Throw a draft away."""
+    drop(call.session, Answers(call.part("type"), began_ms=call.number(":began")))
+    return call.go(call.back())
+
+
+def write(call: PageCall) -> Response:
+    """Sign a new record with its files, and lead to it."""
+    session, (answers, lines) = call.session, _typed(call)
+    fields, record = answers.fields(_questions(answers.type)), ""
+
+    def sign() -> None:
+        nonlocal record
+        readers = _readers(call, fields)
+        if answers.type == "operation":
+            check_window(*(str(answers.values[f"window.{end}"][0]) for end in ("from", "to")))
+        _confirm_readers(call, fields, readers)
+        write_record(session, answers.type, fields, to_units=True, readers=readers)
+        record = (session.memory.written or b"").hex()
+        call.shift.sent_forms.add(record, str(answers.began_ms))  # a draft that is still under way is not kept
+        drop(session, answers)
+        attach_uploads(call, record)
+        if answers.type == "operation":
+            note(verdict_sentence(call.ask("operations")))
+
+    return _first_open(answers, lines) or call.run(sign, lambda: f"/r/{record}")
+
+
+def correction(call: PageCall) -> Response:
+    """The form with a record's fields in it."""
+    id_ = digits(call.part("id"))
+    target = target_of(call.session, id_, content=bool(call.session.why))
+    if target.marked and not call.session.why:
+        return call.go(f"/r/{id_}")
+    return _form(
+        call, target.type, current_answers(target.type, target.values, _questions(target.type)).lines,
+        target=target, token=call.shift.corrections.add(replace(target, mine=None)),
+    )  # fmt: skip
+
+
+def correct(call: PageCall) -> Response:
+    """Sign what differs from the record as the form showed it. So a colleague's change meanwhile is not undone."""
+    seen = call.shift.corrections.get(call.field(":seen"))
+    if seen is None:
+        raise UsageError(_("The record has changed meanwhile. Open it again."))
+    questions = _questions(seen.type)
+    before = current_answers(seen.type, seen.values, questions)
+    lines = _read_all(call, before)
+    after = answers_from(before, lines)
+
+    def sign() -> None:
+        changed = differences(before.fields(questions), after.fields(questions))
+        if not changed:
+            raise UsageError(_("nothing was changed; nothing was written"))
+        target = replace(target_of(call.session, seen.record.hex()), live=seen.live, values=seen.values)
+        write_changes(call.session, target, "amend", changed)
+
+    return _first_open(after, lines) or call.run(sign, lambda: f"/r/{digits(call.part('id'))}")
+
+
+def _form(call: PageCall, type_name: str, texts: Mapping[str, Sequence[str]], **values: object) -> Response:
+    questions = {question.name: question for question in _questions(type_name)}
+    first = [questions.pop(name) for name in _FIRST.get(type_name, [*questions])]
+    rows = call.ask("units") if type_name in ADDRESSED else []
+    units = {row["unit"]: row["title"] for row in sorted(rows, key=lambda row: row["unit"] == call.shift.owner.unit)}
+    return call.screen(
+        "form", renews=False, type=type_name, first=first, folded=[*questions.values()], texts=texts,
+        units=units and dict.fromkeys(texts.get("to", ()), "") | units, **values,
+    )  # fmt: skip
+
+
+def _questions(type_name: str) -> list[Question]:
+    return [question for question in questions_of(type_name, wall_ms()) if question.name != "photos"]
+
+
+def _usual(call: PageCall, type_name: str) -> dict[str, list[str]]:
+    """The answers that an empty form begins with."""
+    usual = {
+        "seizure": {"seized_at": _("now")}, "rfi": {"urgency": "normal"},
+        "alert": {"kind": "alert", "status": "exercise" if call.workplace.home.exercise else "actual"},
+    }.get(type_name, {})  # fmt: skip
+    return {name: [str(text)] for name, text in {**fill_record(type_name, {}, call.shift.owner, 0), **usual}.items()}
+
+
+def _typed(call: PageCall) -> tuple[Answers, _Lines]:
+    """The form of a new record. Fields of its draft that no question asks for stay."""
+    type_name, began_ms = call.part("type"), call.number(":began")
+    given = next((draft.given for draft in drafts_of(call.session, type_name) if draft.began_ms == began_ms), {})
+    given = current_answers(type_name, given, _questions(type_name)).given
+    stated = given.pop("handling", None)
+    handling = {**(stated if isinstance(stated, dict) else {}), "tlp": call.field(":tlp")}
+    if handling := {name: value for name, value in handling.items() if value}:
+        given["handling"] = {**handling}
+    empty = Answers(type_name, given=given, began_ms=began_ms)
+    lines = _read_all(call, empty)
+    return answers_from(empty, lines), lines
+
+
+def _read_all(call: PageCall, before: Answers) -> _Lines:
+    return {
+        question.name: [
+            read(before, question, text, chosen)
+            for text, chosen in zip_longest(call.fields(question.name), call.fields(f":{question.name}"), fillvalue="")
+        ]
+        for question in _questions(before.type)
+    }
+
+
+def _readers(call: PageCall, fields: Mapping[str, Value]) -> Readers:
+    """Whom the record is sealed for. Those to whom it is addressed are among them."""
+    named = [call.field(":readers")] if call.field(":readers") else []
+    addressed = names(fields.get("to")) if call.part("type") in ADDRESSED else []
+    if call.field(":sealed") and not named and not addressed:
+        raise UsageError(_("{field}: this is needed").format(field=_("Only for")))
+    return [*addressed, *named] if named or call.field(":sealed") else None
+
+
+def _confirm_readers(call: PageCall, fields: Mapping[str, Value], readers: Readers) -> None:
+    """Before every sealed record, name the people who will read it. Of a plain one the form itself says so."""
+    sentence = _("Every agency, unless you name the readers.")
+    if is_sealed(fields, readers=readers):
+        note(sentence := readers_sentence(call.session, call.part("type"), fields, readers))
+        if not confirmed(yes=False):
+            raise UsageError(_("nothing was signed"))
+    call.session.memory.readers_shown = sentence
+
+
+def _first_open(answers: Answers, lines: _Lines) -> Response | None:
+    """The first line that keeps the form from being signed."""
+    for question in _questions(answers.type):
+        open_lines = [(index, line) for index, line in enumerate(lines[question.name]) if line.is_open]
+        if question.needed and question.name not in answers.values:
+            open_lines.append((0, FormLine("", problem=_("this is needed"))))
+        for index, line in open_lines:
+            return JSONResponse({"line": [question.name, index], "html": render("reading", line=line, known={})}, 422)
+    return None

@@ -1,0 +1,94 @@
+"""For a commander: seizures and operations on the map, figures, and the report to print."""
+
+from collections.abc import Mapping
+from decimal import Decimal
+from typing import Any, Final, NamedTuple
+
+from markupsafe import Markup
+from starlette.responses import HTMLResponse, Response
+
+from ledger.records.workflow import area
+from ledger.search.gazetteer import region_name, substance_name
+from node.commands.import_export.report import gather_report
+from node.commands.records.stats import double_count_lines
+from node.i18n import _, language, noted
+from node.pages.report import map_region, mass_text
+from node.pages.report_map import MAP_REGIONS, region_map
+from node.pages.report_paper import render_paper
+from node.session.answers import tell_missing, tell_unread
+from node.values import unit_text
+from node.web.call import PageCall
+from node.web.gate import framed
+
+_PERIODS: Final = {"24h": noted("24 hours"), "7d": noted("7 days"), "30d": noted("30 days"), "365d": noted("a year")}
+_FILLS: Final = ("#ffffff", "#e9f2f3", "#c6dfe2", "#92c0c7", "#35798a", "#134f5c")
+
+
+class FigureRow(NamedTuple):
+    """A line of statistics. share: its mass, in per cent of the largest."""
+
+    key: str
+    name: str
+    seizures: int
+    amount: str
+    share: int
+
+
+def picture(call: PageCall) -> Response:
+    """The screen."""
+    since = _period(call)
+    answers = {
+        by: call.ask("stats", words=f"since:{since}", by=by, twins=by == "region")
+        for by in ("region", "substance", "month")
+    }
+    operations = call.ask("operations")["rows"]
+    tell_missing(answers["region"].get("not_heard"))
+    tell_unread(answers["region"])
+    rows = {row["key"]: row for row in answers["region"]["rows"]}
+    regions = {
+        code: map_region(code, {**rows.get(code, {}), "name": region_name(code, language())}, _) for code in MAP_REGIONS
+    }
+    pins = {
+        number: (place.longitude, place.latitude) for number, row in enumerate(operations, 1) if (place := area(row))
+    }
+    months = answers["month"]["rows"]
+    return call.screen(
+        "picture", since=since, periods=_PERIODS, operations=operations,
+        doubles=double_count_lines(answers["region"]),
+        map=Markup(region_map(regions, _mass, _, fills=_FILLS, pins=pins)),  # noqa: S704  # it escapes its texts
+        figures={by: figures(answer, by) for by, answer in answers.items()},
+        count=sum(row["count"] for row in months),
+        mass=_mass(sum((Decimal(row["mass_g"]) for row in months), Decimal())),
+    )  # fmt: skip
+
+
+def report(call: PageCall) -> Response:
+    """The page of `hamkor report`. It has a style of its own, and no script."""
+    page = render_paper(gather_report(call.session, f"since:{_period(call)}", sealed=False, full=False))
+    return HTMLResponse(page, headers=framed("default-src 'none'; style-src 'unsafe-inline'"))
+
+
+def figures(answer: Any, by: str) -> list[FigureRow]:
+    """The rows of an answer to "stats", in words."""
+    most = max((Decimal(row["mass_g"]) for row in answer["rows"]), default=0) or 1
+    name = {"region": region_name, "substance": substance_name}.get(by)
+    return [
+        FigureRow(
+            row["key"], (name(row["key"], language()) if name else row["key"]) or "?", row["count"], _amount(row),
+            round(100 * Decimal(row["mass_g"]) / most),
+        )
+        for row in answer["rows"]
+    ]  # fmt: skip
+
+
+def _amount(row: Mapping[str, Any]) -> str:
+    counted = [f"{amount} {unit_text(unit)}" for unit, amount in row["other"].items()]
+    return "\n".join([_mass(grams), *counted] if (grams := Decimal(row["mass_g"])) else counted)
+
+
+def _mass(grams: Decimal) -> str:
+    return mass_text(grams, _)
+
+
+def _period(call: PageCall) -> str:
+    return call.part("since") if call.part("since") in _PERIODS else "30d"

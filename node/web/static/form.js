@@ -1,0 +1,97 @@
+// The form for a record: shows under each line what was understood, moves on with Enter, and has the draft kept.
+import { post, textsOf } from "./send.js";
+
+const READ_AFTER_MS = 250;
+const KEEP_AFTER_MS = 1000;
+const TEXTS = ".line > :is(input[type=text], textarea)";
+const form = document.querySelector("#writing");
+const choicesOf = field => field.parentElement.querySelector("[type=hidden]");
+let readTimer, keepTimer;
+
+function show(field, html) {
+  const reading = field.closest(".line").querySelector(".reading");
+  if (reading.dataset.html !== html) reading.innerHTML = reading.dataset.html = html;
+  field.ariaInvalid = reading.querySelector(".problem") ? "true" : null;
+  return reading;
+}
+
+// Asks what a line means. Until it is `finished`, its problems and questions wait.
+async function read(field, finished) {
+  const text = field.value;
+  const chosen = choicesOf(field).value;
+  const fields = { name: field.name, text, chosen, finished: finished ? "1" : "" };
+  const html = text.trim() ? (await post(`/new/${form.dataset.type}/line`, new URLSearchParams(fields))).html : "";
+  return field.value === text && choicesOf(field).value === chosen ? show(field, html ?? "") : null;
+}
+
+// Moves on at once, so that no letter of a fast typist is lost, and returns if the line leaves something open.
+async function finish(field) {
+  clearTimeout(readTimer);
+  const stops = [...form.querySelectorAll("input, textarea, select, summary, .primary")];
+  const next = stops.slice(stops.indexOf(field) + 1).find(one => one.checkVisibility() && (one.type === "text" || one.name !== field.name));
+  const before = next.value;
+  next.focus();
+  const reading = field.matches(TEXTS) ? await read(field, true) : null;
+  if (!reading || document.activeElement !== next || next.value !== before) return;
+  (reading.querySelector("[data-first]") ?? (field.ariaInvalid ? field : next)).focus();
+}
+
+function addEmptyLine(line) {
+  if (!line.closest("[data-many]") || line.nextElementSibling) return;
+  const empty = line.cloneNode(true);
+  for (const input of empty.querySelectorAll("input")) input.value = input.placeholder = "";
+  empty.firstElementChild.ariaRequired = null;
+  show(empty.firstElementChild, "");
+  line.after(empty);
+}
+
+function keep() {
+  clearTimeout(keepTimer);
+  if (keepTimer) navigator.sendBeacon(`/new/${form.dataset.type}/draft`, new URLSearchParams(textsOf(form)));
+  keepTimer = null;
+}
+
+function keepSoon() {
+  if (form.elements[":began"]) keepTimer ??= setTimeout(keep, KEEP_AFTER_MS);
+}
+
+form.addEventListener("input", ({ target }) => {
+  keepSoon();
+  if (target.files) form.querySelector("output").value = [...target.files].map(file => file.name).join(", ");
+  if (!target.matches(TEXTS)) return target.closest(".line") && show(target, "");
+  choicesOf(target).value = "";
+  addEmptyLine(target.parentElement);
+  clearTimeout(readTimer);
+  readTimer = setTimeout(() => read(target, document.activeElement !== target), READ_AFTER_MS);
+});
+
+form.addEventListener("change", ({ target }) => target.matches(TEXTS) && read(target, true));
+
+form.addEventListener("click", ({ target }) => {
+  if (!target.dataset.choice) return;
+  const field = target.closest(".line").firstElementChild;
+  choicesOf(field).value += ` ${target.dataset.choice}`;
+  keepSoon();
+  finish(field);
+});
+
+form.addEventListener("keydown", event => {
+  const { key, target } = event;
+  if (key === "Enter" && event.ctrlKey) form.requestSubmit();
+  else if (key === "Enter" && target.matches("input:not([type=file])")) finish(target); // never signs by accident
+  else if (key === "ArrowRight" && target.dataset.choice) target.nextElementSibling?.focus();
+  else if (key === "ArrowRight" && "first" in target.dataset) target.querySelector("button").focus();
+  else if (key === "ArrowLeft" && target.dataset.choice) target.previousElementSibling?.focus();
+  else return;
+  event.preventDefault();
+});
+
+form.addEventListener("refused", ({ detail: { line: [name, index], html } }) => {
+  const field = form.querySelectorAll(`[name="${name}"]`)[index];
+  field.closest("details")?.setAttribute("open", "");
+  (show(field, html).querySelector("[data-first]") ?? field).focus();
+});
+
+form.addEventListener("submit", keep);
+addEventListener("pagehide", keep);
+for (const field of form.elements[":began"] ? form.querySelectorAll(TEXTS) : []) if (field.value) read(field, true);

@@ -1,0 +1,58 @@
+// Every screen loads this. It starts the scripts that all need, and gives keys to what is done most.
+import "./live.js";
+import "./send.js";
+
+function closeMenus(except) {
+  for (const menu of document.querySelectorAll(".menu[open]")) {
+    if (menu.contains(except)) continue;
+    if (menu.contains(document.activeElement)) menu.firstElementChild.focus();
+    menu.open = false;
+  }
+}
+
+function search() {
+  const box = document.querySelector("#search");
+  box.focus();
+  box.select();
+}
+
+function answerNext() {
+  const next = document.querySelector("#waiting :is(input[name=answer], .primary)");
+  if (next) next.focus();
+  else location.assign("/");
+}
+
+// Files and the report open inside this window: Lock could not empty a tab of their own.
+function view(link) {
+  const viewer = document.querySelector("#viewer");
+  const title = (viewer.ariaLabel = link.textContent || link.firstElementChild.alt);
+  const content = Object.assign(document.createElement(link.dataset.view), { src: link.href, title });
+  content.onerror = () => content.replaceWith(Object.assign(document.createElement("iframe"), { src: link.href, title })); // it says why
+  Object.assign(viewer.querySelector("[type=button]"), { hidden: !("printable" in link.dataset), onclick: () => content.contentWindow.print() });
+  viewer.onclose = () => viewer.lastElementChild.remove();
+  viewer.append(content);
+  viewer.showModal();
+}
+
+const KEYS = { "/": search, F2: search, F4: () => location.assign("/new/seizure"), F8: answerNext };
+
+addEventListener("keydown", event => {
+  if (event.key === "Escape") closeMenus(null);
+  const isText = event.key === "/" && event.target.matches("input, textarea");
+  if (!KEYS[event.key] || isText || event.altKey || event.ctrlKey || !document.querySelector("#search")) return;
+  event.preventDefault();
+  KEYS[event.key]();
+});
+
+addEventListener("focusin", event => closeMenus(event.target));
+addEventListener("click", event => {
+  const { target } = event;
+  closeMenus(target);
+  if (target.closest("[data-view]")) {
+    event.preventDefault();
+    view(target.closest("[data-view]"));
+  }
+  if (target.closest("[data-print]")) print();
+  const region = target.closest(".map g[id]");
+  if (region) document.querySelector(`[data-region="${region.id}"]`)?.click();
+});
