@@ -255,7 +255,7 @@ def written(node: Node) -> bool:
 
 def begun_again(node: Node) -> bool:
     """Whether it has found out, and answers again."""
-    if "part of the store cannot be read from the disk" not in node.home.log_path.read_text():
+    if "does not give back a part of the store" not in node.home.log_path.read_text():
         with suppress(HamkorError):
             node.ask("log", limit=1000)
         return False
