@@ -189,10 +189,10 @@ _COMMAND: Final = re.compile(r"hamkor [a-z][a-z-]*(?: --?[a-z-]+)*")
 _told: set[str] = set()  # what this command has shown
 
 
-def tell_zone() -> None:
-    """Name the zone of the times that were shown, where this machine's clock shows others."""
+def tell_zone(*, quiet: bool = False) -> None:
+    """Name the zone of the times that were shown, where this machine's clock shows others. quiet: only forget them."""
     here = datetime.fromtimestamp(wall_ms() // 1000, UTC).astimezone().utcoffset()
-    if "time" in _told and here != ZONE.utcoffset(None):
+    if "time" in _told and not quiet and here != ZONE.utcoffset(None):
         note(_("times are Uzbekistan's ({zone}), here and in what you type").format(zone=ZONE_NAME))
     _told.clear()
 

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final
 from keys.errors import UsageError
 from node.cli.adapter import Adapter, session_of
 from node.cli.front import fail
+from node.cli.table import COMMANDS
 from node.i18n import _, spoken
 from node.requests.index_lag import STATUS, heard
 
@@ -43,7 +44,7 @@ def dispatch(args: argparse.Namespace, session: "Session | None" = None) -> int:
     if session is not None:
         _last_words(session)
     if (render := sys.modules.get("node.render")) is not None:
-        render.tell_zone()
+        render.tell_zone(quiet=sys.stdout.isatty() and _is_routine(getattr(args, "typed", "")))
     if session is not None and session.used_home is not None:
         from node.requests.write_check import why_closed
 
@@ -51,6 +52,12 @@ def dispatch(args: argparse.Namespace, session: "Session | None" = None) -> int:
             fail(spoken(why), status)
     unsearched = heard()
     return fail(unsearched, STATUS) if unsearched and status in (0, 1) else status
+
+
+def _is_routine(command: str) -> bool:
+    """Whether officers type a command all day: the first screen has named the time zone to them."""
+    row = COMMANDS.get(command.partition(" ")[0])
+    return row is not None and row.group in ("look", "units")
 
 
 def _last_words(session: "Session") -> None:

@@ -18,10 +18,10 @@ from ledger.entries.ledger import Ledger
 from ledger.records.document import LINK, Document
 from ledger.records.handling import document_mark
 from ledger.records.view import author_view, short_id
-from ledger.records.workflow import message_of, names
+from ledger.records.workflow import message_of, names, time_ms
 from ledger.search import Index
-from node.requests.reviews import ended
 from protocol.codec import Value
+from protocol.schema import ends
 
 _RELATIONS: Final = {"cancel": "cancels", "update": "updates"}  # an alert's kind -> its link to the earlier one
 _CHAIN_MAX: Final = 256  # alerts that are followed from one
@@ -46,6 +46,12 @@ def validity(ledger: Ledger, index: Index, type_name: str, document: Document, n
     if earlier := list(_alerts(ledger, index, earlier_alerts(document))):
         state["follows"] = [_row(ledger, one) for one in earlier]
     return state
+
+
+def ended(type_name: str, fields: Mapping[str, Value], now_ms: int) -> dict[str, Value]:
+    """Since when an alert or a piece of intelligence holds no more, under "ended_ms"; nothing while it does."""
+    end_ms = time_ms(ends(type_name, fields))
+    return {"ended_ms": end_ms} if end_ms is not None and end_ms <= now_ms else {}
 
 
 def followers(ledger: Ledger, index: Index, record: bytes, agency: str) -> list[dict[str, Any]]:

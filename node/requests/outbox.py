@@ -82,7 +82,7 @@ class UnsentEntries:
             count += len(span) - sum(row.entry.kind in _UNCOUNTED for row in rows)
         authority = self._ledger.authority
         nodes: list[Value] = [
-            {"name": standing.name, "unit": authority.unit_of(key), "holds": key in holders}
+            {"name": standing.name, "unit": authority.unit_of(key), "agency": standing.agency, "holds": key in holders}
             for key in sorted(linked) if (standing := authority.of(key)) is not None
         ]  # fmt: skip
         unit = authority.unit_of(sources.me) if sources.me is not None else ""

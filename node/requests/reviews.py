@@ -8,11 +8,11 @@ from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
 from ledger.records.handling import document_mark
 from ledger.records.view import author_view, short_id, summary
-from ledger.records.workflow import time_ms
 from ledger.search import Due, Index
 from ledger.search.reviews import last_review, review_ms
+from node.requests.alert_chain import ended, validity
 from protocol.codec import Value
-from protocol.schema import ends, review_months
+from protocol.schema import review_months
 
 _ROWS_MAX: Final = 1000
 
@@ -81,10 +81,5 @@ class Reviews:
             "author": author_view(self._ledger.authority, document.author), "time_ms": document.time_ms,
             "due_ms": due.due_ms, "closed": due.closed, "marked": document_mark(document),
             "summary": summary(document.fields()),
+            **validity(self._ledger, self._search, due.type, document, self._clock()),
         }  # fmt: skip
-
-
-def ended(type_name: str, fields: Mapping[str, Value], now_ms: int) -> dict[str, Value]:
-    """Since when an alert or a piece of intelligence holds no more, under "ended_ms"; nothing while it does."""
-    end_ms = time_ms(ends(type_name, fields))
-    return {"ended_ms": end_ms} if end_ms is not None and end_ms <= now_ms else {}

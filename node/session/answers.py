@@ -1,8 +1,9 @@
 """A node's answers for reading commands, joined with the records that only the officer's key opens."""
 
+import sys
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
-from typing import Any, cast
+from typing import Any, Final, cast
 
 from keys.errors import UsageError
 from node.access_text import awaited_text
@@ -17,6 +18,8 @@ from node.session.officer_files import officer_of
 from node.session.purpose import ask, follow, reader
 from protocol.codec import Value
 from protocol.frame import Run
+
+_SILENT_MAX: Final = 3
 
 
 def answer_map(value: Value) -> dict[str, Value]:
@@ -174,6 +177,10 @@ def tell_nothing(node: Node, missing: Value = None, *, as_json: bool = False) ->
 
 def tell_missing(missing: Value) -> None:
     """The nodes that are not heard from now, and since when."""
-    for item in missing if isinstance(missing, list) else []:
-        if isinstance(item, dict):
-            note("  " + last_heard(item))
+    nodes = answer_rows(missing) if isinstance(missing, list) else []
+    if len(nodes) > _SILENT_MAX and sys.stderr.isatty():  # a line for each would push the answer off the screen
+        names = ", ".join(sorted(one["name"] for one in nodes))
+        note("  " + _("no link with {names} (hamkor peers)").format(names=names))
+        return
+    for item in nodes:
+        note("  " + last_heard(item))

@@ -461,10 +461,10 @@ def test_exhibit_is_pending_until_taken_and_a_mass_difference_shows(office: Offi
     assert exhibit in office.ok(1, "find", "status:pending", "--format", "ids")
     status, _, err = office.run(1, "evidence", "take", exhibit, "--seal", "A 2", "--mass", "24348.5", by=1)
     assert status == 0
-    assert "the mass differs by -1.5 g" in err
+    assert "1.5 g LESS" in err
     until(lambda: "the seal differs" in office.ok(0, "evidence", "list"), 20, "taken")
     shown = office.ok(0, "evidence", "list")
-    assert "the mass differs by -1.5 g" in shown
+    assert "1.5 g LESS" in shown
     assert "officer 0" in shown
     assert "officer 1" in shown
     assert "no handover is pending" in office.run(1, "evidence", "take", exhibit, "--seal", "A", "--mass", "1", by=1)[2]

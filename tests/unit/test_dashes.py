@@ -4,6 +4,7 @@ import pytest
 
 from keys.errors import UsageError
 from node.cli.parser import parse
+from node.commands.running.command_words import commands_called
 
 
 @pytest.mark.parametrize(
@@ -30,3 +31,8 @@ def test_dash_in_a_sentence_is_a_dash(text):
 
 def test_after_two_hyphens_everything_is_text():
     assert parse(["ask", "hq", "--", "—sealed"]).question == ["—sealed"]
+
+
+def test_command_is_known_in_other_languages_and_layouts():
+    words = ("Новости", "туцы", "янгиликлар", "NEWS", "Норматов")
+    assert [*map(commands_called, words)] == [["news"]] * 4 + [[]]

@@ -173,7 +173,7 @@ def test_how_long_agencies_keep_records_is_read_without_looking_at_each(office: 
         values = [(1000 + at, bytes([at % 256]) * 32, at) for at in range(3000)]
         db.executemany(
             "INSERT INTO docs SELECT ?, ?, author, ?, type, at_ms, region, counting, status, due_ms, retracted,"
-            " conflicts, proposals, counts, state, marked_ms, review_ms FROM docs LIMIT 1",
+            " conflicts, proposals, counts, state, marked_ms, review_ms, plates FROM docs LIMIT 1",
             values,
         )
         looked: list[int] = []

@@ -120,3 +120,9 @@ def test_problems_are_told_in_the_language(capsys: pytest.CaptureFixture[str], t
     shown = capsys.readouterr().out
     assert "изъятые наркотики" in shown
     assert "seized_at*" in shown  # fields and codes are the same in every language
+
+
+def test_russian_and_uzbek_call_no_computer_a_car() -> None:
+    for code, car in (("ru", "машин"), ("uz", "mashina")):
+        about_computers = [message for message in translated(code) if "machine" in str(message.id)]
+        assert [message.id for message in about_computers if car in str(message.string).lower()] == []

@@ -16,7 +16,7 @@ from node.commands.access.plain_text_rules import Readers, never_plain
 from node.commands.access.typed_readers import Directory, directory_of
 from node.i18n import _
 from node.render import note
-from node.requests.reader_names import list_text
+from node.requests.reader_names import list_text, reader_text
 from node.session import Session
 from node.session.answers import answer_rows
 from node.session.prompt import can_ask, confirmed
@@ -50,6 +50,9 @@ def write_sealed(
         for found in groups:
             warn_of_old_nodes(node, sealed, found, "sealed")
             _confirm(session, sealed, found, signer.public, readers=readers)
+            if can_ask():  # "sent" is true only when it has reached these
+                places = (one.unit or reader_text(sealed.held.people, Grantee(one.agency)) for one in found.readers)
+                session.memory.addressees.update(set(places) - {session.key[1].unit, session.key[1].agency})
         ids: dict[int, EntryId] = {}
         for found, numbers in groups.items():
             known = seal(session, node, sealed.open(signer), found, [records[number][1] for number in numbers])

@@ -8,7 +8,7 @@ agency whose only node has died comes back through any other.
 from io import BytesIO
 from pathlib import Path
 
-from keys.errors import LocalError, UsageError
+from keys.errors import FormatError, LocalError, UsageError
 from keys.keyfile import read_owner
 from keys.mark import Mark, mark_path
 from node.addresses import address_of
@@ -35,6 +35,7 @@ from node.session.received import handed
 from node.session.store import open_reader, write_bundle
 from protocol.charter import Charter, decode_charter_file, verify_charter
 from protocol.invitation import Invitation, decode_invitation, encode_invitation
+from protocol.shape import code
 from protocol.spoken_words import WORDS_BYTES, to_words
 from protocol.text_form import to_text
 from protocol.visit import Answer
@@ -153,7 +154,28 @@ def ask_names(*, plan: NodePlan) -> None:
     if plan.name is None:
         plan.name = ask_option("name", _("What is the node called?"))
     if plan.unit is None:
-        plan.unit = ask_option("unit", _("In which unit does it serve?"), may_be_empty=True)
+        plan.unit = _ask_unit(plan.name)
+
+
+def _ask_unit(node_name: str) -> str:
+    """A unit's code. Enter takes the node's name: a node of no unit gets nothing that is sealed for its team."""
+    offered = node_name.lower() if _is_code(node_name.lower()) else ""
+    question = _("In which unit does it serve?") + (f" [{offered}]" if offered and can_ask() else "")
+    while True:
+        unit = ask_option("unit", question, may_be_empty=True).lower() or offered
+        if unit == "-":
+            return ""
+        if _is_code(unit):
+            return unit
+        note("  " + _("write it in Latin letters and digits, such as imt-4; for no unit type -"))
+
+
+def _is_code(text: str) -> bool:
+    try:
+        code({"unit": text}, "unit")
+    except FormatError:
+        return False
+    return True
 
 
 def ask_option(name: str, question: str, *, may_be_empty: bool = False) -> str:

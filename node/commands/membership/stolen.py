@@ -298,8 +298,8 @@ def _say_stolen(answer: dict[str, Any], keys: Sequence[Standing]) -> None:
         for entry in answer["newest"]:
             entry_line(entry)
     cutoff = answer["cutoff"]
-    end = _("nothing counts") if cutoff["seq"] is None else _("counts up to entry {seq}").format(seq=cutoff["seq"])
-    say(_("If it is ended so that of its log {where}:").format(where=end))
+    valid = 0 if cutoff["seq"] is None else cutoff["seq"] + 1
+    say(_("If the key is revoked, this many of its entries stay valid: {count}").format(count=valid))
     say_moved(answer["void"])
     say_returning(answer["would_return"])
     _say_records(answer)

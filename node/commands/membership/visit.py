@@ -23,6 +23,9 @@ class Visit:
 
     def __init__(self, words: list[str]) -> None:
         address, *code = words
+        if len(words) == SECRET_BYTES // 2 and all(map(str.isalpha, words)):
+            raise UsageError("the address is missing before the five words, as in: 192.0.2.7 {words}",
+                             words="-".join(words))  # fmt: skip
         self.host, self.port = split_address(address)
         self._secret = from_words(" ".join(code))
         if len(self._secret) != SECRET_BYTES:
@@ -39,7 +42,8 @@ class Visit:
         self.own_host = visited.own_host
         if not visited.answer:
             raise LocalError(
-                "{host} does not know this code: are the words right? A code works only once", host=self.host)
+                "{host} does not know these words. Check them: the code still works, unless it was used before",
+                host=self.host)
         answer = open_answer(self._secret, visited.answer, question)
         if answer.state == "taken":
             raise UsageError("this code was used by another machine; if it was not yours, tell whoever gave it to you")

@@ -59,6 +59,9 @@ def difference_lines(given: Mapping[str, Value], taken: Mapping[str, Value]) -> 
         line = _("the seal differs: given {given}, taken {taken}")
         lines.append(line.format(given=given.get("seal_no"), taken=taken.get("seal_no")))
     if grams:
-        line = _("the mass differs by {grams} g: given {given} g, taken {taken} g")
-        lines.append(line.format(grams=f"{grams:+f}", given=given["net_mass_g"], taken=taken["net_mass_g"]))
+        line = (
+            _("{grams} g LESS: given {given} g, taken {taken} g") if grams < 0
+            else _("{grams} g MORE: given {given} g, taken {taken} g")
+        )  # fmt: skip
+        lines.append(line.format(grams=f"{abs(grams):f}", given=given["net_mass_g"], taken=taken["net_mass_g"]))
     return lines

@@ -211,7 +211,10 @@ def _assignments(words: list[str]) -> Iterator[tuple[str, Value]]:
     for word in words:
         name, equals, text = word.partition("=")
         if not equals or not name.strip(":"):
-            raise UsageError("{word} is not FIELD=VALUE", word=repr(word))
+            raise UsageError(
+                "{word} is not FIELD=VALUE; hamkor new and hamkor fix ask for the fields if none is given",
+                word=repr(word),
+            )
         value: Value = text
         if name.endswith(":"):
             name = name[:-1]

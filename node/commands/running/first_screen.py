@@ -104,7 +104,9 @@ def stray(session: Session, *, words: list[str]) -> int:
     """Handle a first word that is not a command: suggest one if it is one letter off, else search for it."""
     word = " ".join(words)
     home = ["--home", str(session.home_option)] if session.home_option else []
-    similar = near(word, COMMANDS)
+    from node.commands.running.command_words import commands_called  # not above: with it comes all that searches
+
+    similar = (commands_called(word) if can_ask() else []) or near(word, COMMANDS)
     if similar:
         names = ", ".join(f"hamkor {name}" for name in similar)
         if not can_ask():
@@ -120,7 +122,7 @@ def stray(session: Session, *, words: list[str]) -> int:
     from ledger.search.selectors import plate_key  # not above: with it comes all that searches
 
     plate = plate_key(word)
-    if plate is not None and not word.isdigit():
+    if plate is not None and any(map(str.isalpha, word)):
         path = own_file(session, "seen")
         write_own(path, read_own(path) | {"plate": plate, "plate_about": []})  # offered when a seizure is written
     return dispatch(parse([*home, "find", word]), session)

@@ -37,7 +37,7 @@ By mail: they send what "hamkor invite --text" prints. Type:
 paste it, and send them the text that you get."""),
     "writing": noted("""\
 Make your key; it signs what you write:
-  hamkor officer new --name 'Z. Tosheva' --agency scc --unit imt-4 -o my.key
+  hamkor officer new --agency scc --unit imt-4 -o my.key
 Send my.card to your agency. There they type:
   hamkor certify my.card --key scc.key
 Then, on a machine with a node:

@@ -1,5 +1,6 @@
 """`hamkor run`: run the node until it is told to stop."""
 
+import sys
 from functools import partial
 
 from keys.errors import HamkorError, LocalError
@@ -9,6 +10,8 @@ from keys.translatable import told
 from node.cli.arguments import Parser, add_signing, runs
 from node.commands.membership.new_node import NO_PASSPHRASE_COST
 from node.home import Home
+from node.i18n import _
+from node.render import note
 from node.requests.write_check import is_read_only, why_closed
 from node.session import Session
 
@@ -35,6 +38,8 @@ def run(session: Session) -> int:
     if secret:
         close_to_others()  # this process holds the key and sealed texts
     begin_again_where_unreadable(home, secret, ("--clock-is-right",) if session.clock_is_right else ())
+    if sys.stderr.isatty():
+        note(_("The node runs as long as this window is open. Work in another one; Ctrl-C stops the node."))
     try:
         trio.run(partial(run_daemon, home, signer, clock_is_right=session.clock_is_right))
     except BaseExceptionGroup as group:

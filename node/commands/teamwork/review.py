@@ -10,6 +10,7 @@ from node.cli.arguments import Parser, add_key, add_own_key, add_why, command, l
 from node.clock import wall_ms
 from node.commands.records.write import Target, check, target_of, tell_ids, write_record, write_steps
 from node.i18n import _
+from node.record_state import state_word
 from node.render import masked_text, note, print_json, table, type_shown, when, who_of
 from node.session import Session
 from node.session.answers import answer_map, answer_rows, open_reading, tell_cut, tell_unread
@@ -89,7 +90,7 @@ def due(session: Session, *, all_: bool, limit: int) -> int:
     shown = rows[:limit]
     table((_("id"), _("due since"), _("type"), _("who"), _("what")), [
         (row["short"], when(row["due_ms"])[:10] + (f" [{_('closed')}]" if row["closed"] else ""), type_shown(row),
-         who_of(row), masked_text(row) or in_words(row["summary"]))
+         who_of(row), f"{state_word(row)} {masked_text(row) or in_words(row['summary'])}".strip())
         for row in shown
     ])  # fmt: skip
     tell_masked(shown)
