@@ -93,6 +93,7 @@ def test_kills_at_any_moment_lose_nothing_that_was_acknowledged(four: Cluster) -
         before = len(acknowledged)
         writer = threading.Thread(target=keep_writing, args=(victim, officer, turn * 10_000))
         writer.start()
+        until(lambda before=before: len(acknowledged) > before + 5, 30, "the writer is under way")
         time.sleep(rng.uniform(0.0, 0.25))
         victim.kill()
         writer.join()
