@@ -73,6 +73,7 @@ def violations(weather: Weather, minutes: int = 5, seeds: Iterable[int] = SEEDS)
     for seed in seeds:
         found = play(seed, 6, 0, weather=weather, minutes=minutes).violations
         if found:
+            print(f"seed {seed} shows it")  # begin there, when a change of the simulator has made the test slow
             return " | ".join(found)
     return ""
 

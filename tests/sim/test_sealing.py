@@ -34,6 +34,7 @@ def violations(seeds: Iterable[int], weather: Weather = SEALED) -> str:
     for seed in seeds:
         found = play(seed, 4, 0, weather=weather, minutes=4).violations
         if found:
+            print(f"seed {seed} shows it")  # begin there, when a change of the simulator has made the test slow
             return " | ".join(found)
     return ""
 
