@@ -53,19 +53,24 @@ def judged(found: Debrief) -> tuple[int, int, list[str]]:
 
 
 def _state(one: Came) -> str:
+    return _(_result(one))
+
+
+def _result(one: Came) -> str:
     if one.told_ms is None:
-        return _("not told")
+        return noted("not told")
     if one.deed is None:
-        return _("did not come") if one.is_judged else _("not over")
-    return _("late") if one.late_ms else _("in time")
+        return noted("did not come") if one.is_judged else noted("not over")
+    return noted("late") if one.late_ms else noted("in time")
 
 
 def _figures(found: Debrief) -> str:
-    (scored, most, states), audit = judged(found), found.audit
+    (scored, most, _states), audit = judged(found), found.audit
+    results = [*map(_result, found.came)]
     verdict = _("sound") if audit.get("verdict") == "sound" else _("FAULTY")
     figures = (
         (f"{scored} / {most}", _("points")),
-        *((states.count(state), state) for state in (_("in time"), _("late"), _("did not come"))),
+        *((results.count(result), _(result)) for result in ("in time", "late", "did not come")),
         (verdict, _("audit: {signatures} signatures on {entries} entries").format(
             signatures=audit.get("signatures", 0), entries=audit.get("entries", 0))),
     )  # fmt: skip
