@@ -3,6 +3,7 @@
 `index.py` documents the methods.
 """
 
+import re
 import sqlite3
 from collections.abc import Collection, Container, Iterable, Iterator, Mapping
 from dataclasses import replace
@@ -173,7 +174,7 @@ class Search(CheckpointTables):
         found = []
         for step in step_operations(ledger, ids):
             match step.fields:
-                case {"chunks": str() as digits, "size": int() as size} if len(digits) == 64:
+                case {"chunks": str() as digits, "size": int() as size} if re.fullmatch("[0-9a-fA-F]{64}", digits):
                     found.append((bytes.fromhex(digits), size))
                 case _:
                     continue
