@@ -86,7 +86,7 @@ class ChunkServer:
         if peer not in self._owed:
             return  # its link was lost while another was served
         chunk_hash = next(iter(self._owed[peer]))
-        if self._read[0] != chunk_hash:
+        if self._read[0] != chunk_hash or self._read[1] is None:  # what was missing may have come
             self._read = chunk_hash, await trio.to_thread.run_sync(self._store.read, chunk_hash)
         content = self._read[1]
         owed = self._owed.get(peer)

@@ -1,8 +1,9 @@
 """The facts of `status` that only a running node knows. Rows of `requests/status_facts.py` name them in `live`."""
 
 from dataclasses import dataclass
-from typing import Final
+from typing import Final, cast
 
+from keys.translatable import parted
 from ledger.records.view import author_view
 from node.daemon.driver import Driver
 from node.requests.node_state import NodeState
@@ -35,6 +36,14 @@ class LiveStatus:
     def unwell(self) -> Value:
         """The parts that do not work."""
         return self.state.unwell(self.driver.own.failure, self.driver.dialler.wrong)
+
+    def failed_services(self) -> Value:
+        """Why parts of the node had to begin anew lately."""
+        return [cast("Value", parted(why)) for why in dict.fromkeys(self.driver.services.failures().values())]
+
+    def files_only_here(self) -> Value:
+        """How many attached files no other node is known to have."""
+        return len(self.driver.traffic.copies.only_here)
 
     def disagreements(self) -> Value:
         """See the function of this name."""

@@ -87,6 +87,16 @@ def _unwell(answer: Answer) -> Lines:
         yield _("NOT WELL"), f"{_(_PARTS.get(part, part))}: {why}"
 
 
+def _failed_services(answer: Answer) -> Lines:
+    for why in answer["failed_services"]:
+        yield _("NOT WELL"), spoken(joined(why) or str(why))
+
+
+def _files_only_here(answer: Answer) -> Lines:
+    text = _("attached files that no other node is known to have: {count}; back up files/ of this home")
+    yield _("one copy"), text.format(count=answer["files_only_here"])
+
+
 def _upgrade(answer: Answer) -> Lines:
     text = _(
         "upgrade this node: it does not know act {ids}, so other entries may count here than elsewhere, and it "
@@ -181,6 +191,7 @@ FACTS: Final = (
     StatusFact("failure", live="failure", alarm=True, trouble=_line(noted("FAILURE"), "{failure}")),
     StatusFact("crowded", live="crowded", alarm=True, trouble=_crowded),
     StatusFact("unwell", lambda at: at.unwell(), home=True, live="unwell", alarm=True, trouble=_unwell),
+    StatusFact("failed_services", live="failed_services", alarm=True, trouble=_failed_services),
     StatusFact("acts_unknown", lambda at: [one.hex() for one in at.ledger.authority.unknown],
                alarm=True, trouble=_upgrade),
     StatusFact("disagreements", lambda _at: [], home=True, live="disagreements",
@@ -205,6 +216,7 @@ FACTS: Final = (
                note=_line(noted("unsettled"), "{conflicts} (hamkor conflicts)")),
     StatusFact("review_due", lambda at: at.sources.reviews.count() if at.indexed else 0,
                note=_line(noted("to review"), "{review_due} (hamkor review)")),
+    StatusFact("files_only_here", live="files_only_here", note=_files_only_here),
     StatusFact("not_heard", live="driver.not_heard", note=_not_heard),
     StatusFact("teams", lambda at: at.teams(), detail=team_rows),
     # for other sentences, and for --json

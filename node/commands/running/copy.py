@@ -60,7 +60,7 @@ def _copy(home: Home, folder: Path) -> bool:
             storage.copy_to(folder / "store", view)
     finally:
         storage.close()
-    for chunk in home.files_path.glob("*/[!.]*"):  # not what is being written; and no modes, which a stick refuses
+    for chunk in home.files_path.glob("??/[!.]*"):  # not what is being written; and no modes, which a stick refuses
         target = folder / "files" / chunk.parent.name
         owned_folder(target)
         with suppress(FileNotFoundError):  # erased meanwhile
