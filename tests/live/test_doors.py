@@ -257,6 +257,7 @@ def ways(marked: Marked, folder: Path) -> dict[str, list[tuple[object, ...]]]:
         "seizure": [()], "new": [("case", "title=x", "--yes")], "ask": [("unit-1", "x")], "reply": [(rfi, "x")],
         "fix": [(case, "narrative+=x"), (case,)], "news": [(), ("--since=30d", "--json")],
         "handover": [(), ("--since=30d",)], "completion": [("words", "--", "show", "")],
+        "tell": [(case, "--to=unit-1", "--yes")], "readers": [(), ("--unread",)],
         "erase": [(case, "--reason=x")], "erased": [(case,)], "review due": [("--all",)],
         "review keep": [(case, "--reason=x")], "review erase": [(case, "--reason=x")],
         "review terms": [(), ("person", "--months=1")],
@@ -275,7 +276,7 @@ def test_no_command_tells_what_marked_records_say(
     for command, each in typed.items():
         for words in each:
             signs = "--clock-is-right" in known[command].format_usage()
-            by = 0 if signs and "erase" not in command else None
+            by = 0 if signs and "erase" not in command and command != "stolen" else None
             _, out, err = marked.office.run(0, *command.split(" "), *words, by=by)
             told = (
                 out + err + "".join(path.read_text(errors="replace") for path in tmp_path.iterdir() if path.is_file())

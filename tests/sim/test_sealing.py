@@ -43,6 +43,7 @@ def test_sealing_without_a_fault_finds_nothing() -> None:
     assert violations((1, 4)) == ""
 
 
+@pytest.mark.slow
 def test_lists_that_race_end_alike_everywhere() -> None:
     result = play(1, 4, 0, weather=replace(SEALED, lists_every_s=6), minutes=3)
     assert result.violations == []

@@ -143,9 +143,16 @@ def test_answer_that_is_no_choice_is_told_what_is(desk, capsys):
     assert "'tramadol 1200 tabletka' is none of these; type a number from 1 to 7" in capsys.readouterr().err
 
 
-def test_draft_of_what_is_to_be_sealed_is_not_left_in_plain(desk):
+def test_draft_of_what_is_to_be_sealed_is_not_left_in_plain(desk, monkeypatch):
+    monkeypatch.setattr("node.commands.access.seal.readers_sentence", lambda *_: "Tosheva")
     assert desk.run(*SEIZURE[:8], fields=("handling.tlp=RED",)) == 130
     assert not desk.drafts.exists()
+
+
+def test_who_will_read_is_said_before_the_signature(desk, capsys):
+    assert desk.run(*SEIZURE) == 130
+    assert (desk.prompts[-1][0].startswith("Sign and send?"), desk.sent) == (True, [])
+    assert "Every agency will read it" in capsys.readouterr().err
 
 
 def test_nothing_is_asked_where_all_was_said(desk):

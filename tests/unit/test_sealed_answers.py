@@ -453,3 +453,26 @@ def test_what_cannot_be_read_for_a_moment_is_opened_afterwards(
         assert [hit["id"] for hit in hits] == [one.hex() for one in reversed(sealed)]
         assert [hit["id"] for hit in reader.answer({"op": "find", "words": "ikkinchi"})["answer"]["hits"]] != []
     assert again, "nothing failed"
+
+
+def test_a_running_node_closes_what_is_open_when_another_agency_joins_its_team(office: Office) -> None:
+    node, writer, guest = office.key("node", "mia"), office.key("officer", "mia"), office.key("officer", "scc")
+    ours = office.seal(writer, "record", encode_record("case", {"title": WORD}))
+    both = office.seal(writer, "record", encode_record("case", {"title": WORD}), to=("mia", "scc"))
+    office.act(office.key("mia"), Certify(node.public, "node", "node mia", "mia", "team", ()))
+    asked = Asked(office, node)
+    assert asked.found(WORD) == [both.hex(), ours.hex()]
+    office.act(office.key("scc"), Certify(guest.public, "officer", "officer scc", "scc", "team", ("officer",)))
+    assert (asked.found(WORD), asked("find", words=WORD)["sealed_unread"]) == ([both.hex()], 1)
+
+
+def test_a_running_node_hides_what_is_withdrawn_until_that_is_undone(
+    office: Office, at: Callable[[str], Asked]
+) -> None:
+    writer, mine, theirs, both = office.key("officer", "mia"), at("mia"), at("scc"), ("mia", "scc")
+    record = office.seal(writer, "record", encode_record("case", {"title": WORD}), to=both)
+    assert theirs.found(WORD) == [record.hex()]
+    step = office.seal(writer, "step", encode_step(record, "retract", {"reason": "x", "hide": True}), record, to=both)
+    assert (theirs.found(WORD), mine.found(WORD)) == ([], [record.hex()])
+    office.seal(writer, "step", encode_step(record, "retract", {"undo": True}), record, step, to=both)
+    assert theirs.found(WORD) == [record.hex()]

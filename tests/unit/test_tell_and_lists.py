@@ -2,6 +2,8 @@
 
 from pathlib import Path
 
+import pytest
+
 from keys.entropy import system_entropy
 from keys.keyfile import load_key_file
 from node.client.direct import open_direct
@@ -40,6 +42,7 @@ def test_who_is_told_reads_one_record_with_all_on_it_and_joins_in(town: Town) ->
     assert (audit["faults"], audit["notes"], len(audit["sealed"]["tells"])) == ([], [], 2)
 
 
+@pytest.mark.slow
 def test_a_node_hands_on_a_step_whose_writer_had_not_heard(town: Town) -> None:
     record = town.report("matn --to scc-hq")
     town.carry("mia-hq", "scc-hq")
@@ -72,6 +75,7 @@ def test_only_its_own_agency_hands_on_what_is_marked_h2(town: Town) -> None:
     assert "Yusupov" in town.ok("consultations", at="scc-hq")
 
 
+@pytest.mark.slow
 def test_who_was_told_an_alert_gets_its_cancellation(town: Town) -> None:
     alert = town.json("alert send --sealed --to imt-4 --yes stop the truck", "Tosheva")["ids"][0]
     town.ok(f"tell {alert} --to Umarov --yes", "Tosheva")
@@ -109,6 +113,7 @@ def test_no_name_that_another_agency_chooses_stands_for_a_unit(town: Town) -> No
         assert {row["reader"][:3] for row in readers} == {"mia", "scc"}, name
 
 
+@pytest.mark.slow
 def test_status_names_what_one_person_alone_opens_until_it_is_handed_on(town: Town) -> None:
     record = town.report("yolgiz handling.tlp=RED")
     assert f"only Karimov can still open: 1 ({record[:7]})" in town.run("status")[1]
@@ -116,6 +121,7 @@ def test_status_names_what_one_person_alone_opens_until_it_is_handed_on(town: To
     assert town.json("status")["sole_readers"] == []
 
 
+@pytest.mark.slow
 def test_a_comment_and_an_answer_on_a_plain_record_can_be_sealed(town: Town) -> None:
     question = town.json("ask sss-hq kimniki", "Tosheva")["ids"][0]
     town.ok(f"comment {question} izohsoz --to Tosheva --yes", "Umarov")
