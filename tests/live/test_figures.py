@@ -118,12 +118,12 @@ def test_an_exhibit_is_compared_by_meaning_and_given_only_by_its_holder(office: 
     assert "unit-0 (officer 0) holds" in office.run(0, *give, by=1)[2]
     office.ok(0, *give, by=2)
     status, _, err = office.run(0, "evidence", "take", exhibit, "--seal=a-004411", "--mass=2 кг 350,5 г", by=1)
-    assert (status, "differs" in err + office.ok(0, "evidence", "list")) == (0, False)
+    assert (status, ": given " in err + office.ok(0, "evidence", "list")) == (0, False)
     assert "unit-1 (officer 1) holds" in office.run(0, *give, by=0)[2]
     assert office.run(0, "step", exhibit, "give", "to=lab", "seal_no=1", "net_mass_g=1", by=0)[0] == 2
     office.ok(0, *give, by=1)
     err = office.run(0, "evidence", "take", exhibit, "--seal=A 004412", "--mass=2338,5", by=0)[2]
-    assert ("the seal differs" in err, "differs by -12.0 g" in err) == (True, True)
+    assert ("the seal differs" in err, "12.0 g LESS" in err) == (True, True)
 
 
 def test_find_and_add_show_a_person_by_a_fuller_name_and_programs_get_no_more(office: Office) -> None:
