@@ -45,7 +45,7 @@ class OpenedKey(SigningKey):
         self.owner = KeyOwner(self.public, "officer", about["name"], about["agency"], about["unit"])
         self.path = Path(about["path"])  # the key file; the mark is next to it
         self.left_s = float(about["left_s"])
-        self.why = tuple(map(str, about["why"]))  # what this machine does not grant
+        self.why = tuple(map(str, about["why"]))  # the protections that this machine refused
 
     def __del__(self) -> None:
         """Close the connection to the keeper."""

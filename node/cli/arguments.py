@@ -98,7 +98,7 @@ def list_of(
 
 
 def add_text(parser: argparse.ArgumentParser, name: str, metavar: str = "TEXT", text: str | None = None) -> None:
-    """Words that may be left out at a terminal, where the command asks for them (`typed_text.py`)."""
+    """Words that may be left out at a terminal, where the command asks for them (`session/typed_text.py`)."""
     nargs = "*" if at_terminal() else "+"
     list_of(parser, name, str, metavar, nargs=nargs, text=text or _("without it, it is asked for"))
 

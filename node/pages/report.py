@@ -371,7 +371,7 @@ def _plain(field: object, value: Any, _: Translate) -> str:
 
 
 def _told_code(code: object, _: Translate) -> str:
-    """A word that came as a code; nothing for nothing, as a catalogue answers an empty message with its header."""
+    """Translate a code. An empty one stays empty: gettext would return the catalogue's header."""
     return _(str(code)) if code else ""
 
 

@@ -76,7 +76,7 @@ def _join_of(request: _Map) -> Join | None:
 
 
 def joined_status(status: Mapping[str, Value], read: Mapping[str, Value]) -> dict[str, Value]:
-    """A node's status with what `Reader.status` says."""
+    """A node's status, joined with that of its `SealedReader`."""
     types, more = _map(status["types"]), _map(read["types"])
     types |= {name: types.get(name, 0) + count for name, count in more.items()}
     return {
@@ -245,7 +245,7 @@ def _by_time(plain: list[_Row], opened: list[_Row]) -> list[_Row]:
 
 
 def _meet(plain: list[_Row], opened: list[_Row]) -> None:
-    """Say in each operation which of the others it meets: those of one list know of one another already."""
+    """Note the overlaps between plain and sealed operations. Those within each list are already noted."""
     places = [(row, area(row)) for row in opened]
     for row in plain:
         place = area(row)

@@ -75,8 +75,8 @@ def _ids(ids: list[str]) -> str:
 
 def _crowded(answer: Answer) -> Lines:
     text = _(
-        "the disk is nearly full: what people of {agencies} write elsewhere is not taken in; free some space, or "
-        "raise store_mib_max; if a key floods, end it (hamkor revoke)"
+        "the disk is nearly full: entries that people of {agencies} write elsewhere are not accepted; free some "
+        "space, or raise store_mib_max; if a key floods, end it (hamkor revoke)"
     )
     yield _("ROOM"), text.format(agencies=", ".join(answer["crowded"]))
 
@@ -106,7 +106,10 @@ def _upgrade(answer: Answer) -> Lines:
 
 
 def _sealed_acts(answer: Answer) -> Lines:
-    text = _("{ids}: written for a compartment, so without effect; write them again, for all (hamkor council list)")
+    text = _(
+        "{ids}: acts must be readable by all. These were sealed, so they do nothing: write them again in plain "
+        "(hamkor council list)"
+    )
     yield _("ACTS"), text.format(ids=_ids(answer["acts_not_for_all"]))
 
 
@@ -123,14 +126,14 @@ def _unread(answer: Answer) -> Lines:
 
 def _swapped(_answer: Answer) -> Lines:
     text = _(
-        "what is sealed for this node may come to this disk in plain when memory runs short: encrypt its swap, or"
-        " start the node with MemorySwapMax=0 (systemd)"
+        "this node's sealed texts may be written to this disk in plain when memory runs short: encrypt its swap, or "
+        "start the node with MemorySwapMax=0 (systemd)"
     )
     yield _("WARNING"), text
 
 
 def _lacking_keys(answer: Answer) -> Lines:
-    text = _("{name} ({agency}) cannot read yet what is for them; one of these nodes has to run: {nodes}")
+    text = _("{name} ({agency}) cannot read their sealed records yet; one of these nodes has to run: {nodes}")
     for item in answer["lacking_keys"]:
         if not item["helpers"] and item.get("people"):
             waits = _("{name} ({agency}) cannot read yet what is for them, until one of these reads it: {names}")

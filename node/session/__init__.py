@@ -1,7 +1,7 @@
 """What every command has: the home, its node, the officer's key and the purpose. Begin with `Session`, here.
 
 prompt.py, passphrase.py, editor.py        asking the person       purpose.py, answers.py   reading
-files.py, received.py, officer_files.py    files in and out        store.py                 the ledger itself
+files.py, file_input.py, officer_files.py  files in and out        store.py                 the ledger itself
 """
 
 import os

@@ -9,8 +9,8 @@ from keys.keyfile import KdfCost, KeyOwner, create_key_file
 from keys.mark import mark_path
 from keys.signing import SigningKey
 from node.home import Home, is_closed
+from node.session.file_input import all_handed, handed
 from node.session.misuse import misuse
-from node.session.received import all_handed, handed
 from protocol.card import Card, decode_card_file, encode_card_file
 
 

@@ -299,7 +299,7 @@ def _check_free(path: Path | None) -> None:
 
 
 def _tell(args: argparse.Namespace, found: "Debrief", spoken: str) -> int:
-    from sim.exercise.page import judged, render_debrief
+    from sim.exercise.debrief_page import judged, render_debrief
 
     use(spoken)  # the commands that were run here meanwhile spoke as the environment asks
     if args.html is not None:
@@ -331,7 +331,7 @@ def _tell(args: argparse.Namespace, found: "Debrief", spoken: str) -> int:
 
 def tell_scores(found: "Debrief", spoken: str) -> None:
     """Print the result of each expectation, and where each fact stopped spreading."""
-    from sim.exercise.page import judged, sentence, stopped
+    from sim.exercise.debrief_page import judged, sentence, stopped
 
     (scored, most, states), sound = judged(found), found.audit.get("verdict") == "sound"
     say()

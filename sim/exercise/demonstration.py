@@ -50,24 +50,24 @@ def show(keep: Path | None, data: Path | None, *, json: bool) -> int:
         told_to_two = _seal(network, tell)
         roots = _come_together(network)
         converged = len(set(roots.values())) == 1
-        told = debrief(network, case)
+        report = debrief(network, case)
         status = network.ask("status", unit=CONTROL)
         use(spoken)
         result = {
             "nodes": len(network.nodes), "entries": status["entries"], "records": status["records"],
             "conflicts": status["conflicts"], "same": network.ask("stats", unit=CONTROL)["same"],
             "roots": roots, "converged": converged,
-            "audit": {name: told.audit[name] for name in ("verdict", "entries", "signatures", "faults")},
+            "audit": {name: report.audit[name] for name in ("verdict", "entries", "signatures", "faults")},
             "seconds": round(perf_counter() - started, 1),
         }  # fmt: skip
         if json:
             print_json(result)
         else:
-            tell_scores(told, spoken)
+            tell_scores(report, spoken)
         if keep is not None:
             _explain(network, case, tell)
             stays = True
-        return 0 if converged and told_to_two and told.audit["verdict"] == "sound" else 1
+        return 0 if converged and told_to_two and report.audit["verdict"] == "sound" else 1
     finally:
         if not stays:
             network.stop()

@@ -474,17 +474,17 @@ def test_operations_that_meet_are_told_to_both_and_absence_is_unknown_while_a_no
     window = ("--from", "2036-03-14 22:00", "--to", "2036-03-15 06:00", "--radius", "2000")
     status, _, err = office.run(0, "op", "add", "--kind", "search", "--at", "38.4147,67.9589", *window, by=0)
     assert status == 0
-    assert "no operation known here meets another; every node is heard" in err
+    assert "no operation known here overlaps another; every node is heard" in err
     until(lambda: office.run(1, "op", "list")[0] == 0, 20, "the operation is known to both")
     with office.apart():
-        assert "UNKNOWN whether others meet these" in office.run(1, "op", "list")[2]
+        assert "UNKNOWN whether others overlap these" in office.run(1, "op", "list")[2]
         assert "node-0 last heard 20" in office.run(1, "op", "list")[2]
         assert office.json(1, "op", "list")["answer"] == "unknown"
         office.ok(1, "op", "add", "--kind", "checkpoint", "--at", "38.43,67.96", *window, by=1)
     for at, other in ((0, "unit-1"), (1, "unit-0")):
         status, out, err = office.run(at, "op", "list")
         assert f"of {other} in place and time" in out
-        assert "operations meet: talk to the other unit" in err
+        assert "operations overlap: talk to the other unit" in err
     far = office.run(0, "op", "add", "--kind", "search", "--at", "41.3,69.2", *window, "--unit", "unit-9", by=0)
     assert far[0] == 0
     assert office.json(0, "op", "list")["rows"][0]["meets"] == []

@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 
 from keys.errors import FormatError, LocalError
-from ledger.compartments.disclosure import seal_of
 from ledger.compartments.encryption import read_sealed
+from ledger.compartments.proof_keys import seal_of
 from ledger.compartments.ring import Ring
 from ledger.proof import build_proof
 from ledger.proof.summary import proof_view

@@ -11,7 +11,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from keys.errors import FormatError, LocalError, UsageError
-from node.session import received as handed
+from node.session import file_input as handed
 from protocol.card import encode_card_file
 from protocol.limits import CARD_BYTES_MAX
 from protocol.spoken_words import from_words, to_words

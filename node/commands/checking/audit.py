@@ -34,8 +34,8 @@ from node.pages.audit_page import audit_csv, audit_page, print_audit
 from node.progress import ProgressBar
 from node.render import note, print_json
 from node.session import Session
+from node.session.file_input import handed, read_file
 from node.session.files import write_new
-from node.session.received import handed, read_file
 from node.session.settled_store import settled_view
 from protocol.bundle import is_bundle, is_damaged
 from protocol.charter import Charter, decode_charter_file, verify_charter

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from keys.errors import FormatError, UsageError
-from ledger.compartments.disclosure import seal_of
+from ledger.compartments.proof_keys import seal_of
 from node.client.sealed_access import fetch
 from node.i18n import _
 from node.session import Session

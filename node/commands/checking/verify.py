@@ -21,7 +21,7 @@ from node.pages.proof_page import (
 )
 from node.render import note, print_json, red, say, when
 from node.session import Session
-from node.session.received import handed
+from node.session.file_input import handed
 from node.values import label, page_lines, type_label
 from protocol.charter import Charter, decode_charter_file, verify_charter
 from protocol.limits import PROOF_BYTES_MAX

@@ -100,7 +100,7 @@ def field_kind(name: str) -> str:
 
 
 def _value(name: str, text: str) -> Cell:
-    """What a cell has: a time in the zone in which times are shown, a number, or text."""
+    """A cell's typed value: a time in the display zone, a number, or text."""
     kind = field_kind(name)
     if kind == "date" and (at_ms := time_ms(text)) is not None and at_ms == local_time(at_ms).timestamp() * 1000:
         return local_time(at_ms).replace(tzinfo=None)
@@ -182,7 +182,7 @@ def _i2_rows(rows: Rows, append: Callable[[Sequence[str]], None]) -> int:
         own = _ITSELF.get(row["type"], "")
         named = [(kind, text) for name, kind, _link, text in entities_in(fields) if name == own]
         entity = named[0] if named else ("Event", f"{row['type']} {row['id'][:10]}")
-        about = [str(_happened(row)), " ".join(str(fields.get("narrative") or "").split())]
+        about = [str(_event_time(row)), " ".join(str(fields.get("narrative") or "").split())]
         marks = (exercise_name(str(fields.get("exercise", ""))), row["marked"])
         ends = [row["agency"] or "", _short_id(row["id"]), " · ".join(filter(None, marks))]
         for _name, kind, tie, text in entities_in(fields):
@@ -200,7 +200,7 @@ def _short_id(whole: str) -> str:
     return next((whole[:size] for size in range(10, len(whole)) if not re.fullmatch(r"\d+e?\d*", whole[:size])), whole)
 
 
-def _happened(row: Mapping[str, Any]) -> str:
+def _event_time(row: Mapping[str, Any]) -> str:
     from protocol.schema import happened
 
     told = happened(row["fields"])

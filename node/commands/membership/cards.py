@@ -12,9 +12,9 @@ from node.cli.arguments import Commands, add_passphrase, command
 from node.i18n import _
 from node.render import print_json, say
 from node.session import Session
+from node.session.file_input import begins
 from node.session.files import card_path, read_card, write_key, write_new
 from node.session.misuse import misuse
-from node.session.received import begins
 from protocol.card import Card, encode_card_file
 from protocol.text_form import to_text
 

@@ -10,9 +10,9 @@ from node.i18n import _, spoken
 from node.render import print_json, say, table, when
 from node.requests.clock_doubts import hold_founding
 from node.session import Session
+from node.session.file_input import begins, handed
 from node.session.files import read_cards, rewrite, write_new
 from node.session.misuse import misuse
-from node.session.received import begins, handed
 from protocol.charter import (
     NONCE_BYTES,
     SignedCharter,

@@ -49,10 +49,10 @@ from node.meeting import Meeting
 from node.render import note, print_json, say
 from node.requests.clock_doubts import hold_founding
 from node.session import Session
+from node.session.file_input import all_handed
 from node.session.files import card_path, write_key
 from node.session.misuse import misuse
 from node.session.prompt import agreed, can_ask
-from node.session.received import all_handed
 from node.submit import refuse_other_network
 from protocol.card import Card, decode_card_file, encode_card_file
 from protocol.charter import (

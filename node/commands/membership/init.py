@@ -7,7 +7,7 @@ from node.commands.membership.new_node import NodePlan, make_node, own_key, refu
 from node.i18n import _
 from node.render import print_json, say
 from node.session import Session
-from node.session.received import handed
+from node.session.file_input import handed
 
 
 def declare(parser: Parser) -> None:

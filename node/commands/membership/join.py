@@ -9,7 +9,7 @@ from node.home import SETTINGS, is_alive
 from node.i18n import _
 from node.render import print_json, say
 from node.session import Session
-from node.session.received import handed
+from node.session.file_input import handed
 from protocol.invitation import decode_invitation
 
 

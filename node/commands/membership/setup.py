@@ -30,8 +30,8 @@ from node.home import Home
 from node.i18n import _
 from node.render import note, print_json, say
 from node.session import Session
+from node.session.file_input import handed
 from node.session.prompt import agreed, can_ask, choose, line, needed
-from node.session.received import handed
 from node.session.store import open_reader, write_bundle
 from protocol.charter import Charter, decode_charter_file, verify_charter
 from protocol.invitation import Invitation, decode_invitation, encode_invitation

@@ -5,7 +5,7 @@ from pathlib import Path
 from node.cli.arguments import Parser, list_of, runs
 from node.render import print_json, say
 from node.session import Session
-from node.session.received import read_file
+from node.session.file_input import read_file
 from protocol.limits import INVITATION_BYTES_MAX
 from protocol.text_form import to_text
 

@@ -39,7 +39,7 @@ def seizure_text(fields: Mapping[str, Value]) -> str:
 
 
 def report_text(brief: Mapping[str, Any]) -> str:
-    """The same with its id and unit. brief: as the requests in `seizures.py` give it."""
+    """The same with its id and unit. brief: as the requests in `requests/seizures.py` give it."""
     author = brief["author"]
     return f"{brief['short']} {author['unit'] or author['agency']}: {seizure_text(brief['fields'])}"
 

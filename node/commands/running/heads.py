@@ -10,8 +10,8 @@ from node.cli.arguments import Parser, runs
 from node.i18n import _
 from node.render import print_json, say
 from node.session import Session
+from node.session.file_input import read_file
 from node.session.files import rewrite
-from node.session.received import read_file
 from node.session.store import open_reader
 from protocol.container import pack_file, unpack_file
 

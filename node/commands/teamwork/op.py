@@ -25,7 +25,7 @@ def declare(parser: Parser) -> None:
     commands = subcommands(parser)
 
     sub = command(
-        commands, "add", op_add, _("announce an operation; says at once whether another meets it"),
+        commands, "add", op_add, _("announce an operation; says at once whether another overlaps it"),
         "hamkor op add --kind search --from '2026-03-14 22:00' --to '2026-03-15 06:00' --at 38.41,67.96 --radius 2000",
     )  # fmt: skip
     sub.add_argument("--kind", required=True, choices=("controlled_delivery", "surveillance", "search", "checkpoint"))
@@ -38,7 +38,7 @@ def declare(parser: Parser) -> None:
     add_more_fields(sub)
 
     sub = command(
-        commands, "list", op_list, _("operations, which of them meet, and how sure that is"), "hamkor op list"
+        commands, "list", op_list, _("operations, which of them overlap, and how sure that is"), "hamkor op list"
     )
     sub.add_argument("--all", action="store_true", help=_("those that have ended too"))
     add_why(sub)
@@ -74,7 +74,7 @@ def check_window(from_time: str, to_time: str) -> None:
 
 
 def op_list(session: Session, *, all_: bool) -> int:
-    """`op list`: operations, which of them meet, and how sure that is. Exit 1 when there is none."""
+    """`op list`: operations, which of them overlap, and how sure that is. Exit 1 when there is none."""
     answer, rows = read_board(session, "operations", all=all_)
     if session.json:
         return 0 if answer["rows"] else 1
@@ -89,9 +89,9 @@ def op_list(session: Session, *, all_: bool) -> int:
 def verdict_sentence(answer: Mapping[str, Any]) -> str:
     """Whether any of the operations in an answer meet, and how sure that is."""
     verdict = {
-        "conflict": _("operations meet: talk to the other unit before you move"),
-        "unknown": _("UNKNOWN whether others meet these: not heard from"),
-        "none": _("no operation known here meets another; every node is heard"),
+        "conflict": _("operations overlap: talk to the other unit before you move"),
+        "unknown": _("UNKNOWN whether others overlap these: not heard from"),
+        "none": _("no operation known here overlaps another; every node is heard"),
     }  # fmt: skip
     is_whole = not is_partial() and (answer["answer"] != "unknown" or answer["not_heard"])
     partly = _("UNKNOWN whether others meet these: not all could be compared")
@@ -103,7 +103,7 @@ def operation_lines(row: Mapping[str, Any], indent: int = 0) -> list[str]:
     what = masked_text(row) or operation_text(row)
     lines = row_lines(row, f"{row['lead_unit']}  {what}", wall_ms(), indent)
     for other in row["meets"]:
-        met = _("meets {id} of {unit} in place and time").format(id=other["short"], unit=other["lead_unit"])
+        met = _("overlaps {id} of {unit} in place and time").format(id=other["short"], unit=other["lead_unit"])
         lines += hanging(" " * (indent + 4), met, indent + 4, red)
     return lines
 
