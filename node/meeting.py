@@ -1,4 +1,4 @@
-"""The host's side of visits: seats, answers and the guests' files (SPEC.md 8.9). No sockets, no clocks.
+"""The host's side of visits: seats, answers and the guests' files (SPEC.md 19.3). No sockets, no clocks.
 
 A meeting expires after minutes. It has one seat for each expected guest, and sending a file takes a seat. Asking takes
 none, so a guest who was cut off can start again.

@@ -194,7 +194,7 @@ def is_unknown(body: bytes) -> bool:
 
 
 def word_for(body: bytes) -> str | None:
-    """The word that a node's `can` must have so that it reads this act; None: all nodes do (SPEC.md 4.3)."""
+    """The word that a node's `can` must have so that it reads this act; None: all nodes do (SPEC.md 4.6)."""
     fields = mapping(decode(body, size_max=BODY_BYTES_MAX), "an act")
     name, change = str(fields.get("act")), fields.get("change")
     if name not in _RELEASED:

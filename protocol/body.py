@@ -1,4 +1,4 @@
-"""Bodies of the other kinds: records, steps on them, and what nodes write (SPEC.md 4.5). Shapes only.
+"""Bodies of the other kinds: records, steps on them, and what nodes write (SPEC.md 4.5, 9.1, 12, 15.2). Shapes only.
 
 A newer peer may write fields, and even top-level names, that this program does not know. The bytes are kept as they
 came; names inside `fields` are shown, and others are ignored. Two top-level names are known. `time_ms` is the time of
@@ -71,7 +71,7 @@ class Alarm:
 
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """A reader's signature on a batch of consultations, and this one's place in the batch (SPEC.md 4.11)."""
+    """A reader's signature on a batch of consultations, and this one's place in the batch (SPEC.md 12)."""
 
     signature: Signature
     time_ms: int  # by the node's clock

@@ -1,4 +1,4 @@
-"""The files that people pass by hand (SPEC.md 8.1).
+"""The files that people pass by hand (SPEC.md 2.3).
 
 Each starts with the line `hamkor <kind> 1`, followed by one canonical value.
 """

@@ -55,7 +55,7 @@ CAN_WORDS_MAX: Final = 256  # capabilities, one word each
 
 ERASED_AT_ONCE_MAX: Final = 4096  # entries that one erasure names: as in any array
 
-# Clocks: no part of validity. What a writer's program holds its clock to before it signs (SPEC.md 4.12).
+# Clocks: no part of validity. What a writer's program holds its clock to before it signs (SPEC.md A.4).
 CLOCK_OFF_MS: Final = 3_600_000  # 1 hour: a smaller error hardly moves a deadline; a larger one is reported
 CLOCK_WRONG_MS: Final = 86_400_000  # 1 day: a clock set to another zone is off by less, and is no reason to stay silent
 CLOCK_QUIET_MS: Final = 30 * 86_400_000  # a node may be off this long; a longer silence is reported

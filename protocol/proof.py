@@ -1,4 +1,4 @@
-"""The proof of a record: one HTML file, with a page for people and a payload for programs (SPEC.md 8.6).
+"""The proof of a record: one HTML file, with a page for people and a payload for programs (SPEC.md 16).
 
 raw = write_proof(page, proof)          # page: HTML in which BEGIN END stands once, with nothing between
 proof, page = read_proof(raw)           # size, form and order; `ledger/proof/verdict.py` checks the rest

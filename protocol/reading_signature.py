@@ -1,4 +1,4 @@
-"""A reader's signature on a batch of consultations (SPEC.md 4.11).
+"""A reader's signature on a batch of consultations (SPEC.md 12).
 
 The reader signs before seeing the results: a Merkle root over them, which reveals nothing. Nodes of 0.1 accept no extra
 field in a consultation. So the signature goes into an entry of its own, directly before the consultation, which they

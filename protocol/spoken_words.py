@@ -1,4 +1,4 @@
-"""Bytes as words that can be dictated on the telephone in any language (SPEC.md 8.8).
+"""Bytes as words that can be dictated on the telephone in any language (SPEC.md 19.2).
 
 Two bytes are a word of five letters, consonants and vowels in turn: 127.0.0.1 is "lusab-babad". These are the
 proquints of D. S. Wilkerson (arXiv:0901.4016).

@@ -1,4 +1,4 @@
-"""The bodies of `team` entries: one agency's list of the agencies in a joint team (SPEC.md 13.6)."""
+"""The bodies of `team` entries: one agency's list of the agencies in a joint team (SPEC.md 11.1)."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass

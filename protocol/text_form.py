@@ -1,4 +1,4 @@
-"""The text form of a card, a charter or an invitation: it survives a mail, a chat, a paste (SPEC.md 8.7).
+"""The text form of a card, a charter or an invitation: it survives a mail, a chat, a paste (SPEC.md 19.1).
 
     BEGIN HAMKOR CARD
     base32 of the file ‖ the first 5 bytes of its SHA-256, in lines of 64

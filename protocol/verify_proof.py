@@ -9,7 +9,7 @@ network's founding document, as a file or as the text of a mail. It is the one t
 believe: get it from an agency, and compare the network id, which is printed, with one that you were told by other
 means. Nothing is fetched; no clock is asked.
 
-WHAT IS CHECKED, in this order; numbers and words are those of SPEC.md 8.6, the law that this file was written from.
+WHAT IS CHECKED, in this order; numbers and words are those of SPEC.md 16, the law that this file was written from.
  (0) charter     every founding agency signed the charter
   1  form        the file and the payload in it have the one form that is allowed, and no other
   2  page        the page is the one that the evidence was made for
@@ -211,7 +211,7 @@ def decode(raw: bytes) -> Any:
     return found
 
 
-# -- the shapes of values (SPEC.md 4.1, 4.3, 4.5, 4.6, 13.2) ------------------------------------------
+# -- the shapes of values (SPEC.md 4.1, 4.3, 9.1, 2.2, 13.2) ------------------------------------------
 
 Rule = Callable[[Any], bool]
 HIDDEN = re.compile("[\x00-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]")  # could turn the text round
@@ -351,7 +351,7 @@ class Charter(NamedTuple):
 
 
 def from_mail(raw: bytes, kind: str = "CHARTER") -> bytes:
-    """The charter file that a text holds, once or several times (SPEC.md 8.7); anything else as it is."""
+    """The charter file that a text holds, once or several times (SPEC.md 19.1); anything else as it is."""
     if raw.startswith(b"hamkor "):
         return raw
     text = raw.decode("utf-16" if raw[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8", "replace").replace("\0", "")
@@ -392,7 +392,7 @@ def read_charter(raw: bytes) -> Charter:
     return Charter(hashed(text), charter["network"], charter["threshold"], roots)
 
 
-# -- the file (SPEC.md 8.6, check 1) ------------------------------------------------------------------
+# -- the file (SPEC.md 16, check 1) ------------------------------------------------------------------
 
 
 class Header(NamedTuple):
@@ -586,7 +586,7 @@ def body_of(item: Item, shape: dict[str, Rule] | None = None) -> dict[str, Any]:
     return found
 
 
-# -- who may (SPEC.md 8.6, acts in a proof; checks 6 and 7) -------------------------------------------
+# -- who may (SPEC.md 16, acts in a proof; checks 6 and 7) -------------------------------------------
 
 
 @dataclass
@@ -783,7 +783,7 @@ def erases(item: Item, first: Item, authority: Authority) -> bool:
 
 
 def read_checkpoint(item: Item, network: bytes) -> dict[str, Any]:
-    """Check 10: the body of a checkpoint whose note holds (SPEC.md 7.1). Raises Refused."""
+    """Check 10: the body of a checkpoint whose note holds (SPEC.md 15.1). Raises Refused."""
     body = body_of(item)
     need(item.header.kind == "checkpoint" and item.header.space is None, "checkpoint")
     need(fits(body, CHECKPOINT), "checkpoint")
@@ -953,7 +953,7 @@ def readers_of(definition: bytes, authority: Authority) -> str:
 
 
 def dated(header_ms: int, said_ms: object) -> str:
-    """When an entry was written, by its author's word (SPEC.md 4.5); both dates where they differ."""
+    """When an entry was written, by its author's word (SPEC.md 9.3); both dates where they differ."""
     if type(said_ms) is not int or not 0 <= said_ms < header_ms:
         return moment(header_ms)
     return f"{moment(said_ms)} (in its log, which was ahead: {moment(header_ms)})"

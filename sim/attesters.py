@@ -1,4 +1,4 @@
-"""Makes machines write checkpoints, and judges those checkpoints (SPEC.md 7.1).
+"""Makes machines write checkpoints, and judges those checkpoints (SPEC.md 15.1).
 
 A machine writes its checkpoints with the ledger's own code. The judge looks up each attested head among all entries
 ever signed, and computes roots with the slow model. Now and then it also judges the machine's whole disk at the moment

@@ -1,4 +1,4 @@
-"""Explains absent bodies: erased by two keys of their agency, or missing without a reason (SPEC.md 12, 14).
+"""Explains absent bodies: erased by two keys of their agency, or missing without a reason (SPEC.md 17, 14).
 
 Runs only if a body is absent, because finding the erasures means reading all entries again.
 """

@@ -1,4 +1,4 @@
-"""The titles of units, and the agency that owns each unit's name (SPEC.md 4.4.2)."""
+"""The titles of units, and the agency that owns each unit's name (SPEC.md 11.1)."""
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
@@ -23,7 +23,7 @@ def owner_of(unit: str, agencies: Iterable[str]) -> str | None:
 
 
 class Voices(NamedTuple):
-    """The agencies that may speak for a unit (SPEC.md 4.4.6)."""
+    """The agencies that may speak for a unit (SPEC.md 11.1)."""
 
     agencies: frozenset[str] = frozenset()  # past and present members of the council
     teams: Mapping[tuple[str, str], frozenset[str]] = {}  # (agency, joint team) -> whose people it means by that

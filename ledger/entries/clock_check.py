@@ -1,4 +1,4 @@
-"""Checks this machine's clock against the ledger before anything is signed (SPEC.md 4.12).
+"""Checks this machine's clock against the ledger before anything is signed (SPEC.md A.4).
 
     found = doubt(ledger, key, now_ms)      # None: the clock is plausible
 

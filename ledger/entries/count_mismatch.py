@@ -1,4 +1,4 @@
-"""Detects a node that has the same acts as this one and yet counts different entries (SPEC.md 7.2).
+"""Detects a node that has the same acts as this one and yet counts different entries (SPEC.md 15.2).
 
 A correct checkpoint root only matches the entries that the checkpoint names. It does not show that these are the
 entries that count. That follows from the acts alone (4.4). Suppose a node attests every act that counts here, and we

@@ -1,4 +1,4 @@
-"""Detects that a node disagrees because it runs version 0.1, which reads some acts differently (SPEC.md 7.2).
+"""Detects that a node disagrees because it runs version 0.1, which reads some acts differently (SPEC.md 15.2).
 
 Version 0.1 also reads consents in void certificates, and acts that have a `space`. Not every node holds those, so such
 nodes diverge for good, even from one another. The old rules are kept here only to explain a difference and advise an

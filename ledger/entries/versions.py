@@ -1,4 +1,4 @@
-"""The program that each node runs, as stated in its log (SPEC.md 4.13), so that distant nodes are covered too.
+"""The program that each node runs, as stated in its log (SPEC.md 4.5), so that distant nodes are covered too.
 
     lacking(ledger, "sealed", keys)     # {} if each of these keys has a node with that capability
 

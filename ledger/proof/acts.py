@@ -1,4 +1,4 @@
-"""Reads the acts of a proof in order, to find its certificates and cutoffs (SPEC.md 8.6, check 6).
+"""Reads the acts of a proof in order, to find its certificates and cutoffs (SPEC.md 16, check 6).
 
 A proof has only the acts that matter to it, ordered so that each takes effect when read. So this is simpler than
 `ledger/authority`, which evaluates any set of acts. It decides nothing that the acts leave open.

@@ -1,4 +1,4 @@
-"""The part of a proof about an erased text: that it existed, and who erased it (SPEC.md 8.6, 14)."""
+"""The part of a proof about an erased text: that it existed, and who erased it (SPEC.md 16, 14)."""
 
 from keys.errors import LocalError
 from ledger.authority.erasure_orders import KEYS_MIN, ErasureOrder, agencies_of, agreed

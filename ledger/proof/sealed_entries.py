@@ -1,4 +1,4 @@
-"""Sealed entries in a proof: read with the one key that was given for each (SPEC.md 8.6, check 8; 13.4)."""
+"""Sealed entries in a proof: read with the one key that was given for each (SPEC.md 16, check 8; 13.4)."""
 
 from dataclasses import replace
 

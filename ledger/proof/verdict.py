@@ -1,4 +1,4 @@
-"""Verifies a proof with the charter alone (SPEC.md 8.6). No ledger, no clock, no network.
+"""Verifies a proof with the charter alone (SPEC.md 16). No ledger, no clock, no network.
 
     verdict = verify_file(raw, charter)         # "proven", "unproven" or "refused", with the reason
 

@@ -1,4 +1,4 @@
-"""Marked records: those whose `handling` requires that every reading is logged (SPEC.md 4.11)."""
+"""Marked records: those whose `handling` requires that every reading is logged (SPEC.md 12)."""
 
 from collections.abc import Container
 from typing import Final

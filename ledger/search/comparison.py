@@ -1,4 +1,4 @@
-"""Compares other nodes' checkpoints with this ledger (SPEC.md 7.2), in tables beside the search index.
+"""Compares other nodes' checkpoints with this ledger (SPEC.md 15.2), in tables beside the search index.
 
 | table         | a row for each                       | holds                                                        |
 |---------------|--------------------------------------|--------------------------------------------------------------|

@@ -1,4 +1,4 @@
-"""Finds which records are marked (SPEC.md 4.11), using the search index and the ledger."""
+"""Finds which records are marked (SPEC.md 12), using the search index and the ledger."""
 
 from collections.abc import Collection, Iterable, Mapping
 from types import MappingProxyType

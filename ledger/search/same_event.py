@@ -1,4 +1,4 @@
-"""Groups reports of the same event (SPEC.md 4.9), by the links that agencies set."""
+"""Groups reports of the same event (SPEC.md 10.2), by the links that agencies set."""
 
 import sqlite3
 from collections.abc import Container, Iterable

@@ -1,4 +1,4 @@
-"""A packed table with a small plain table as its write buffer (SPEC.md 9).
+"""A packed table with a small plain table as its write buffer (SPEC.md A.3).
 
 Without the buffer, each single pair would make its block be unpacked, packed and rewritten. Here it goes into the small
 table unpacked, with a checksum. When that is full, or many or large pairs arrive, all of them move into blocks in

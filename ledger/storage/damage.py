@@ -1,8 +1,8 @@
 """Lets readers skip the damaged parts of a store.
 
-Rows are kept in blocks (SPEC.md 9), and one wrong bit makes a whole block unreadable. The loss is a stretch of one log,
-from the block's key to the next block's. Keys are stored outside the blocks, so it is known which entries are lost and
-where to continue. An audit names the lost entries; a node serves all others.
+Rows are kept in blocks (SPEC.md A.3), and one wrong bit makes a whole block unreadable. The loss is a stretch of one
+log, from the block's key to the next block's. Keys are stored outside the blocks, so it is known which entries are lost
+and where to continue. An audit names the lost entries; a node serves all others.
 """
 
 from bisect import bisect_right

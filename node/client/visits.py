@@ -1,4 +1,4 @@
-"""Visits on the wire: the guest's side, and a host that is no node yet. Neither needs libp2p (SPEC.md 8.9).
+"""Visits on the wire: the guest's side, and a host that is no node yet. Neither needs libp2p (SPEC.md 19.3).
 
 The guest chooses the protocol as any libp2p peer does, and sends its question at once:
 

@@ -1,4 +1,4 @@
-"""This node's valid invitation codes, and their guests (SPEC.md 8.9). `hamkor invite` opens and ends them."""
+"""This node's valid invitation codes, and their guests (SPEC.md 19.3). `hamkor invite` opens and ends them."""
 
 import logging
 from collections.abc import Callable

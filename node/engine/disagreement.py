@@ -1,4 +1,4 @@
-"""Detects linked nodes that have exchanged everything and still differ (SPEC.md 7.2). No I/O, no clock.
+"""Detects linked nodes that have exchanged everything and still differ (SPEC.md 15.2). No I/O, no clock.
 
 Two nodes compare digests repeatedly. The one that is behind fetches what it lacks, which changes its digest. If the
 digests keep differing and neither changes, nothing is in transit: each has the other's entries, and counts them

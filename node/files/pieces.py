@@ -1,4 +1,4 @@
-"""Keeps partly received chunks, so that a transfer resumes after a cut (SPEC.md 6.7)."""
+"""Keeps partly received chunks, so that a transfer resumes after a cut (SPEC.md 18.2)."""
 
 from typing import Final
 

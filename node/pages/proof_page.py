@@ -1,4 +1,4 @@
-"""The readable page of a proof, for the screen or for print (SPEC.md 8.6).
+"""The readable page of a proof, for the screen or for print (SPEC.md 16).
 
 Everything on it comes from the proof itself, as it was checked when the page was made. Nobody signs the page, and it
 says so: only the verifier's output counts. The payload goes between BEGIN and END, at the end.

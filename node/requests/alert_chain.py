@@ -1,4 +1,4 @@
-"""Which later alerts cancel or replace an alert, and whether any record still holds (SPEC.md 4.10).
+"""Which later alerts cancel or replace an alert, and whether any record still holds (SPEC.md 11.2).
 
 Every row about a record gets `validity`, so that no screen can show an alert without its cancellation:
 

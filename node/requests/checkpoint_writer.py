@@ -1,4 +1,4 @@
-"""Drafts a node's own checkpoints, and its alarms about other nodes' (SPEC.md 7.1, 7.2).
+"""Drafts a node's own checkpoints, and its alarms about other nodes' (SPEC.md 15.1, 15.2).
 
 The drafts depend only on the store and the index, so a restart changes nothing: the last checkpoint and
 the alarms that were raised are read from the node's own log.

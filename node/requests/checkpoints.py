@@ -1,4 +1,4 @@
-"""Requests about checkpoints: each node's status, one checkpoint in full, receipts, alarms (SPEC.md 7.2).
+"""Requests about checkpoints: each node's status, one checkpoint in full, receipts, alarms (SPEC.md 15.2).
 
 Verdicts come from the index (`ledger/search/comparison.py`), everything else from the store.
 """

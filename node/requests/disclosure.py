@@ -1,4 +1,4 @@
-"""The last step of every answer: note who reads marked records, or hide their content (SPEC.md 4.11).
+"""The last step of every answer: note who reads marked records, or hide their content (SPEC.md 12).
 
 A request gives its purpose in "why", and may name "officer" (a key) and "command"; "user" is the account that asks.
 """

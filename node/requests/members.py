@@ -36,7 +36,7 @@ def who(sources: Sources, request: Request) -> Value:
 
 
 def cannot(sources: Sources, request: Request) -> Value:
-    """The nodes that lack the capability in "can" (SPEC.md 4.13), among those where these "keys" read."""
+    """The nodes that lack the capability in "can" (SPEC.md 4.5), among those where these "keys" read."""
     keys = set(map(PublicKey, ids_in(request, "keys")))
     found = lacking(sources.ledger, text_in(request, "can"), keys)
     return [  # this node runs this program, whether it has said so yet or not

@@ -1,4 +1,4 @@
-"""Finds the plain reports of an event, so that they can be grouped with sealed ones (SPEC.md 4.9).
+"""Finds the plain reports of an event, so that they can be grouped with sealed ones (SPEC.md 10.2).
 
 A node that opens them asks its own index; an officer's own program asks the node by the request "same".
 """

@@ -1,4 +1,4 @@
-"""The journal of consultations: who was shown marked records, durable before anybody is shown them (SPEC.md 4.11).
+"""The journal of consultations: who was shown marked records, durable before anybody is shown them (SPEC.md 12).
 
 A file in the home, one consultation a line, each with a checksum. The daemon makes an entry of each in the node's own
 log, in order, and deletes the file when it has made the last. Commands without a daemon, and a node that may not sign

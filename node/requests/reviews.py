@@ -1,4 +1,4 @@
-"""The records that are due for review, and each record's review dates (SPEC.md 4.14)."""
+"""The records that are due for review, and each record's review dates (SPEC.md 10.3)."""
 
 from collections.abc import Callable, Mapping
 from typing import Final

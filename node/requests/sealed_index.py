@@ -134,7 +134,7 @@ class Opened:
         return {name: count for name, count in self._index.counts().items() if name}
 
     def _counted_in_plain(self, marked: bool) -> frozenset[bytes]:  # noqa: FBT001  # as `Searched` asks
-        """The sealed reports of events that also have a plain report. Every node counts that one (SPEC.md 4.9).
+        """The sealed reports of events that also have a plain report. Every node counts that one (SPEC.md 10.2).
 
         marked: whether marked ones are looked at.
         """

@@ -1,4 +1,4 @@
-"""How an officer signs a reading of marked records before seeing the results (SPEC.md 4.11).
+"""How an officer signs a reading of marked records before seeing the results (SPEC.md 12).
 
     ask {..., "why", "command", "officer": key, "sign": true}
         -> {"to_sign": {"network_id", "node", "read", "time_ms"}}, or the answer, where there is nothing to sign

@@ -1,4 +1,4 @@
-"""The units, and each agency's definition of the joint teams (SPEC.md 13.6)."""
+"""The units, and each agency's definition of the joint teams (SPEC.md 11.1)."""
 
 from ledger.compartments.people import members
 from ledger.compartments.teams import agencies, entries, words

@@ -1,4 +1,4 @@
-"""A checkpoint of this node as a note that witnesses can follow: its log is a tree that only grows (SPEC.md 7.1)."""
+"""A checkpoint of this node as a note that witnesses can follow: its log is a tree that only grows (SPEC.md 15.1)."""
 
 from collections.abc import Mapping
 

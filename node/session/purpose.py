@@ -1,4 +1,4 @@
-"""The purpose for reading marked records: from --why, HAMKOR_WHY or a prompt. The node logs it (SPEC.md 4.11).
+"""The purpose for reading marked records: from --why, HAMKOR_WHY or a prompt. The node logs it (SPEC.md 12).
 
 The reader signs the reading if their key is unlocked or its passphrase was given. Otherwise the node names only the
 account.

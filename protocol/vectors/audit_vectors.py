@@ -1,4 +1,4 @@
-"""Ledgers and the faults that an audit finds in them (SPEC.md 6.5, 7.2, 12), for `audit.json`."""
+"""Ledgers and the faults that an audit finds in them (SPEC.md 3.5, 15.2, 17), for `audit.json`."""
 
 from collections.abc import Iterator, Sequence
 
@@ -84,6 +84,6 @@ def _entries() -> Iterator[Case]:
 
 
 def audits() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 12."""
-    about = "SPEC.md 6.5, 7.2, 12. Bundles of the network in charter.json: their `root`, and the kinds of `faults`."
+    """SPEC.md 17."""
+    about = "SPEC.md 3.5, 15.2, 17. Bundles of the network in charter.json: their `root`, and the kinds of `faults`."
     return about, [*_forks(), *_checkpoints(), *_entries()], []

@@ -25,7 +25,7 @@ from protocol.vectors.vector_cast import NETWORK, Case, bad, filler, plain
 
 
 def checkpoints() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 7.1."""
+    """SPEC.md 15.1."""
     node, other = signer("mia node"), signer("scc node")
     keys = sorted(signer(f"log {number}").public for number in range(4))
 
@@ -87,7 +87,7 @@ def checkpoints() -> tuple[str, list[Case], list[Case]]:
         {"name": name, "note": raw.hex(), "key": node.public.hex(), "reason": "note"} for name, raw in notes.items()
     ]
     about = (
-        "SPEC.md 7.1. `bodies` are a node's checkpoint entries at `seqs` of its log; after the last its state is"
+        "SPEC.md 15.1. `bodies` are a node's checkpoint entries at `seqs` of its log; after the last its state is"
         " `state` ([key, size, id]). `note` is the file of the last one's note, `vkey` the key for verifiers of notes;"
         " `followed` is what the node exports for witnesses, where its log has the `ids`."
         " Refused: the last of `bodies` is no checkpoint, or `note` is no note by `key`."
@@ -137,7 +137,7 @@ def _run_case(name: str, run: list[tuple[int, bytes]], heads: list[Attested]) ->
 
 
 def attesting_bodies() -> tuple[list[Case], list[Case]]:
-    """SPEC.md 4.5: checkpoint, alarm, consultation."""
+    """SPEC.md 12, 15: checkpoint, alarm, consultation."""
     node = signer("mia node")
     heads = [
         Attested(PublicKey(filler("log a")), 3, EntryId(filler("entry a"))),

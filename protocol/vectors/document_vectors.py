@@ -1,4 +1,4 @@
-"""Records and what was done to them, as bundles, and what the records say then (SPEC.md 4.8), for `document.json`.
+"""Records and what was done to them, as bundles, and what the records say then (SPEC.md 10.1), for `document.json`.
 
 The expected values are written out here, slot by slot; no code computes them.
 """
@@ -155,12 +155,12 @@ def _void() -> Iterator[Case]:
 
 
 def documents() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 4.8."""
+    """SPEC.md 10.1."""
     about = (
-        "SPEC.md 4.8. Bundles of the network in charter.json, and what `record` says: of each field the values that"
+        "SPEC.md 10.1. Bundles of the network in charter.json, and what `record` says: of each field the values that"
         " stand, sorted as JSON; nil is a removal. `tags`, `links` (relation, to) and `files` (chunks) are those that"
         " are there, `retracted` what stands in that slot, `proposals` the open ones' ids."
         " Where they are given: `reviewed`, the days that stand there, and `review_ms`, when the record is to be"
-        " looked at by what was said of it (4.14)."
+        " looked at by what was said of it (10.3)."
     )
     return about, [*_fields(), *_proposals(), *_sets(), *_reviews(), *_void()], []

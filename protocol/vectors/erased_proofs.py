@@ -1,4 +1,4 @@
-"""Proofs of erased texts, for `proof.json` (SPEC.md 8.6, version 3): good ones, and some that show nothing."""
+"""Proofs of erased texts, for `proof.json` (SPEC.md 16, version 3): good ones, and some that show nothing."""
 
 from collections.abc import Sequence
 from dataclasses import replace

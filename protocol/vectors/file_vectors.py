@@ -1,4 +1,4 @@
-"""Vectors of the files that stay on a machine or are passed by hand: key file, mark, heads (SPEC.md 8.1, 8.4, 8.5)."""
+"""Vectors of the files that stay on a machine or are passed by hand: key file, mark, heads (SPEC.md 8.1, A.1, A.2)."""
 
 import json
 from hashlib import sha256
@@ -14,7 +14,7 @@ WORDS: Final = "to‘g‘ri ot"
 
 
 def key_files() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 8.4."""
+    """SPEC.md A.1."""
     owner = KeyOwner(OFFICER.public, "officer", "Karimov A.", "mia", "imt-4")
     raw = _key_file(owner)
     valid: list[Case] = [
@@ -43,7 +43,7 @@ def key_files() -> tuple[str, list[Case], list[Case]]:
         _refused("no JSON", _sealed(b"hamkor key 1\n[[[\n"), "a JSON object"),
         _refused("cut short", raw[:-1], "the last line feed"),
     ]
-    return "SPEC.md 8.4. Opened with `passphrase` (UTF-8).", valid, refused
+    return "SPEC.md A.1. Opened with `passphrase` (UTF-8).", valid, refused
 
 
 def _key_file(owner: KeyOwner) -> bytes:
@@ -71,7 +71,7 @@ def _refused(name: str, raw: bytes, reason: str) -> Case:
 
 
 def marks() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 8.5."""
+    """SPEC.md A.2."""
     rows = [row for _, row in officer_log()]
     last = filler("an id")
 
@@ -108,7 +108,7 @@ def marks() -> tuple[str, list[Case], list[Case]]:
         bad("replaced", mark(1, last, rows[:1], state=2), "may not sign", error="mark"),
     ]
     about = (
-        "SPEC.md 8.5, of the key in `key` (the refused ones too: officer one's). birth_ns and machine are zeros, so"
+        "SPEC.md A.2, of the key in `key` (the refused ones too: officer one's). birth_ns and machine are zeros, so"
         " that nothing is compared with the file system. The last two are read, and sign nothing."
     )
     return about, valid, refused

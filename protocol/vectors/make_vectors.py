@@ -347,7 +347,7 @@ def stored(payload: bytes) -> bytes:
 
 
 def frames() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 5."""
+    """SPEC.md 5.1."""
     run = officer_run()
     tail = Run(NODE.public, 7, EntryId(filler("before")), (b"\xc0",))
     plans: dict[str, tuple[Run, ...]] = {"one run": (run,), "two runs, rows not looked at": (run, tail)}
@@ -392,7 +392,7 @@ def frames() -> tuple[str, list[Case], list[Case]]:
         ),
         bad("zstd without a stated size", bytes.fromhex("01" "28b52ffd" "0058" "110000" "91c0"), "a stated size"),
     ]  # fmt: skip
-    return "SPEC.md 5. `value` is the array of runs.", valid, refused
+    return "SPEC.md 5.1. `value` is the array of runs.", valid, refused
 
 
 def messages() -> tuple[str, list[Case], list[Case]]:
@@ -676,7 +676,7 @@ def cards() -> tuple[str, list[Case], list[Case]]:
 
 
 def acts() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 4.3 and 4.5."""
+    """SPEC.md 4.3."""
     known = EntryId(filler("last that counts"))
     ends = [Cutoff(OFFICER.public, 0, None), Cutoff(NODE.public, 7, known)]
     cutoffs = tuple(sorted(ends, key=lambda cutoff: cutoff.key))
@@ -747,7 +747,7 @@ def _map(act: Act) -> dict[str, object]:
 
 
 def bodies() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 4.5."""
+    """SPEC.md 4.5, 9.1, 12, 14, 15."""
     known = EntryId(filler("record"))
     newer = encode({"fields": {"a": "1"}, "later": True, "type": "seizure"})
     good: dict[str, tuple[str, bytes]] = {
@@ -794,7 +794,7 @@ def bodies() -> tuple[str, list[Case], list[Case]]:
     }
     refused = [bad(name, encode(value), why, kind=kind) for name, (kind, value, why) in values.items()]
     more, worse = attesting_bodies()
-    return "SPEC.md 4.5. Bodies of other kinds.", valid + more, refused + worse
+    return "SPEC.md 4.5, 9.1, 12, 14, 15. Bodies of other kinds.", valid + more, refused + worse
 
 
 # -- bundle, invitation ---------------------------------------------------------------------------

@@ -20,7 +20,7 @@ from protocol.vectors.vector_cast import T0, Case, filler
 
 
 def refused_proofs() -> list[Case]:
-    """SPEC.md 8.6, reason by reason."""
+    """SPEC.md 16, reason by reason."""
     return [
         *_form_cases(),
         *_file_cases(),

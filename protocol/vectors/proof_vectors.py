@@ -16,10 +16,10 @@ from protocol.vectors.vector_cast import NETWORK, Case
 
 
 def proofs() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 8.6."""
+    """SPEC.md 16."""
     valid = [*_plain_cases(), *_log_cases(), *_council_cases(), *_sealed_cases(), *_erased_cases()]
     about = (
-        "SPEC.md 8.6. `file` is the proof's file (or `hex`, where that is not UTF-8), `result` what it comes to, or"
+        "SPEC.md 16. `file` is the proof's file (or `hex`, where that is not UTF-8), `result` what it comes to, or"
         " `reason` why it is refused; the charter"
         " is that of charter.json."
     )

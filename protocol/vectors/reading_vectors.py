@@ -15,7 +15,7 @@ READ_MS: Final = 1_800_000_000_000
 
 
 def signed_reading(read: Consultation, *beside: Sequence[EntryId]) -> tuple[bytes, Reading]:
-    """SPEC.md 4.11: what the reader signs of a consultation in the log of mia's node, and their signature.
+    """SPEC.md 12: what the reader signs of a consultation in the log of mia's node, and their signature.
 
     beside: the other consultations of the batch, which follow this one.
     """
@@ -51,7 +51,7 @@ def readings() -> tuple[str, list[Case], list[Case]]:
         case("a search that found nothing", nothing, search) | {"signed": sought.hex()},
     ]
     return (
-        "SPEC.md 4.11",
+        "SPEC.md 12",
         valid,
         [
             case("another record", replace(read, records=ids[:2]), signed),

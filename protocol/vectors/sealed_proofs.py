@@ -1,4 +1,4 @@
-"""Proofs of sealed entries, for `proof.json` (SPEC.md 8.6, check 8): valid ones, and one for each fault."""
+"""Proofs of sealed entries, for `proof.json` (SPEC.md 16, check 8): valid ones, and one for each fault."""
 
 from collections.abc import Sequence
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""Vectors of what people hand on: texts as mails and chats bring them, words as they are typed (SPEC.md 8.7, 8.8)."""
+"""Vectors of what people hand on: texts as mails and chats bring them, words as they are typed (SPEC.md 19.1, 19.2)."""
 
 from typing import Final
 
@@ -12,7 +12,7 @@ _MARK: Final = "CARD\n"
 
 
 def visits() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 8.9."""
+    """SPEC.md 19.3."""
     secret, nonce, guest = filler("secret")[:10], filler("nonce")[:24], filler("guest")[:16]
     card = encode_card_file(CARDS[0], ROOTS[CARDS[0].agency])
     valid: list[Case] = []
@@ -27,11 +27,11 @@ def visits() -> tuple[str, list[Case], list[Case]]:
             "answer": seal_answer(secret, answer, nonce, question).hex(), "state": answer.state,
             "given": answer.file.hex() if answer.file is not None else None,
         })  # fmt: skip
-    return "SPEC.md 8.9. What a machine without a certificate asks, and is answered.", valid, []
+    return "SPEC.md 19.3. What a machine without a certificate asks, and is answered.", valid, []
 
 
 def texts() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 8.7 and 8.8."""
+    """SPEC.md 19.1 and 19.2."""
     first, second = (encode_card_file(card, ROOTS[card.agency]) for card in CARDS[:2])
     text = to_text(first)
     lines = text.splitlines()
@@ -66,7 +66,7 @@ def texts() -> tuple[str, list[Case], list[Case]]:
         "a letter that base32 has not": (text.replace(_MARK, _MARK + "0", 1), "the letters"),
     }
     return (
-        "SPEC.md 8.7, 8.8. The files of a kind that a text holds; words, and the bytes that they are.",
+        "SPEC.md 19.1, 19.2. The files of a kind that a text holds; words, and the bytes that they are.",
         valid,
         [bad(name, came.encode(), reason, kind="card") for name, (came, reason) in refused.items()],
     )

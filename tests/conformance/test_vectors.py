@@ -38,7 +38,7 @@ from sim.disk import MemoryStorage
 Case = dict[str, Any]
 ERRORS = {"format": FormatError, "admission": AdmissionError, "network": NetworkMismatchError}
 FOLDER = Path(make_vectors.__file__).parent
-PARTLY_READ = {  # a newer program wrote them, and part of what they say is ignored, by SPEC.md 4.5 and 6
+PARTLY_READ = {  # a newer program wrote them, and part of what they say is ignored, by SPEC.md 9.1 and 6
     "record with a name this version does not know", "version with a name this version does not know",
     "reading with a name this version does not know", "hello of a newer program",
     "unknown name, link of version 2", "an item more, link of version 2",
@@ -359,7 +359,7 @@ def test_message_over_the_limit_is_refused_before_it_is_read() -> None:
 
 
 def reading_is_signed(case: Case) -> bool:
-    """As SPEC.md 4.11 says."""
+    """As SPEC.md 12 says."""
     said = parse_search(bytes.fromhex(case["search"])) if "search" in case else parse_consultation(
         bytes.fromhex(case["consultation"])
     )  # fmt: skip

@@ -233,7 +233,7 @@ const GIVES = { agency: ["admin", "node", "officer"], admin: ["node", "officer"]
 /** Of certificates for one key, the first: the smaller certifier, then the greater seq (one rank at a time). */
 const first = (a, b) => (a === undefined || b.key < a.key || (b.key === a.key && b.seq > a.seq) ? b : a);
 
-// -- 4.4.6: units -------------------------------------------------------------------------------------
+// -- 11.1: units -------------------------------------------------------------------------------------
 
 /** The agency whose unit it is; undefined: a joint team. */
 export const ownerOf = (unit, agencies) =>
@@ -255,7 +255,7 @@ function namedUnits(said, agencies) {
   }));
 }
 
-/** The agencies whose people speak for a unit when one of `asker` writes to it. teams: what `asker` says (13.6). */
+/** The agencies whose people speak for a unit when one of `asker` writes to it. teams: what `asker` says (11.1). */
 export function speakers(asker, unit, agencies, teams) {
   const owner = ownerOf(unit, agencies);
   if (owner !== undefined) return [owner];

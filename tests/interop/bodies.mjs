@@ -1,4 +1,4 @@
-// What charters, acts and other bodies say (SPEC.md 4.1, 4.3, 4.5, 7.1).
+// What charters, acts and other bodies say (SPEC.md 4.1, 4.3, 9.1, 15.1).
 
 import { ascends, check, compare, decode, encode, hasFields, hex, isBytes, isCode, isInt, isMap, isPlainText, isText, isWord,
   same } from "./codec.mjs";
@@ -164,7 +164,7 @@ const areHeads = (heads) =>
 const noteText = (network, { logs, entries, root }) =>
   `hamkor/${hex(network)}\n${logs}\n${root.toString("base64")}\nentries ${entries}\n`;
 
-/** Whether the note of a checkpoint by `key` holds (7.1). */
+/** Whether the note of a checkpoint by `key` holds (15.1). */
 export function noteHolds(network, key, body) {
   return verify(key, Buffer.from(noteText(network, body)), body.note);
 }

@@ -1,4 +1,4 @@
-// What nodes attest, against what the bundle holds (SPEC.md 7.1, 7.2).
+// What nodes attest, against what the bundle holds (SPEC.md 15.1, 15.2).
 
 import { noteHolds, readBody, readHeads } from "./bodies.mjs";
 import { attempt, hex, same } from "./codec.mjs";

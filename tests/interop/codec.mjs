@@ -112,7 +112,7 @@ export function hasFields(value, ...names) {
   return isMap(value) && Object.keys(value).length === names.length && names.every((name) => Object.hasOwn(value, name));
 }
 
-// SPEC.md 4.6: what could move a cursor or turn text round.
+// SPEC.md 2.2: what could move a cursor or turn text round.
 const MOVING = /[\u0000-\u001f\u007f-\u009f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/;
 
 export function isPlainText(value, least = 1, most = 200) {

@@ -1,4 +1,4 @@
-// Entries: headers, rows, ids, runs, frames, fork proofs (SPEC.md 3, 5, 6.5).
+// Entries: headers, rows, ids, runs, frames, fork proofs (SPEC.md 3, 5.1, 3.5).
 
 import { ascends, check, compare, decode, encode, hex, isBytes, isInt, isText, same } from "./codec.mjs";
 import { sha256, verify } from "./crypto.mjs";

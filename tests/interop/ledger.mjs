@@ -326,7 +326,7 @@ class Audit {
     return { root: treeRoot(leaves), ledger };
   }
 
-  /** Acts of newer programs, by keys that may write acts (SPEC.md 4.3). */
+  /** Acts of newer programs, by keys that may write acts (SPEC.md 4.6). */
   unknownActs({ judgement, counting }) {
     for (const { key, seq, id, body } of [...counting.values()].flat().filter(({ act }) => act === "none")) {
       const isNamed = typeof attempt(() => decode(body), () => null)?.act === "string";

@@ -1,4 +1,4 @@
-// Proofs (SPEC.md 8.6).
+// Proofs (SPEC.md 16).
 
 import { isUtf8 } from "node:buffer";
 import { noteHolds, readAct, readBody, readCharter } from "./bodies.mjs";

@@ -97,7 +97,7 @@ export function readReaders(bytes) {
   return body;
 }
 
-/** Of which agencies somebody says that a joint team is made (13.6). */
+/** Of which agencies somebody says that a joint team is made (11.1). */
 export function readTeam(bytes) {
   const body = decode(bytes, { max: BODY_MAX });
   check(hasFields(body, "agencies", "saw", "unit") && isCode(body.unit) && areIds(body.saw, 1024) &&
@@ -197,7 +197,7 @@ export function openBody(body, key, network, author, space) {
   return { kind, refs, body: inner };
 }
 
-/** An entry as it would be in plain; itself where nothing is given that opens it. seal: [key, definition] (8.6). */
+/** An entry as it would be in plain; itself where nothing is given that opens it. seal: [key, definition] (16). */
 export function inPlain(entry, seal, network) {
   if (seal === null) return entry;
   const [key, definition] = seal;

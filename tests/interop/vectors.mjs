@@ -109,7 +109,7 @@ function readLedger(raw, { root, logs, standing, units, speaks = [], faults = []
   }
 }
 
-/** Of which agencies joint teams are made (13.6), by "agency team"; of words that replace none, what all of them name. */
+/** Of which agencies joint teams are made (11.1), by "agency team"; of words that replace none, what all of them name. */
 function teamsOf({ counting, standing }) {
   const said = [...counting].filter(([key]) => ["agency", "admin"].includes(standing.get(key)?.rank))
     .flatMap(([key, chain]) => chain.filter(({ kind, space }) => kind === "team" && !space)

@@ -1,4 +1,4 @@
-"""Synthetic proofs (SPEC.md 8.6), valid and damaged, from a seed: what every verifier must agree on.
+"""Synthetic proofs (SPEC.md 16), valid and damaged, from a seed: what every verifier must agree on.
 
     for case in cases(seed=1, count=300): case.name, case.proof, case.charter, case.verdict, case.reason
     python -m tests.proofs --count 10000        # what the verifiers that are here say, and where they differ

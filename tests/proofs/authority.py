@@ -1,4 +1,4 @@
-"""Acts by those who may not, and entries without standing, all correctly signed (SPEC.md 8.6, checks 6 and 7)."""
+"""Acts by those who may not, and entries without standing, all correctly signed (SPEC.md 16, checks 6 and 7)."""
 
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""Other records, checkpoints and paths than they should be, all correctly signed (SPEC.md 8.6, checks 8 to 10)."""
+"""Other records, checkpoints and paths than they should be, all correctly signed (SPEC.md 16, checks 8 to 10)."""
 
 from base64 import b64encode
 from collections.abc import Callable

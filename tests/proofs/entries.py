@@ -1,4 +1,4 @@
-"""Damaged entries and signatures (SPEC.md 8.6, checks 4 and 5)."""
+"""Damaged entries and signatures (SPEC.md 16, checks 4 and 5)."""
 
 from collections.abc import Callable
 from dataclasses import replace

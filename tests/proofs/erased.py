@@ -1,4 +1,4 @@
-"""Networks in which the record was erased, and what can be wrong with that (SPEC.md 8.6, check 9; 14)."""
+"""Networks in which the record was erased, and what can be wrong with that (SPEC.md 16, check 9; 14)."""
 
 from collections.abc import Callable
 from random import Random

@@ -1,4 +1,4 @@
-"""Damaged files: form, page, network, charter (SPEC.md 8.6, checks 1 to 3)."""
+"""Damaged files: form, page, network, charter (SPEC.md 16, checks 1 to 3)."""
 
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""Networks in which the record and most steps are sealed, and what can be wrong with that (SPEC.md 8.6, check 8; 13.4).
+"""Networks in which the record and most steps are sealed, and what can be wrong with that (SPEC.md 16, check 8; 13.4).
 
 The damages of the other files are done to plain records; these have worlds of their own.
 """

@@ -1,4 +1,4 @@
-"""Checkpoints in a real ledger: what is attested is what counted, and can be recomputed later (SPEC.md 7.1)."""
+"""Checkpoints in a real ledger: what is attested is what counted, and can be recomputed later (SPEC.md 15.1)."""
 
 from hypothesis import given
 from hypothesis import strategies as st

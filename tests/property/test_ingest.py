@@ -193,7 +193,7 @@ def test_stranger_is_set_aside() -> None:
 
 
 def test_run_that_does_not_follow_what_is_held_is_put_off_and_never_refused() -> None:
-    """SPEC.md 3.5: one leaves a gap, one follows another entry."""
+    """SPEC.md 5.2: one leaves a gap, one follows another entry."""
     ledger = create(MemoryStorage(), CHARTER)
     admit(ledger, (WHOLE[0], part(WHOLE[1], 0, 4)))
     early = admit(ledger, (part(WHOLE[1], 5, 8),))

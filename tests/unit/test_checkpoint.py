@@ -1,4 +1,4 @@
-"""Checkpoints and their signed notes (SPEC.md 7.1)."""
+"""Checkpoints and their signed notes (SPEC.md 15.1)."""
 
 from base64 import b64decode, b64encode
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""Proofs of records, made from ledgers and checked with the charter alone (SPEC.md 8.6)."""
+"""Proofs of records, made from ledgers and checked with the charter alone (SPEC.md 16)."""
 
 from dataclasses import replace
 from hashlib import sha256

@@ -1,4 +1,4 @@
-"""The file of a proof: what has its form is read as it was written, and nothing else is (SPEC.md 8.6)."""
+"""The file of a proof: what has its form is read as it was written, and nothing else is (SPEC.md 16)."""
 
 from base64 import b64encode
 from dataclasses import replace

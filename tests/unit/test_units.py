@@ -1,4 +1,4 @@
-"""Whose word counts for a unit: requests and alerts are answered by those who speak for it (SPEC.md 4.4.6)."""
+"""Whose word counts for a unit: requests and alerts are answered by those who speak for it (SPEC.md 11.1)."""
 
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,7 @@
 """`hamkor invite`: invite a new node: by a code for the telephone, or by a file or text.
 
 A code is good for one machine and ten minutes. The running node answers whoever types it there (`hamkor setup`); here
-one sees who it is, and certifies it with the agency's key (SPEC.md 8.9).
+one sees who it is, and certifies it with the agency's key (SPEC.md 19.3).
 """
 
 import io

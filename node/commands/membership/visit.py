@@ -1,4 +1,4 @@
-"""The guest's side of a visit: a machine without a certificate that was told a code (SPEC.md 8.9)."""
+"""The guest's side of a visit: a machine without a certificate that was told a code (SPEC.md 19.3)."""
 
 import time
 from contextlib import suppress
