@@ -261,7 +261,7 @@ def test_an_exhibit_is_handed_over_and_linked_where_it_is_sealed(office: Office)
     )
     office.ok(0, "evidence", "give", exhibit, "--to", "unit-1", "--seal", WORD, "--mass", "10", by=0)
     until(office.cluster.converged, 20, "both hold it")
-    assert "-1 g" in office.run(1, "evidence", "take", exhibit, "--seal", WORD, "--mass", "9", by=1)[2]
+    assert "1 g LESS" in office.run(1, "evidence", "take", exhibit, "--seal", WORD, "--mass", "9", by=1)[2]
     plain = write(office, OPEN)
     office.ok(0, "link", exhibit, plain, by=0)
     assert office.json(0, "show", exhibit, by=0)["links"][0]["to"] == plain
