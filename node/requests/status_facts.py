@@ -136,7 +136,7 @@ def _lacking_keys(answer: Answer) -> Lines:
     text = _("{name} ({agency}) cannot read their sealed records yet; one of these nodes has to run: {nodes}")
     for item in answer["lacking_keys"]:
         if not item["helpers"] and item.get("people"):
-            waits = _("{name} ({agency}) cannot read yet what is for them, until one of these reads it: {names}")
+            waits = _("{name} ({agency}) cannot read their sealed records until one of these reads them: {names}")
             yield (
                 _("lacks keys"),
                 waits.format(name=item["name"], agency=item["agency"], names=", ".join(item["people"])),
