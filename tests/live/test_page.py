@@ -18,8 +18,9 @@ from node.session import Session
 from node.web.dialogue import Dialogue, UnansweredError, without_commands
 from node.web.links import POINTS_MAX, Entity, LinkGraph
 from node.web.rendering import static_files
-from protocol.schema import type_names
-from tests.cluster import until
+from protocol.body import encode_record
+from protocol.schema import type_names, type_schema
+from tests.cluster import seeded, until
 from tests.page_world import OFFICERS, PASSPHRASE, PLATE, Units, Window, buttons, running_units, serving
 
 pytestmark = pytest.mark.live
@@ -256,6 +257,34 @@ def test_every_type_can_be_written_and_opened(window: Window, name: str) -> None
     address = window.send(f"/new/{name}", form)
     assert 'id="history"' in window.get(address)
     assert inputs(window.get(f"{address}/correct"))[":seen"]
+
+
+def test_steps_on_a_sealed_marked_record(units: Units, window: Window) -> None:
+    address = window.send("/new/case", {"title": "Burgut", ":tlp": "AMBER", ":readers": "Z. Tosheva"}, press=["Yes"])
+    assert "Burgut" not in window.get(address)
+    assert "Burgut" in window.get(window.send("/purpose", {"why": "case 8, duty officer", ":back": address}))
+    assert len(units.run("tosheva", "consultations", address[3:])["rows"]) == 1
+    assert "seen again" in window.get(window.send(f"{address}/step/comment", {"text": "seen again"}))
+    assert "A. Karimov" in window.get(window.send(f"{address}/step/tell", {"recipients": "oct"}, press=["Yes"]))
+    assert "RETRACTED: twice" in window.get(window.send(f"{address}/step/retract", {"reason": "twice"}))
+    assert "RETRACTED" not in window.get(window.send(f"{address}/step/restore"))
+
+
+def test_records_that_fit_no_schema_break_no_screen(units: Units, window: Window) -> None:
+    """Another agency may write with any program."""
+    bodies = [
+        encode_record(name, dict.fromkeys(fields, value) | {"to": ["imt-4"], "narrative": "95X959XX"})
+        for name in ("alert", "rfi", "seizure", "operation", "evidence", "unknown")
+        for fields in [set(type_schema("person" if name == "unknown" else name)["properties"]) - {"handling"}]
+        for value in (7, "x", [{"name": [1]}, None], {"items": b"\xff"})
+    ]
+    with node_client.open_node(units.nodes["karimov"].home) as node:
+        drafts = [("record", body, ()) for body in bodies]
+        ids = node_client.write(node, seeded("karimov"), units.key("karimov"), "record", drafts)
+    lists = [window.send("/find", {"words": "95X959XX"}), window.send("/links", {"entity": "Vehicle:95X959XX"})]
+    lists += ["/?all=1", "/board", "/picture", "/handover", "/custody?all=1"]
+    addresses = [*lists, *(f"/r/{one.hex()}" for one in ids)]
+    assert [address for address in addresses if window.request("GET", address).status != 200] == []
 
 
 def test_garbage_gets_a_sentence(window: Window) -> None:
