@@ -234,7 +234,7 @@ const SCENES = {
     const texts = [await other.content()];
     await other.click("nav [href='/picture']");
     await other.click("[data-printable]");
-    await other.frameLocator("#viewer iframe").locator("h1").waitFor();
+    await other.frameLocator("#viewer iframe").locator("h1").first().waitFor();
     await open("/board");
     await page.click("[action='/lock'] button");
     for (const each of context.pages()) await each.locator("[type=password]").waitFor();
