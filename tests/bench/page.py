@@ -8,6 +8,7 @@ from time import perf_counter, sleep
 
 from tests.bench.local import Bench
 from tests.bench.table import Row, median
+from tests.bench.wire import processor_s
 from tests.cluster import until
 from tests.page_world import PLATE, Units, Window, page_process, running_units
 
@@ -27,10 +28,10 @@ def page(bench: Bench) -> None:
         }  # fmt: skip
         pids = pid, units.nodes["tosheva"].process.pid
         for name, path in screens.items():
-            size, before = len(window.get(path).encode()), [*map(_processor_ms, pids)]
+            size, before = len(window.get(path).encode()), [*map(processor_s, pids)]
             for _ in range(count):
                 window.get(path)
-            here, there = ((_processor_ms(one) - start) / count for one, start in zip(pids, before, strict=True))
+            here, there = ((processor_s(one) - at) * 1000 / count for one, at in zip(pids, before, strict=True))
             bench.table.add(Row(
                 f"page {name}", f"page: processor time of '{name}'", here, "ms", goal="15, and 60 at the node",
                 met=here <= 15 and there <= 60, note=f"{there:.0f} ms at the node, {size / 1024:.0f} KB",
@@ -52,8 +53,3 @@ def _delay_s(units: Units, window: Window, title: str) -> float:
         while changes.read1() and title not in window.get("/"):
             continue
         return perf_counter() - start
-
-
-def _processor_ms(pid: int) -> float:
-    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) * 1000 / os.sysconf("SC_CLK_TCK")
