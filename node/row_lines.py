@@ -54,7 +54,8 @@ def hit_line(hit: _Row) -> None:
     ))  # fmt: skip
     text, left = masked_text(hit) or message(hit) or gist(hit), room() - len(hit["short"]) - 2 - len(start)
     if marks:
-        text += " " + "".join(f" [{mark}]" for mark in marks)
+        tail = " ".join(f"[{mark}]" for mark in marks)
+        text += ("\n" if terminal and len(text) <= left < len(text) + 2 + len(tail) else "  ") + tail
     elif not message(hit) and left >= _TEXT_CHARS_MIN:
         text = fit(text, left)
     say_lines(row_lines(hit, start + text, now_ms))

@@ -41,8 +41,9 @@ def record_id_of(row: Mapping[str, Value]) -> EntryId:
 
 def hide(row: dict[str, Value]) -> None:
     """Blank a row's content. Its keys stay, so that programs still find them."""
-    for name in ("follows", "remarks", "remarks_more"):  # that they are there would tell something
+    for name in ("follows", "remarks", "remarks_more", "ended_ms"):  # that they are there would tell something
         row.pop(name, None)
+    row["retracted"] = None
     live = row.get("live")  # by slot; the slots' names reveal content
     if isinstance(live, dict):
         row["live"] = {slot: ops for slot, ops in live.items() if slot in (RETRACTED, REVIEWED)}

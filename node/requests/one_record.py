@@ -84,8 +84,9 @@ def record(sources: Sources, request: Request) -> Value:
     live: dict[str, Value] = {
         slot: [op.hex() for op in document.live([slot])] for slot in document.slots if document.live([slot])
     }
-    return {
-        "record": record, "type": parse_record(creation.body or b"").type, "agency": document.agency,
+    type_name = parse_record(creation.body or b"").type
+    return validity(sources.ledger, sources.index, type_name, document, sources.clock()) | {
+        "record": record, "type": type_name, "agency": document.agency,
         "marked": document_mark(document), "author": author_view(sources.ledger.authority, document.author),
         "to": [*names(document.fields().get("to"))],
         "named": entry.id.hex(), "live": live, "values": document.fields(),

@@ -104,10 +104,10 @@ def test_sent_is_said_only_when_another_node_holds_it(sit, office):
 def test_sealed_records_are_announced_and_can_cancel_a_plain_alert(sit, office):
     first = id_in(sit(1, "alert", "send", "--to=unit-0", "Stop 60C414DA"))
     sit(1, "alert", "send", "--cancel", first, "Our own source", "--sealed", "--yes")
-    sit(1, "add", "case", "title=For your eyes", "--to=officer 0", "--yes")
+    sit(1, "add", "case", "title=For your eyes", f"narrative={ANSWER}", "--to=officer 0", "--yes")
     office.indexed(0)
     assert re.search(rf"{first} CANCELLED .*Our own source", sit(0, "60C414DA", secrets="abc"))
     assert re.search(r"\[sealed\] CANCELLATION.*to be opened with your key: 1", sit(0, secrets=()))
     assert "For your eyes" not in sit(0, "news", secrets=[""])
-    assert "[sealed] case file: For your eyes" in sit(0, "news")
+    assert re.search(rf"\[sealed\] case file: For your eyes.*{re.escape(ANSWER)}", sit(0, "news"))
     assert "with your key" not in sit(0, secrets=())

@@ -90,7 +90,7 @@ def questions_of(type_name: str, now_ms: int) -> list[Question]:
             Question("vehicles", noted("Plate?"), plate_of, many=True, about="plate"),
             Question("suspects", noted("People?"), str, many=True, about="name"),
             Question("items", noted("What, how much?"), items, item_text, many=True, needed=True),
-            Question("narrative", noted("Anything else?"), str),
+            Question("narrative", noted("Circumstances? (where hidden, who found)"), str),
             Question("photos", noted("Photos?"), photo_of, many=True),
         ]  # fmt: skip
     schema = type_schema(type_name)

@@ -95,7 +95,7 @@ def new(session: Session, *, fields: list[str], photo: list[Path], type_: str, r
             note("")
             keep(session, answers, readers=readers)
             if (answers.lines or answers.typed) and not is_sealed(answers.given, readers=readers):
-                note(_("Kept; to go on: hamkor {command}").format(command=session.command))
+                note(_("Kept; to go on: hamkor {command}").format(command=_again(session, answers)))
             return 130
 
 
@@ -111,6 +111,11 @@ def _note_whole(text: str, *, strong: bool = False) -> None:
     """Text for the person, on as many lines as it needs."""
     for part in wrap(text, room()):
         note(bold(part) if strong else part)
+
+
+def _again(session: Session, answers: Answers) -> str:
+    """The command that goes on with a form."""
+    return f"new {answers.type}" if session.command == "new" else session.command
 
 
 def _is_right() -> bool:
@@ -140,7 +145,8 @@ def _finish(
             continue
         except HamkorError:
             if not is_sealed(fields, readers=readers):
-                note(_("It is kept, and was not sent; to go on: hamkor {command}").format(command=session.command))
+                command = _again(session, answers)
+                note(_("It is kept, and was not sent; to go on: hamkor {command}").format(command=command))
             raise
         return status
 

@@ -14,6 +14,7 @@ from node.commands.records.fields import put_field
 from node.commands.records.fit_to_type import derive
 from node.commands.records.forms import Answers, Question
 from node.commands.records.parse_words import place_text
+from node.commands.records.record_ids import whole_ids
 from node.i18n import _, spoken
 from node.render import alarm, note
 from node.render import fit as cut
@@ -90,6 +91,8 @@ def _ask(session: Session, question: Question, answers: Answers, offered: str, *
             answers.unfinished, answers.typed = question.name, "; ".join(parts[at:])  # to read it may take a question
             try:
                 value = values[before.index(part)] if part in before else question.read(part)
+                if not question.many:  # screens show the first digits of an id
+                    value = whole_ids(session, answers.type, {question.name: value})[question.name]
                 check_answer(question, answers.type, value)
             except HamkorError as error:
                 alarm("  " + spoken(error.told))

@@ -43,6 +43,8 @@ def record_page(record: Mapping[str, Any], now_ms: int) -> None:
     for name in sorted(fields, key=lambda name: brief and name not in GIST):
         values = fields[name] if name == "items" and isinstance(fields[name], list) else [fields[name]]
         text = "\n".join(value_text(one) if shows_codes() else code_label(name, one) for one in values)
+        if brief and f"{name}_as_written" in record["fields"]:  # only the day was given
+            text = text.removesuffix(" 00:00")
         for at, part in enumerate(text.split("\n")):
             say_lines(hanging(f"  {'' if at else field_shown(name):<{width}}  ", part, width + 4))
     entry_ties(record)

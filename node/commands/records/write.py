@@ -16,6 +16,7 @@ from node.commands.records.addressees import ADDRESSED, check_units
 from node.commands.records.fit_to_type import derive, fill_record, fill_step, fit, keep_words
 from node.commands.records.record_ids import whole_ids
 from node.i18n import _, spoken
+from node.record_state import state_word
 from node.render import note, print_json, say
 from node.session import Session
 from node.session.answers import answer_map
@@ -50,6 +51,7 @@ class Target:
     readers: Definition | None = None  # its readers, for whom steps on it are sealed too
     unit: str = ""  # of its author
     to: Sequence[str] = ()  # the units that it is for
+    state: str = ""  # such as CANCELLED, in the reader's language
 
     @property
     def is_secret(self) -> bool:
@@ -222,6 +224,7 @@ def _target(found: Value, prefix: str) -> Target:
         cast("dict[str, list[list[Value]]]", found["conflicting"]),
         cast("dict[str, dict[str, Value]]", found["proposals"]),
         unit=str(answer_map(found.get("author") or {}).get("unit", "")), to=names(found.get("to")),
+        state=state_word(found),
     )  # fmt: skip
 
 

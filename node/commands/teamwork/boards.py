@@ -84,6 +84,7 @@ def tell_answered(session: Session, target: Target) -> None:
     if not session.json:
         marked = _("marked {mark}").format(mark=target.marked) if target.marked else ""
         text = marked or message_of(target.type, target.values).replace("\n", " ")
+        text = f"[{target.state}] {text}" if target.state else text
         note(_("To {unit}, on: {text}").format(unit=target.unit or target.agency, text=text))
 
 

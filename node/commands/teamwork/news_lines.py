@@ -25,6 +25,8 @@ def news_lines(row: NewsRow, now_ms: int, *, clock: bool = False, named: bool = 
     kind = " ".join(filter(None, (type_label(row["type"]) if named else "", day_written and day)))
     text = "".join(f"[{mark}] " for mark in marks) + (f"{kind}: " if kind else "") + row_text(row)
     lines = row_lines(row, f"{moment(row['time_ms'], now_ms)}  {sender(row)}  {text}", now_ms, 2)
+    if row.get("new") and row.get("narrative") and str(row["narrative"]) not in text:
+        lines += hanging(" " * 6, str(row["narrative"]), 8)
     for earlier in row.get("follows") or ():
         lines += hanging(" " * 6, _("it had said: {text}").format(text=earlier["text"]), 8)
     for step in row.get("steps") or ():
