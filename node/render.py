@@ -224,6 +224,11 @@ def wrapped(text: str, width: int) -> list[str]:
     return [line.replace("\xa0", " ") for line in lines]
 
 
+def short_ids(text: str) -> str:
+    """A text with the first digits of each whole id in it."""
+    return re.sub(r"\b([0-9a-f]{7})[0-9a-f]{57}\b", r"\1", text)
+
+
 def fit(text: str, width: int) -> str:
     """The text on one line of at most so many letters, with an ellipsis where it is cut."""
     line = _one_line(text)

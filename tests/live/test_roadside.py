@@ -111,3 +111,11 @@ def test_sealed_records_are_announced_and_can_cancel_a_plain_alert(sit, office):
     assert "For your eyes" not in sit(0, "news", secrets=[""])
     assert re.search(rf"\[sealed\] case file: For your eyes.*{re.escape(ANSWER)}", sit(0, "news"))
     assert "with your key" not in sit(0, secrets=())
+
+
+def test_form_takes_the_short_id_that_screens_show(sit, office, monkeypatch):
+    monkeypatch.setattr("node.commands.records.new.line", lambda _prompt: "")
+    case = office.write(0, "add", "case", "title=Denov", by=0)
+    screen = sit(0, "new", "evidence", typed=["E-1", "bag", "", "", case[:7]])
+    assert case not in screen
+    assert office.json(0, "show", id_in(screen))["fields"]["record"] == case

@@ -15,7 +15,7 @@ from node.commands.records.fit_to_type import AS_WRITTEN, fit
 from node.commands.records.parse_words import checked_item, place_of, place_text, plate_of, time_of
 from node.i18n import _, noted
 from node.session.prompt import choose
-from node.values import item_text, item_told, value_text
+from node.values import item_told, value_text
 from protocol.codec import Value
 from protocol.schema import resolve, step_schemas, type_schema
 
@@ -89,7 +89,7 @@ def questions_of(type_name: str, now_ms: int) -> list[Question]:
             Question("place", noted("Where?"), partial(place_of, choose=choose), place_text, needed=True),
             Question("vehicles", noted("Plate?"), plate_of, many=True, about="plate"),
             Question("suspects", noted("People?"), str, many=True, about="name"),
-            Question("items", noted("What, how much?"), items, item_text, many=True, needed=True),
+            Question("items", noted("What, how much?"), items, item_told, many=True, needed=True),
             Question("narrative", noted("Circumstances? (where hidden, who found)"), str),
             Question("photos", noted("Photos?"), photo_of, many=True),
         ]  # fmt: skip

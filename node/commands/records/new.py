@@ -17,7 +17,7 @@ from node.commands.records.questionnaire import BACK, ask_all, drafts_of, drop, 
 from node.commands.records.record_ids import whole_ids
 from node.commands.records.write import check, tell_ids, write_records
 from node.i18n import _, spoken
-from node.render import alarm, bold, note, room, when
+from node.render import alarm, bold, note, room, short_ids, when
 from node.session import Session
 from node.session.misuse import misuse
 from node.session.prompt import agreed, can_ask, line, yes_or_no
@@ -109,7 +109,7 @@ def _who_reads(session: Session, type_name: str, fields: Mapping[str, Value], re
 
 def _note_whole(text: str, *, strong: bool = False) -> None:
     """Text for the person, on as many lines as it needs."""
-    for part in wrap(text, room()):
+    for part in wrap(short_ids(text), room()):
         note(bold(part) if strong else part)
 
 

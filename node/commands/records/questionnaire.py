@@ -16,7 +16,7 @@ from node.commands.records.forms import Answers, Question
 from node.commands.records.parse_words import place_text
 from node.commands.records.record_ids import whole_ids
 from node.i18n import _, spoken
-from node.render import alarm, note
+from node.render import alarm, note, short_ids
 from node.render import fit as cut
 from node.session import Session
 from node.session.answers import answer_map, answer_rows
@@ -90,9 +90,7 @@ def _ask(session: Session, question: Question, answers: Answers, offered: str, *
                 continue
             answers.unfinished, answers.typed = question.name, "; ".join(parts[at:])  # to read it may take a question
             try:
-                value = values[before.index(part)] if part in before else question.read(part)
-                if not question.many:  # screens show the first digits of an id
-                    value = whole_ids(session, answers.type, {question.name: value})[question.name]
+                value = values[before.index(part)] if part in before else _read(session, question, answers.type, part)
                 check_answer(question, answers.type, value)
             except HamkorError as error:
                 alarm("  " + spoken(error.told))
@@ -108,12 +106,18 @@ def _ask(session: Session, question: Question, answers: Answers, offered: str, *
                 answers.values[question.name] = [*read, *(values[before.index(one)] for one in there)]
                 answers.typed = "; ".join(parts[at + 1 :])
                 keep(session, answers, readers=readers)
-            _say_known(session, question, value, part)
+            _say_known(session, question, value, part, is_new=part not in before)
         if not question.many and lines:
             break
     answers.lines[question.name], answers.values[question.name] = lines, read
     answers.unfinished = answers.typed = ""
     return True
+
+
+def _read(session: Session, question: Question, type_name: str, text: str) -> Value:
+    """The value of an answer. The first digits of an id, as screens show them, become the whole id."""
+    value = question.read(text)
+    return value if question.many else whole_ids(session, type_name, {question.name: value})[question.name]
 
 
 def parts_of(question: Question, text: str) -> list[str]:
@@ -145,10 +149,10 @@ def check_answer(question: Question, type_name: str, value: Value) -> None:
             raise UsageError(problem.told)
 
 
-def _say_known(session: Session, question: Question, value: Value, typed: str) -> None:
+def _say_known(session: Session, question: Question, value: Value, typed: str, *, is_new: bool) -> None:
     """What was understood, where it is not what was typed, and whether it is known here, and to whom."""
-    text = understood(question, value)
-    if question.about:
+    text = short_ids(understood(question, value))
+    if question.about and is_new:  # else a record that is corrected would find itself
         note("    " + known(session, question.about, text))
     elif text != typed and question.name != "photos":
         note("    = " + text)

@@ -20,6 +20,7 @@ from node.render import (
     red,
     room,
     say_lines,
+    short_ids,
     shows_codes,
     who_of,
     wrapped,
@@ -45,6 +46,7 @@ def record_page(record: Mapping[str, Any], now_ms: int) -> None:
         text = "\n".join(value_text(one) if shows_codes() else code_label(name, one) for one in values)
         if brief and f"{name}_as_written" in record["fields"]:  # only the day was given
             text = text.removesuffix(" 00:00")
+        text = short_ids(text) if brief and name == "record" else text
         for at, part in enumerate(text.split("\n")):
             say_lines(hanging(f"  {'' if at else field_shown(name):<{width}}  ", part, width + 4))
     entry_ties(record)
