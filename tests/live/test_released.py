@@ -70,6 +70,9 @@ def test_released_node_and_todays_hold_the_same(two: Cluster) -> None:
     until(lambda: {node.status()["records"] for node in two.nodes} == {4} and two.converged(), 30, "one ledger")
     status, out, _ = typed(new, "status")
     assert status == 0, out
+    until(lambda: new.ask("sent")["unsent"] == 0, 30, "the released node confirms")
+    (known,) = two.write_ids(new, two.officers[0], [seizure(9)])
+    until(lambda: new.ask("sent", id=known)["linked"][0]["holds"], 30, "it says that it holds the entry")
 
 
 def test_node_of_the_second_release_and_todays_hold_the_same(two: Cluster, tmp_path_factory) -> None:
@@ -80,6 +83,7 @@ def test_node_of_the_second_release_and_todays_hold_the_same(two: Cluster, tmp_p
     for number, node in enumerate(two.nodes):
         two.write(node, two.officers[number], [seizure(number)])
     until(lambda: {node.status()["records"] for node in two.nodes} == {2} and two.converged(), 30, "one ledger")
+    assert [typed(old, command)[0] for command in ("news", "handover")] == [0, 0], "before it is started again"
     for node in two.nodes:
         (peer,) = node.ask("peers")["peers"]
         assert peer["up"]

@@ -206,3 +206,9 @@ def test_mistyped_id_is_told_with_the_nearest(look, desk):
 def test_what_is_no_selector_is_looked_for(look):
     assert look("find", "https://example.org")[0] == 1
     assert look("find", "type:case", "nothing")[0] == 1
+
+
+def test_cut_list_says_of_how_many_and_that_an_alert_lies_beyond(look):
+    lines = look("find", PLATE, "--limit=1")[1]
+    assert lines[0].startswith("ON RECORD: 1 of 4")
+    assert f"ALERTS IN FORCE that are not shown: 1; hamkor find type:alert {PLATE}" in lines

@@ -245,7 +245,7 @@ def say_moved(losses: Sequence[dict[str, Any]]) -> None:
         say("  " + _("no log is ended by it"))
         return
     table((_("key"), _("rank"), _("who"), _("stays"), _("becomes void"), _("certificate")), [
-        (row["key"][:12], row["rank"], row["name"], row["stays"], row["void"],
+        (row["key"][:12], _(row["rank"]), row["name"], row["stays"], row["void"],
          _("stays") if row["certified"] else _("falls"))
         for row in losses[:_ROWS_SHOWN]
     ])  # fmt: skip

@@ -284,16 +284,16 @@ def _command(subject: Standing, last: EntryId | None) -> str:
 def _say_stolen(answer: dict[str, Any], keys: Sequence[Standing]) -> None:
     key = answer["key"]
     say(_("{name}, {rank} of {agency}, key {key}").format(
-        name=key["name"], rank=key["rank"], agency=key["agency"], key=key["key"]))  # fmt: skip
+        name=key["name"], rank=_(key["rank"]), agency=key["agency"], key=key["key"]))  # fmt: skip
     for step in answer["chain"][1:]:
-        say("  " + _("certified by ") + f"{step['name']} ({step['rank']}, {step['key'][:12]})")
+        say("  " + _("certified by ") + f"{step['name']} ({_(step['rank'])}, {step['key'][:12]})")
     for line in became(key):
         say("  " + line)
     _say_access(keys, answer["could_read"], answer["sealed"])
     since = when(answer["since_ms"]) if answer["since_ms"] else _("the beginning")
     say(_("It signed {count} entries since {since}.").format(count=answer["signed"], since=since))
     if answer["by_day"]:
-        rows = [(row["day"], row["kind"], row["count"]) for row in answer["by_day"]]
+        rows = [(row["day"], _(row["kind"]), row["count"]) for row in answer["by_day"]]
         table((_("day"), _("kind"), _("entries")), rows)
         for entry in answer["newest"]:
             entry_line(entry)
