@@ -129,7 +129,7 @@ def write_steps(session: Session, target: Target, drafts: list[Draft]) -> list[E
 def write_sealed_step(
     session: Session, target: Target, step: str, fields: Mapping[str, Value], readers: list[str]
 ) -> EntryId:
-    """Write a step on a plain record that only some can read. It changes nothing in the record (SPEC.md 4.8)."""
+    """Write a step on a plain record that only some can read. It changes nothing in the record (SPEC.md 10.1)."""
     from node.commands.access.seal import write_sealed  # imported late: few commands seal
 
     return write_sealed(session, step, [({}, step_draft(target, step, fields))], readers=readers)[0]
