@@ -17,6 +17,7 @@ from protocol.codec import decode, encode
 
 _LIBC = ctypes.CDLL(None, use_errno=True)
 _MODULES = ("nls_cp437", "nls_iso8859-1", "nls_ascii", "nls_utf8", "fat", "vfat")
+_KEY_NAME = "k" * 220  # spans two sectors of the folder: a short name may be synced with its file by chance
 _POWER_OFF = 0x4321FEDC  # of reboot(2), which syncs nothing
 
 
@@ -32,7 +33,7 @@ def put_in(stick: Path, modules: Path) -> None:
 def sign(stick: Path, task: bytes) -> bytes:
     """The request that submits the key's next record. A file is written first: nothing may sync the mark by chance."""
     seed, prepared = decode(task, size_max=1 << 16)
-    key, key_path, table = SigningKey.from_seed(seed), stick / "officer.key", stick / "table.csv"
+    key, key_path, table = SigningKey.from_seed(seed), stick / _KEY_NAME, stick / "table.csv"
     seq, runs = prepared["seq"], []
     if not seq:
         create_key_file(key_path, key, b"", KeyOwner(key.public, "officer", "o", "mia", ""), cost=COSTS["none"])
