@@ -1,4 +1,4 @@
-"""Discloses one sealed entry to somebody who is not a reader, such as a court (SPEC.md 8.6, 13.4)."""
+"""Discloses one sealed entry to somebody who is not a reader, such as a court (SPEC.md 16, 13.4)."""
 
 from keys.errors import LocalError
 from ledger.compartments.catalogue import Catalogue

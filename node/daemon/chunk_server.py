@@ -1,4 +1,4 @@
-"""Chunks of attached files that peers ask for: read off this thread, and sent as each peer takes them (SPEC.md 6.7).
+"""Chunks of attached files that peers ask for: read off this thread, and sent as each peer takes them (SPEC.md 9.4).
 
 A peer that supports `pieces` gets smaller pieces on a slower link, and none while entries are queued for it.
 """

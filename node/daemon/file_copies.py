@@ -1,4 +1,4 @@
-"""Finds out which attached files no other node has: those die with this disk (SPEC.md 6.7).
+"""Finds out which attached files no other node has: those die with this disk (SPEC.md 9.4).
 
 A linked node is asked for the last byte of each chunk; it checks the chunk before it answers. A node that had all of a
 file is noted, and counts as its holder for as long as its certificate does.

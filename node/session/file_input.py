@@ -1,4 +1,4 @@
-"""Reads a file that people hand over, or its text form (SPEC.md 8.7): from a path or, as `-`, a paste or a pipe."""
+"""Reads a file that people hand over, or its text form (SPEC.md 19.1): from a path or, as `-`, a paste or a pipe."""
 
 import os
 import sys

@@ -233,7 +233,7 @@ def attesting_bodies() -> tuple[list[Case], list[Case]]:
 
 
 def tree_proofs() -> tuple[list[Case], list[Case]]:
-    """SPEC.md 7.4: inclusion and consistency, as they hold and as they fail."""
+    """SPEC.md 7: inclusion and consistency, as they hold and as they fail."""
     leaves = [filler(f"leaf {number}") for number in range(33)]
     valid: list[Case] = []
     refused: list[Case] = []

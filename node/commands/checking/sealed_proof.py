@@ -1,4 +1,4 @@
-"""Gets the keys of a sealed record's bodies for a proof, using a reader's key (SPEC.md 8.6)."""
+"""Gets the keys of a sealed record's bodies for a proof, using a reader's key (SPEC.md 16)."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -1,7 +1,7 @@
 """`hamkor found`: found a network with other agencies, over a call or by mail.
 
 One of them is the *host*. Each other founder brings a card, compares the network's words with the others, signs the
-charter, makes a node and certifies it; the host puts together what all bring (SPEC.md 8.9).
+charter, makes a node and certifies it; the host puts together what all bring (SPEC.md 19.3).
 
     guest -> host    card        charter, signed       invitation with its certificate
     host -> guests       charter               invitation                     invitation with all certificates

@@ -1,7 +1,7 @@
 """`hamkor setup`: create this machine's node from a code or an invitation.
 
 With a code nothing else need be sent: the node that invites gives what is needed, is shown this one's card, and tells
-when it is certified (SPEC.md 8.9). With --key the node is certified here and brings its certificate instead: so an
+when it is certified (SPEC.md 19.3). With --key the node is certified here and brings its certificate instead: so an
 agency whose only node has died comes back through any other.
 """
 
