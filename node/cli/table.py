@@ -56,13 +56,13 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
     "tag": CommandRow("write", "records.tag", noted("add words to find a record by, or take them away")),
     "link": CommandRow("write", "records.link", noted("say how a record relates to another")),
     "same": CommandRow("write", "records.same",
-        noted("say that two seizures are one event; sure, and counted once, when both agencies have said so")),
+        noted("say that two seizures are one event; it counts once when both agencies agree")),
     "retract": CommandRow("write", "records.retract", noted("take a record back; it stays and is shown as retracted")),
     "accept": CommandRow("write", "records.accept", noted("accept or decline another agency's proposal")),
     "conflicts": CommandRow("write", "records.conflicts",
         noted("fields with several values, and proposals; settle one with --take")),
     "review": CommandRow("write", "teamwork.review",
-        noted("records that their agency must look at again: keep them for a reason, or let them go")),
+        noted("records that are due for review: keep them for a reason, or erase them")),
     "erase": CommandRow("write", "access.erase",
         noted("erase texts that may no longer be kept; needs two keys of the agency")),
     "erased": CommandRow("write", "access.erased", noted("who erased a text and why, and which nodes have erased it")),
@@ -74,7 +74,9 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
     "alert": CommandRow("units", "teamwork.alert", noted(
         "alerts to units, and who has received and read each"
     ), daily=True),
-    "op": CommandRow("units", "teamwork.op", noted("operations, and whether two meet in place and time"), daily=True),
+    "op": CommandRow("units", "teamwork.op", noted(
+        "operations, and whether two overlap in place and time"
+    ), daily=True),
     "evidence": CommandRow("units", "teamwork.evidence",
         noted("exhibits and their handovers, confirmed by both sides"), daily=True),
     "handover": CommandRow("units", "teamwork.handover",
@@ -119,7 +121,7 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
     "export": CommandRow("node", "import_export.export",
         noted("write the ledger, or what another node lacks, to a bundle; or records to a table")),
     "import": CommandRow("more", "import_export.import_",
-        noted("take in a bundle, a table (CSV, xlsx, ods) or JSON: it finds out which it is"), daily=True),
+        noted("import a bundle, a table (CSV, xlsx, ods) or JSON; the format is detected"), daily=True),
     "copy": CommandRow("node", "running.copy", noted("copy this home as it is now, without its key; the node may run")),
     "heads": CommandRow("node", "running.heads", noted("write how far this node holds each log, for 'export --for'")),
     "officer": CommandRow("trust", "membership.officer", noted("an officer's key and card"), daily=True),

@@ -1,4 +1,4 @@
-"""`hamkor import`: take in a bundle, a table (CSV, xlsx, ods) or JSON: it finds out which it is."""
+"""`hamkor import`: import a bundle, a table (CSV, xlsx, ods) or JSON; the format is detected."""
 
 import csv
 import json

@@ -1,4 +1,4 @@
-"""What is asked for a record of each type, and the answers: for a seizure by hand, for the rest from its schema."""
+"""The questions for each record type: written out for a seizure, derived from the schema for the rest."""
 
 import copy
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -26,21 +26,21 @@ _NEVER_ASKED: Final = frozenset({
 
 @dataclass(frozen=True, slots=True)
 class Question:
-    """One thing that is asked. name: the field; "place" stands for region and place."""
+    """One question. name: its field; "place" covers both region and place."""
 
     name: str
     title: str
     read: Callable[[str], Value]
     show: Callable[[Value], str] = str
     many: bool = False  # one a line
-    about: str = ""  # plate, phone or name: whether it is known is said at once
+    about: str = ""  # plate, phone or name: earlier records of it are shown at once
     needed: bool = False
     allowed: str = ""  # the words to choose from, if there are such
 
 
 @dataclass(slots=True)
 class Answers:
-    """What was typed: the lines of each question, and what they were read as."""
+    """The answers so far: each question's typed lines and parsed values."""
 
     type: str
     lines: dict[str, list[str]] = field(default_factory=dict)
@@ -65,7 +65,7 @@ class Answers:
         return found
 
     def _words(self, found: Mapping[str, Value]) -> dict[str, Value]:
-        """What was typed for the region and the items, which are codes now."""
+        """The words that were typed for the region and the items, before they became codes."""
         words: dict[str, Value] = {}
         if self.values.get("place") and self.lines.get("place"):
             words["region" + AS_WRITTEN] = self.lines["place"][0]
@@ -105,7 +105,7 @@ def step_questions(type_name: str, step: str) -> list[Question]:
 
 
 def _from_schema(schema: Mapping[str, Any], prefix: str, now_ms: int, *, needed: bool) -> Iterator[Question]:
-    """A question for each field, what is needed first; for a part of an object, too."""
+    """A question for each field, nested ones too, the required ones first."""
     required = schema.get("required", ())
     for name in sorted(schema["properties"], key=lambda name: name not in required):
         full = resolve(schema["properties"][name])

@@ -1,7 +1,7 @@
 """Writing a record question by question: `hamkor seizure`, `hamkor new TYPE`, `hamkor fix ID`.
 
-Each answer is checked at once, and kept in a draft (`looked.py`) until the record is in the ledger. What is to be
-sealed leaves no draft: it would lie on the disk in plain.
+Each answer is checked at once, and kept in a draft (`node/session/officer_files.py`) until the record is in the ledger.
+A sealed record leaves no draft, which would put it on the disk in plain.
 """
 
 from collections.abc import Iterator, Sequence
@@ -35,7 +35,7 @@ _TITLE: Final = 16  # letters
 def ask_all(
     session: Session, questions: Sequence[Question], answers: Answers, *, again: bool = False, readers: Readers = None
 ) -> None:
-    """Ask what has no answer; again: everything, with the answers there to be changed. Keeps a draft at each step."""
+    """Ask the unanswered questions, saving a draft after each. again: ask all, offering the earlier answers."""
     at = 0
     offered = {} if again else _offered(session, answers)
     while at < len(questions):
@@ -63,7 +63,7 @@ def _ask(session: Session, question: Question, answers: Answers, offered: str, *
     before, values = answers.lines.get(question.name, []), answers.values.get(question.name, [])
     lines: list[str] = []
     read: list[Value] = []
-    left, wrong = list(before), ""  # lines that stand there, to be gone through; and one that was not understood
+    left, wrong = list(before), ""  # earlier lines to review; a line that was not understood
     if question.name == answers.unfinished and answers.typed:
         left.append(answers.typed)
     title = cut(_(question.title), 40)
@@ -131,7 +131,7 @@ def understood(question: Question, value: Value) -> str:
 
 
 def _hint(question: Question, offered: str) -> str:
-    """What Enter takes, in [ ], or = does, in ( )."""
+    """The hint for a default: in [ ] if Enter takes it, in ( ) if = does."""
     return "" if not offered else f" [{offered}]" if question.needed else f" (= {offered})"
 
 
@@ -150,7 +150,7 @@ def check_answer(question: Question, type_name: str, value: Value) -> None:
 
 
 def _say_known(session: Session, question: Question, value: Value, typed: str, *, is_new: bool) -> None:
-    """What was understood, where it is not what was typed, and whether it is known here, and to whom."""
+    """Print the parsed value if it differs from the typed one, or the earlier records of it."""
     text = short_ids(understood(question, value))
     if question.about and is_new:  # else a record that is corrected would find itself
         note("    " + known(session, question.about, text))
@@ -159,7 +159,7 @@ def _say_known(session: Session, question: Question, value: Value, typed: str, *
 
 
 def _offered(session: Session, answers: Answers) -> dict[str, str]:
-    """What the officer is likely to mean: now, where they wrote last, the plate they looked for last."""
+    """The suggested answers: now, the officer's last place, and the plate they last searched for."""
     if answers.type != "seizure":
         return {}
     found = {"seized_at": _("now")}

@@ -1,4 +1,4 @@
-"""`hamkor same`: say that two seizures are one event; sure, and counted once, when both agencies have said so."""
+"""`hamkor same`: say that two seizures are one event; it counts once when both agencies agree."""
 
 from typing import Any, cast
 

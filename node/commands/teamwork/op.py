@@ -1,4 +1,4 @@
-"""`hamkor op`: operations, and whether two meet in place and time."""
+"""`hamkor op`: operations, and whether two overlap in place and time."""
 
 from collections.abc import Mapping
 from typing import Any

@@ -1,4 +1,4 @@
-"""`hamkor review`: records that their agency must look at again: keep them for a reason, or let them go."""
+"""`hamkor review`: records that are due for review: keep them for a reason, or erase them."""
 
 from typing import Any
 
