@@ -15,8 +15,7 @@ from threading import Event
 from typing import Final
 
 from keys.errors import BusyError, LocalError, UsageError
-from node.addresses import PORT as PORT
-from node.addresses import address_of as address_of
+from node.addresses import PORT
 from protocol.visit import ANSWER_BYTES_MAX, PROTOCOL, QUESTION_BYTES_MAX
 
 _CONNECT_S: Final = 10.0

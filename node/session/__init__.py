@@ -20,8 +20,9 @@ from keys.translatable import either, told
 from keys.unlocked_key import opened
 from node.client import Node, open_node, write
 from node.clock import CLOCK_FILE, wall_ms
-from node.home import Home, account_folder, open_home
+from node.home import Home, open_home
 from node.i18n import _, spoken
+from node.machine import account_folder
 from node.progress import ProgressBar
 from node.render import note, when
 from node.session.passphrase import (

@@ -8,7 +8,8 @@ from keys.entropy import system_entropy
 from keys.errors import BusyError, HamkorError, LocalError, UsageError
 from keys.sealing import NONCE_BYTES
 from keys.signing import PublicKey
-from node.client.visits import address_of, split_address, visit
+from node.addresses import address_of
+from node.client.visits import split_address, visit
 from node.home import whole_address
 from protocol.spoken_words import from_words
 from protocol.visit import GUEST_BYTES, SECRET_BYTES, Answer, GuestQuestion, open_answer, seal_question
