@@ -12,6 +12,7 @@ from keys.entropy import Entropy
 from keys.errors import AdmissionError, FormatError, LocalError, MarkError, StorageError
 from keys.mark import Mark
 from keys.signing import PublicKey, SigningKey, verify
+from keys.translatable import told
 from protocol.body import SALT_BYTES, with_acts, with_salt
 from protocol.codec import Value, decode, pack
 from protocol.entry import EntryId, NetworkId, Place, open_row, signed_bytes
@@ -111,16 +112,22 @@ def pending_runs(mark: Mark) -> list[Run]:
     return found
 
 
-def refuse_other_network(mark: Mark, network_id: NetworkId) -> None:
-    """Raise MarkError where the key signed last for another network. The mark names none, but a signature does."""
+def refuse_other_network(mark: Mark, network_id: NetworkId, size: int = 0) -> None:
+    """Raise where the key signed last for another network. The mark names none, but a signature does."""
     for run in pending_runs(mark)[:1]:
         entry = open_row(run.rows[0], run.place)
         if not verify(entry.key, signed_bytes(network_id, entry.header), entry.signature):
-            raise MarkError(
+            why = told(
                 "key {public} has signed in another network, such as an exercise or an earlier founding. Nothing was "
                 "signed. A key serves one network: check --home and --key, or make a key for this network",
                 public=mark.public.hex()[:12],
             )
+            raise other_network_error(mark, size, why)
+
+
+def other_network_error(mark: Mark, size: int, why: str) -> AdmissionError | MarkError:
+    """The refusal, with the released exit status: the node's if the mark's rows would continue a log of `size`."""
+    return AdmissionError("signature", why) if mark.pending and mark.first_seq == size else MarkError(why)
 
 
 def submit_answer(outcome: "Outcome") -> dict[str, Value]:

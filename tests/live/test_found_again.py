@@ -53,7 +53,7 @@ def test_a_failed_founding_can_be_repeated_and_a_finished_one_names_its_key(
     assert not Path("hq").exists()
     assert hamkor(FOUND) == 0
     shutil.rmtree("hq")
-    assert hamkor(FOUND) == 8
+    assert hamkor(FOUND) == 12
     assert "--key mia-2.key" in capsys.readouterr().err
     assert hamkor(f"{FOUND} --key mia-2.key") == 0
 

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from keys.errors import BusyError, KeyFileError, MarkError
+from keys.errors import AdmissionError, BusyError, KeyFileError, MarkError
 from keys.mark import Mark, mark_path
 from keys.signing import SigningKey
 from node.client import batch_size, write
@@ -146,7 +146,7 @@ def test_key_of_another_network_hands_nothing_in(key_path: Path, monkeypatch: py
     write(first, SIGNER, key_path, "record", drafts(1))
     ask = other.ask
     monkeypatch.setattr(other, "ask", lambda op, **fields: ask(op, **fields) | {"network_id": b"\x01" * 32})
-    with pytest.raises(MarkError, match="another network"):
+    with pytest.raises(AdmissionError, match="another network"):
         write(other, SIGNER, key_path, "record", drafts(1))
     write(first, SIGNER, key_path, "record", drafts(1))
     assert (first.batches, other.marks) == ([1, 1], [])

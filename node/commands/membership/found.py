@@ -19,10 +19,11 @@ from threading import Lock
 from typing import Final, Protocol
 
 from keys.entropy import system_entropy
-from keys.errors import FormatError, HamkorError, HomeError, LocalError, MarkError, NetworkMismatchError, UsageError
+from keys.errors import FormatError, HamkorError, HomeError, LocalError, NetworkMismatchError, UsageError
 from keys.keyfile import COSTS, KeyOwner, read_owner
 from keys.mark import Mark, mark_path
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
+from keys.translatable import told
 from node.addresses import address_of, as_typed, host_and_port, reachable_at
 from node.cli.arguments import Parser, add_clock, list_of, runs
 from node.client import alone_with
@@ -53,7 +54,7 @@ from node.session.file_input import all_handed
 from node.session.files import card_path, write_key
 from node.session.misuse import misuse
 from node.session.prompt import agreed, can_ask
-from node.submit import refuse_other_network
+from node.submit import other_network_error, refuse_other_network
 from protocol.card import Card, decode_card_file, encode_card_file
 from protocol.charter import (
     NONCE_BYTES,
@@ -483,12 +484,13 @@ def _check_root_key(path: Path, plan: FoundingPlan) -> None:
         raise LocalError("{path} is the key of {own}, not of {agency}", path=path, own=owner.agency, agency=plan.agency)
     mark = Mark.open(mark_path(path), owner.public)
     if mark.seq is not None:
-        raise MarkError(
+        why = told(
             "{path} has signed in another network, and a key serves only one. Nothing was changed. To found a new "
             "network, name a file for a new root key: --key {new}",
             path=path,
             new=path.with_stem(f"{path.stem}-2"),
         )
+        raise other_network_error(mark, 0, why)
     mark.check(0, None)
 
 
