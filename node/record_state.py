@@ -41,7 +41,7 @@ def state_sentences(row: _Row, now_ms: int) -> list[str]:
         sentences.append(f"{_('RETRACTED')}: {row['retracted']}")
     if row.get("ended_ms") and not sentences:
         sentences.append(f"{_('EXPIRED')} {clock_time(row['ended_ms'], now_ms)}")
-    for other in () if sentences else (one for one in row.get("followed_by") or () if not one.get("masked")):
+    for other in () if sentences else row.get("followed_by") or ():
         sentence = (
             _("CANCELLED BY ANOTHER AGENCY, not confirmed by {unit}") if other["relation"] == "cancels"
             else _("CHANGED BY ANOTHER AGENCY, not confirmed by {unit}")
@@ -88,4 +88,6 @@ def _last_word(row: _Row) -> _Row | None:
 
 
 def _quoted(later: _Row, now_ms: int) -> str:
-    return f"{clock_time(later['time_ms'], now_ms)}, {sender(later)} ({later['short']}): {later['text']}"
+    hint = _("its text is marked; to read it: hamkor show {id} --why PURPOSE")
+    text = hint.format(id=later["short"]) if later.get("masked") else later["text"]
+    return f"{clock_time(later['time_ms'], now_ms)}, {sender(later)} ({later['short']}): {text}"

@@ -7,8 +7,8 @@ Every row about a record gets `validity`, so that no screen can show an alert wi
     "followed_by"   later alerts about it, the last word first; "binding": by the agency that raised it
     "follows"       the alerts that it cancels or replaces
 
-The last two list rows of other records. Marked ones among them are dropped without a purpose (`masking.py`), and no
-chain is followed through a marked alert: its links are its content.
+The last two list rows of other records. Without a purpose, a marked row of "followed_by" loses its text, and a marked
+row of "follows" is dropped (`masking.py`).
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -66,20 +66,18 @@ def followers(ledger: Ledger, index: Index, record: bytes, agency: str) -> list[
                 continue
             order_ms = max(later.time_ms, since_ms + 1)  # it is after what it names, whatever its writer's clock said
             row = rows[later.record] = _row(ledger, later) | {"binding": later.agency == agency, "order_ms": order_ms}
-            if row["binding"] and not row["marked"] and len(chain) < _CHAIN_MAX:
+            if row["binding"] and len(chain) < _CHAIN_MAX:
                 chain.append((later.record, order_ms))
     return list(rows.values())
 
 
 def last_word_first(rows: Iterable[Mapping[str, Any]]) -> list[Value]:
-    """The latest followers, binding ones first. Marked ones take no place from others, which would betray them."""
+    """The latest followers, binding ones first."""
     ordered = sorted(
         {row["id"]: dict(row) for row in rows}.values(),
         key=lambda row: (not row["binding"], -row["order_ms"], row["id"]),
     )
-    kept = [row for row in ordered if row["marked"]][:_LISTED_MAX]
-    kept += [row for row in ordered if not row["marked"]][:_LISTED_MAX]
-    return [row for row in ordered if row in kept]
+    return [*ordered[:_LISTED_MAX]]
 
 
 def earlier_alerts(alert: Document) -> list[bytes]:
@@ -95,8 +93,8 @@ def _ancestors(ledger: Ledger, index: Index, alert: Document) -> list[bytes]:
     """The first alerts of the chains that lead to this one."""
     chain, seen, firsts = [alert], {bytes(alert.record)}, []
     for current in chain:
-        ids = [] if document_mark(current) or len(seen) > _CHAIN_MAX else earlier_alerts(current)
-        earlier = [one for one in _alerts(ledger, index, ids) if one.record not in seen and not document_mark(one)]
+        ids = [] if len(seen) > _CHAIN_MAX else earlier_alerts(current)
+        earlier = [one for one in _alerts(ledger, index, ids) if one.record not in seen]
         seen.update(ids)
         chain += earlier
         if not earlier and current is not alert:

@@ -66,7 +66,7 @@ def _alerts(request: _Map, answer: Value) -> list[_Row]:
 
 def _chain(alert: _Row) -> list[str]:
     """The ids of an alert and of its updates."""
-    later = [one["id"] for one in alert.get("followed_by", ()) if one["binding"] and not one["marked"]]
+    later = [one["id"] for one in alert.get("followed_by", ()) if one["binding"]]
     return [alert["id"], *later]
 
 

@@ -19,6 +19,7 @@ _KEPT: Final = frozenset({  # what a row may say of a record whose content is hi
     "record", "to", "for_us", "urgency", "units", "open", "due_ms", "late", "lead_unit", "meets", "acknowledged",
     "missing", "named", "sealed", "new", "mine", "ours", "review_ms", "due", "closed", "followed_by",
 })  # fmt: skip
+_KEPT_OF_FOLLOWER: Final = _KEPT | {"relation", "binding", "order_ms"}  # nobody may act on an alert that has ended
 _LINKS: Final = ("linked_from", "followed_by", "follows")  # lists in a row that hold rows of other records
 
 
@@ -47,17 +48,18 @@ def hide(row: dict[str, Value]) -> None:
     live = row.get("live")  # by slot; the slots' names reveal content
     if isinstance(live, dict):
         row["live"] = {slot: ops for slot, ops in live.items() if slot in (RETRACTED, REVIEWED)}
+    kept = _KEPT_OF_FOLLOWER if "binding" in row else _KEPT
     for name, value in row.items():
         if name == "live":
             continue
-        if name not in _KEPT or (name == "kind" and value not in ("record", "step")):  # else it is a field's
+        if name not in kept or (name == "kind" and value not in ("record", "step")):  # else it is a field's
             row[name] = _nothing(value)
     row["masked"] = True
 
 
 def drop_links(answer: Value) -> None:
-    """Remove the links from masked records to the shown one: a link is part of their content."""
-    for name in _LINKS:
+    """Remove the links from masked records to the shown one: they are content, unless they end an alert."""
+    for name in ("linked_from", "follows"):
         if isinstance(answer, dict) and _links(answer, name):
             answer[name] = [link for link in _links(answer, name) if not link.get("masked")]
             if not answer[name] and name != "linked_from":  # which is always there

@@ -60,6 +60,7 @@ def units_owing(row: Mapping[str, Any], *, marked_too: bool = True) -> list[str]
         return []
     relieved = {
         unit for later in row.get("followed_by") or () if later["binding"] and (marked_too or not later["marked"])
+        if not later.get("masked")  # a masked one does not say which alert it ends, so that alert stays in view
         for unit in later["to"]
     }  # fmt: skip
     return [unit["unit"] for unit in row["units"] if unit["acknowledged_ms"] is None and unit["unit"] not in relieved]

@@ -80,12 +80,31 @@ def test_another_agency_ends_no_alert_but_is_heard(world):
     assert first in waits(world)
 
 
-def test_marked_cancellation_changes_no_answer_without_a_purpose(world):
+@pytest.mark.parametrize(("kind", "word"), [("cancel", "CANCELLED"), ("update", "REPLACED")])
+def test_marked_alert_ends_an_alert_for_everybody_and_keeps_its_text(world, kind, word):
     (first,) = world.write(OTHER, alert())
-    before = shown(world, first), ask(world, "find", words=PLATE)["hits"]
-    (cancel,) = world.write(OTHER, later("cancel", first, handling={"tlp": "AMBER"}))
-    assert (shown(world, first), ask(world, "find", words=PLATE)["hits"]) == before
-    assert waits(world) == [cancel, first]
+    seen = world.news()["cursor"]
+    (marked,) = world.write(OTHER, later(kind, first, handling={"tlp": "AMBER"}))
+    for rows in (
+        ask(world, "find", words=PLATE)["hits"], ask(world, "find", words=PLATE, after=seen)["hits"],
+        ask(world, "alerts")["rows"], world.news()["rows"], ask(world, "log")["entries"], [shown(world, first)],
+        [ask(world, "history", prefix=first.hex())], ask(world, "waiting", unit="imt-4")["rows"],
+    ):  # fmt: skip
+        (row,) = (row for row in rows if row["id"] == first.hex())
+        (sentence,) = state_sentences(row, HOUR)
+        assert sentence.startswith(word)
+        assert f"hamkor show {marked.hex()[:7]} --why" in sentence
+        assert "Child" not in str(rows)
+    assert waiting.units_owing(row) == ["imt-4"]
+    assert waits(world) == [marked, first]
+    assert not ask(world, "find", words="Child")["hits"]
+
+
+def test_cancelling_a_marked_update_ends_the_first_alert(world):
+    (first,) = world.write(OTHER, alert())
+    (update,) = world.write(OTHER, later("update", first, handling={"tlp": "AMBER"}))
+    world.write(OTHER, later("cancel", update))
+    assert state_word(shown(world, first)) == state_word(shown(world, update)) == "CANCELLED"
 
 
 def test_alert_waits_until_the_unit_acknowledges_it_or_it_expires(world):
