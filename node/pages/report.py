@@ -14,6 +14,7 @@ from typing import Any, Final
 from node.i18n import noted
 from node.pages.page import MS_MAX, cleaned, escaped, marked_words, section, table, when_of, whole_page, zone_of
 from node.pages.report_map import MAP_REGIONS, Region, region_map
+from node.uncounted_text import uncounted_lines
 from node.values import label, page_lines, type_label
 
 _BARS_MAX: Final = 36
@@ -254,6 +255,7 @@ def _agencies(rows: Sequence[Mapping[str, Any]], double: Mapping[str, Any], _: T
     notes = []
     if double.get("same"):
         notes.append(_("{count} reports left out: the same event is counted once").format(count=double["same"]))
+    notes += uncounted_lines(double)
     if double.get("possibly"):
         notes.append(_("{count} pairs are possibly the same, and counted twice").format(count=double["possibly"]))
     message = "".join(f'<p class="note">{escaped(text)}</p>' for text in notes)

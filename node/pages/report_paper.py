@@ -11,6 +11,7 @@ from typing import Any, Final
 from node.i18n import _, language
 from node.pages.page import escaped, marked_words, section, table, whole_page
 from node.pages.report import map_figure, month_figure, record_time, warning_not_searched
+from node.uncounted_text import uncounted_notes
 from node.values import type_label, unit_text
 from protocol.zone import local
 
@@ -101,7 +102,7 @@ def _notes(report: Mapping[str, Any]) -> list[str]:
         (_("Only the latest {count} seizures were checked for double reports."), double["compared"]),
         (_("Restricted records that are left out: {count}."), report["marked_left_out"]),
     )
-    notes = [text.format(count=count) for text, count in counts if count]
+    notes = [text.format(count=count) for text, count in counts if count] + uncounted_notes(double)
     if silent := ", ".join(str(node.get("name") or "?") for node in report["not_heard"]):
         notes.append(_("The latest reports of these units may be missing: {units}.").format(units=silent))
     return notes if report["with_sealed"] else [*notes, _("Sealed records are not included.")]

@@ -268,7 +268,7 @@ def _totals(request: Mapping[str, Value], plain: _Map, opened: _Map) -> _Row:
     if request.get("by") == "month":
         order = lambda row: row["key"]  # noqa: E731
     counted = _sums(plain, opened, "same", "possibly", "alike", "repeated", "compared", "counted", "marked_left_out")
-    return counted | {"rows": sorted(rows.values(), key=order)}
+    return counted | _sums(plain, opened, "uncounted", "uncompared") | {"rows": sorted(rows.values(), key=order)}
 
 
 def _sums(plain: _Map, opened: _Map, *names: str) -> _Row:

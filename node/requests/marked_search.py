@@ -9,6 +9,8 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Final
 
 from ledger.entries.ledger import Ledger
+from ledger.records.document import Document
+from ledger.records.handling import document_mark
 from ledger.records.view import short_id
 from ledger.search import Hit, Index
 from ledger.search.likeness import CHECKED_MAX, OTHER_EVENT, alike_pairs
@@ -68,18 +70,22 @@ class Searched:
         hidden = elsewhere if query.marked else since | elsewhere
         groups, possible = search.same_events(hidden, marked=query.marked)
         repeated = (search.repeated(hidden, marked=query.marked) if groups else set()) | elsewhere
+        counted_as = {other: first for group in groups for first in group - repeated for other in group - {first}}
         if repeated or possible:  # only those that the query is about
             fitting = set[bytes](search.counted(query, now_ms=now_ms, authors=authors, marked_only=False))
             denied = self._denied()
             possible = [pair for pair in possible if fitting.issuperset(pair) and pair not in denied]
             repeated &= fitting
         more: dict[str, Value] = {}
+        counted: set[EntryId] = set()
         if twins:
             alike, cut = self.alike(query, authors, repeated | hidden)
             more = {"alike": self._short(alike), "compared": CHECKED_MAX if cut else 0}
             more["repeated"] = [record.hex() for record in sorted(repeated)]
+            pairs = [(record, counted_as[record]) for record in sorted(repeated - elsewhere)]
+            more["uncounted"], counted = self._uncounted(pairs, query)
+            more["uncompared"] = len(repeated & elsewhere)
         totals = search.totals(by, query, now_ms=now_ms, authors=authors, hidden=hidden)
-        counted: set[EntryId] = set()
         if query.marked:
             counted |= set(search.counted(query, now_ms=now_ms, authors=authors))
             if since:
@@ -96,6 +102,25 @@ class Searched:
             "erased": self._ledger.erased_records(),
             "searched": search.marked("seizure") + len(since) if query.marked else 0,
         }  # fmt: skip
+
+    def _uncounted(self, pairs: Sequence[Pair], query: Query) -> tuple[list[Value], set[EntryId]]:
+        """(the drugs that only a second report names, the marked records compared). pairs: (second, counted) report."""
+        ids = {record for pair in pairs for record in pair}
+        reports = {bytes(one.record): one for _, _, one in self._search.documents(self._ledger, ids)}
+        rows: list[Value] = []
+        for second, first in (pair for pair in pairs if reports.keys() >= set(pair)):
+            named = [item.get("substance") for item in _items(reports[first])]
+            items: list[Value] = [
+                {part: str(item[part]) for part in ("substance", "amount", "unit") if part in item}
+                for item in _items(reports[second]) if item.get("substance") not in named
+                if not query.substances or item.get("substance") in query.substances
+            ]  # fmt: skip
+            if items:
+                rows.append({
+                    "report": short_id(self._ledger, second), "counted": short_id(self._ledger, first),
+                    "agency": reports[first].agency, "items": items,
+                })  # fmt: skip
+        return rows, {one.record for one in reports.values() if document_mark(one)}
 
     def alike(self, query: Query, authors: Authors, left_out: Collection[bytes]) -> tuple[list[Pair], bool]:
         """(pairs of seizures that look like one and that nobody has linked, whether older ones were not compared)."""
@@ -119,3 +144,8 @@ class Searched:
             return frozenset()
         parts = [records[at : at + _ASKED_AT_ONCE] for at in range(0, len(records), _ASKED_AT_ONCE)]
         return frozenset(known for part in parts for known in self._marks(part))
+
+
+def _items(seizure: Document) -> list[dict[str, Value]]:
+    items = seizure.fields().get("items")
+    return [item for item in items if isinstance(item, dict)] if isinstance(items, list) else []

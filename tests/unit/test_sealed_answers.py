@@ -20,11 +20,13 @@ from ledger.compartments.ring import Ring
 from ledger.entries.follower import Follower
 from ledger.search.projection import Projection
 from ledger.storage.layout import PLACE
+from node.commands.records.stats import double_count_lines
 from node.daemon.indexer_questions import Asking
 from node.index.sealed_answers import Answering
 from node.requests.desk import Desk
 from node.requests.join import joined, joined_status, question
 from node.requests.sealed_reader import SealedReader
+from node.uncounted_text import uncounted_notes
 from protocol.acts import Certify, Revoke
 from protocol.body import encode_record, encode_step
 from protocol.compartment import Grantee, Space, definition
@@ -165,6 +167,26 @@ def test_a_sealed_and_a_plain_report_of_one_event_count_once(office: Office, at:
     office.write(other, [("step", said, (plain,))])
     assert counted() == [1, 1]
     assert mine("stats", by="agency")["same"] == 2
+    assert "Sealed second reports: 2." in double_count_lines(mine("stats", by="agency", twins=True))[1]
+
+
+def test_drug_that_only_the_uncounted_report_names_is_told(office: Office, at: Callable[[str], Asked]) -> None:
+    heroin, opium = ({"substance": name, "amount": "200", "unit": "g"} for name in ("heroin", "opium"))
+    keys = office.key("officer", "scc"), office.key("officer", "mia")
+    first, second = (
+        office.write(key, [("record", encode_record("seizure", {"counting_agency": "scc", "items": items}), ())])[0]
+        for key, items in zip(keys, ([heroin], [heroin, opium]), strict=True)
+    )
+    for key, one, other in zip(keys, (first, second), (second, first), strict=True):
+        office.write(key, [("step", encode_step(one, "link", {"to": other.hex(), "relation": "same_event"}), (one,))])
+    for words, counted in (("", ["heroin"]), ("substance:opium", [])):
+        stats = at("mia")("stats", by="substance", words=words, twins=True)
+        assert [row["key"] for row in stats["rows"]] == counted
+        line = double_count_lines(stats)[1]
+        assert line.startswith(f"NOT COUNTED: opium 200 g. Report {second.hex()[:7]}")
+        assert line.endswith(f"scc can add it: hamkor fix {first.hex()[:7]}")
+        assert ": opium 200 g." in uncounted_notes(stats)[0]
+    assert not at("mia")("stats", by="substance", words="substance:heroin", twins=True)["uncounted"]
 
 
 def test_a_node_that_serves_elsewhere_writes_down_who_reads_for_its_own_people(

@@ -83,7 +83,9 @@ def gather_report(session: Session, words: str, *, sealed: bool, full: bool) -> 
         doubles = {"repeated": [], "alike": [], "compared": 0} | counted["region"]  # an older node has none of them
         every, repeated = answer_rows(listed["hits"]), set(doubles["repeated"])
         hits = every if full else [hit for hit in every if _counts(hit) and hit["id"] not in repeated]
-        readers = {hit["id"]: _readers(node, hit["id"], titles) for hit in hits if hit.get("sealed")}
+        seconds = tuple(row["report"] for row in doubles.get("uncounted", ()))
+        quoted = hits + [hit for hit in every if hit["id"].startswith(seconds)]  # their marks apply to the paper, too
+        readers = {hit["id"]: _readers(node, hit["id"], titles) for hit in quoted if hit.get("sealed")}
     content = _report(words, status, hits, counted, conflicts, requests)
     pairs = [*doubles["possibly"], *doubles["alike"]]
     doubtful = tuple(short for pair in pairs for short in pair)
@@ -94,7 +96,7 @@ def gather_report(session: Session, words: str, *, sealed: bool, full: bool) -> 
         row["name"] = titles.get(row["agency"], row["agency"])
     for name in ("not_searched", "marked_left_out"):
         content[name] = max(int(str(answer.get(name) or 0)) for answer in (listed, *counted.values()))
-    shown = [row for row in (*hits, *conflicts, *requests) if not row.get("masked")]
+    shown = [row for row in (*quoted, *conflicts, *requests) if not row.get("masked")]
     total, query = int(str(listed.get("total", len(every)))), parse_query(words, wall_ms())
     cut = _("The list has the newest {shown} of {total} records. The figures count all.")
     cut = cut.format(shown=len(every), total=f"{total}{'+' * (total >= COUNTED_MAX)}") if total > len(every) else ""
@@ -105,7 +107,8 @@ def gather_report(session: Session, words: str, *, sealed: bool, full: bool) -> 
         "readers": _common_readers(set(readers.values()), cut=bool(cut)), "records_total": total, "cut": cut,
         "since_ms": query.since_ms, "until_ms": query.until_ms, "selection": _selection(words, titles),
         "maker": f"{officer[1].name}, {titles.get(officer[1].agency, officer[1].agency)}" if officer else "",
-        "double": {"same": len(repeated), "possibly": len(pairs), "compared": doubles["compared"]},
+        "double": {"same": len(repeated), "possibly": len(pairs), "compared": doubles["compared"]}
+        | {name: doubles[name] for name in ("uncounted", "uncompared") if doubles.get(name)},
     }  # fmt: skip
 
 

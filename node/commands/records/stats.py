@@ -18,6 +18,7 @@ from node.session.answers import (
     tell_nothing,
     tell_unread,
 )
+from node.uncounted_text import uncounted_lines
 from node.values import code_text, unit_text
 
 _PAIRS_SHOWN: Final = 5
@@ -47,20 +48,21 @@ def stats(session: Session, *, words: list[str], by: str) -> int:
         if answer.get("erased"):
             message = _("records erased since, which may have been counted before: {count}")
             note(message.format(count=answer["erased"]))
-        if not rows:
+        if not rows and not uncounted_lines(answer):
             tell_nothing(node, missing=answer.get("not_heard"))
             return 1
     shown = []
     for row in rows:
         other = ", ".join(f"{amount} {unit_text(unit)}" for unit, amount in row["other"].items())
         shown.append((code_text(by, row["key"] or "?"), row["count"], Decimal(row["mass_g"]), other))
-    table((_(by), _("seizures"), _("grams"), _("beside")), shown)
+    if shown:
+        table((_(by), _("seizures"), _("grams"), _("beside")), shown)
     for line in double_count_lines(answer):
         note(line)
     if answer["possibly"] or answer.get("alike"):
         note(_("They count twice until both sides answer: hamkor same"))
     tell_missing(answer.get("not_heard"))
-    return 0
+    return 0 if rows else 1
 
 
 def double_count_lines(answer: Mapping[str, Any]) -> list[str]:
@@ -73,5 +75,6 @@ def double_count_lines(answer: Mapping[str, Any]) -> list[str]:
     )
     once = _("{count} reports left out: the same event is counted once").format(count=answer["same"])
     lines = [once] if answer["same"] else []
+    lines += uncounted_lines(answer)
     lines += [doubt.format(one=one, other=other) for one, other in pairs[:_PAIRS_SHOWN]]
     return lines + [text.format(count=count) for text, count in counts if count]
