@@ -257,7 +257,16 @@ class SealedReader:
         return {
             "arrivals": [*sorted(closed.values())], "awaited": awaited_view(self._holders, closed, key),
             "lists": list_news_view(held, key), "crossed_lists": crossings_view(held, held.people.agency(key)),
+            "keyless": [*sorted(self._keyless(closed, key))],
         }  # fmt: skip
+
+    def _keyless(self, closed: Mapping[Envelope, int], key: PublicKey) -> set[int]:
+        """The arrivals of the entries for an officer or this node that neither can open yet, and of their grants."""
+        holders, ours, arrivals = self._holders, {key, self._me}, set[int]()
+        for entry, arrival in {**closed, **self._closed_for(self._me)}.items():
+            if ours & holders.meant(entry) and not any(one in holders.of_entry(entry) for one in ours):
+                arrivals |= {arrival, *(grant.arrival for grant in holders.held.handed.get(entry.id, ()))}
+        return arrivals
 
     def receipts_due(self) -> list[EntryId]:
         """The records for this node's unit that were opened since this was asked last, and have no receipt by it."""

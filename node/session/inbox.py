@@ -18,7 +18,14 @@ from node.requests.arguments import LIMIT_MAX
 from node.requests.waiting import units_owing
 from node.session import Session
 from node.session.answers import answer_map, answer_rows
-from node.session.officer_files import last_look, looked, officer_of, saved_searches
+from node.session.officer_files import (
+    keep_unopened,
+    last_look,
+    looked,
+    officer_of,
+    saved_searches,
+    unopened_at_last_look,
+)
 from protocol.codec import Value
 
 _SEARCHES_MAX: Final = 20
@@ -48,6 +55,7 @@ class Gathered:
     same: list[list[NewsRow]] = field(default_factory=list)  # [ours, theirs]: seizures that another agency calls one
     unlisted: int = 0  # rows beyond what the node lists
     closed: int = 0  # entries sealed for the officer, whose key is not open
+    unopened: set[int] = field(default_factory=set)  # arrivals of sealed entries that are news once they open
 
 
 def gathered(
@@ -58,7 +66,10 @@ def gathered(
     asker: dict[str, Value] = {"by": officer[1].public if officer else None, **session.purpose()}
     after, since_ms = last_look(session, _key_of(status))
     own_after = min(after, last_look(session, _key_of(status) + _OWN)[0])
-    personal = _personal(node, asker["by"], own_after) if officer and not since else []
+    unopened = unopened_at_last_look(session, _key_of(status))
+    closed, keyless = _closed(node, asker["by"], status) if (officer or unopened) and not since else ([], unopened)
+    late = unopened - keyless
+    personal = [one for one in closed if officer and (one > own_after or one in late)][-_CLOSED_MAX:]
     answer = answer_map(node.ask("news", after=after, since=since, closed=[*personal], limit=limit, **asker))
     inbox = Gathered(None if since else since_ms, int(str(answer["now_ms"])), answer)
     rows = answer_rows(answer["rows"])
@@ -69,6 +80,15 @@ def gathered(
     elif missed := {arrival for arrival in personal if arrival <= after}:  # the key was closed at the last look
         earlier = answer_rows(answer_map(node.ask("news", after=own_after, **asker))["rows"])
         rows += [row for row in earlier if row["arrival"] in missed]
+    if late:
+        earlier = answer_rows(answer_map(node.ask("news", after=min(late) - 1, **asker))["rows"])
+        opened = [row for row in earlier if row.get("sealed") and (row["arrival"] in late or row["arrival"] > after)]
+        rows = list({row["id"]: row for row in (*rows, *opened)}.values())
+        answer["rows"] = [*rows]
+    if answer.get("sealed") and answer.get("sealed_unread"):  # some may have come since the first question
+        keyless = keyless | _closed(node, asker["by"], status)[1]
+    incomplete = answer.get("must_run") or answer.get("not_searched")
+    inbox.unopened = keyless.union(personal if inbox.closed else (), late if incomplete else ())
     if session.home.exercise:
         inbox.happens = _injects(node, after, since)
         rows = [row for row in rows if row["type"] != "inject"]
@@ -111,6 +131,7 @@ def unlisted(answer: Mapping[str, Value]) -> int:
 def mark_read(session: Session, status: Mapping[str, Value], inbox: Gathered) -> None:
     """Remember that all of this was shown. What only the officer's key opens stays while it is closed, or waits."""
     cursor, mine = int(str(inbox.answer["cursor"])), session.memory.opened.get(None)
+    keep_unopened(session, _key_of(status), set(sorted(inbox.unopened)[-_CLOSED_MAX:]))
     looked(session, _key_of(status), cursor, inbox.now_ms)
     waiting = [bytes.fromhex(row["id"]) for row in (*inbox.alerts, *inbox.questions) if row.get("waits")]
     if not inbox.closed and not (mine is not None and any(map(mine.opened.ledger.opened, waiting))):
@@ -161,10 +182,12 @@ def _has_words(step: NewsRow) -> bool:
     return step["type"] not in _QUIET or bool(step["fields"].get("text"))
 
 
-def _personal(node: Node, key: Value, after: int) -> list[int]:
-    """The arrivals of sealed entries that the officer's key may open, and the node's does not."""
-    arrivals = cast("list[int]", answer_map(node.ask("unread_for", key=key))["arrivals"])
-    return [arrival for arrival in arrivals if arrival > after][-_CLOSED_MAX:]
+def _closed(node: Node, officer: Value, status: Mapping[str, Value]) -> tuple[list[int], set[int]]:
+    """Arrivals of sealed entries that the node does not open: (those for the officer, those whose keys are to come)."""
+    me = status.get("node")
+    key = officer or (bytes.fromhex(str(me["key"])) if isinstance(me, dict) else None)
+    answer = cast("dict[str, list[int]]", answer_map(node.ask("unread_for", key=key))) if key else {}
+    return answer.get("arrivals", []), set(answer.get("keyless", ()))
 
 
 def _injects(node: Node, after: int, since: str | None) -> list[NewsRow]:

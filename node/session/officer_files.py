@@ -67,6 +67,19 @@ def looked(session: Session, node: str, arrival: int, time_ms: int) -> None:
     write_own(path, read_own(path) | {node: [arrival, time_ms]})
 
 
+def unopened_at_last_look(session: Session, node: str) -> set[int]:
+    """The arrivals of the sealed entries that the news could not show yet."""
+    arrivals = read_own(own_file(session, "seen")).get(f"{node} unopened")
+    return {one for one in arrivals if type(one) is int} if isinstance(arrivals, list) else set()
+
+
+def keep_unopened(session: Session, node: str, arrivals: set[int]) -> None:
+    """Remember them for the next look."""
+    if arrivals != unopened_at_last_look(session, node):
+        path = own_file(session, "seen")
+        write_own(path, read_own(path) | {f"{node} unopened": [*sorted(arrivals)]})
+
+
 def saved_searches(home: Home) -> dict[str, str]:
     """Name -> query. Raises LocalError."""
     try:

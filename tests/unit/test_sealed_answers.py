@@ -7,6 +7,7 @@ from pkgutil import resolve_name
 from select import select
 from socket import SHUT_WR, socketpair
 from threading import Event, Thread
+from types import SimpleNamespace
 
 import pytest
 import trio
@@ -26,6 +27,7 @@ from node.index.sealed_answers import Answering
 from node.requests.desk import Desk
 from node.requests.join import joined, joined_status, question
 from node.requests.sealed_reader import SealedReader
+from node.session.inbox import gathered, mark_read
 from node.uncounted_text import uncounted_notes
 from protocol.acts import Certify, Revoke
 from protocol.body import encode_record, encode_step
@@ -498,3 +500,28 @@ def test_a_running_node_hides_what_is_withdrawn_until_that_is_undone(
     assert (theirs.found(WORD), mine.found(WORD)) == ([], [record.hex()])
     office.seal(writer, "step", encode_step(record, "retract", {"undo": True}), record, step, to=both)
     assert theirs.found(WORD) == [record.hex()]
+
+
+def test_record_is_news_once_when_its_key_comes_after_the_last_look(
+    office: Office, at: Callable[[str], Asked], tmp_path: Path
+) -> None:
+    record = office.seal(office.key("officer", "mia"), "record", encode_record("case", {"title": WORD}))
+    key = office.join("mia", "node", "new")
+    new, helper = Asked(office, key), at("mia").reader
+    node = SimpleNamespace(ask=lambda op, **f: new.reader.for_officer(f["key"]) if op == "unread_for" else new(op, **f))
+    home = SimpleNamespace(exercise=False, of_account=tmp_path.joinpath, searches_path=tmp_path / "searches")
+    session = SimpleNamespace(own_key=lambda: None, purpose=dict, home=home, memory=SimpleNamespace(opened={}))
+    status = {"node": {"key": key.public.hex(), "unit": "mia-1", "agency": "mia"}}
+
+    def look() -> list[str]:
+        office.follow(new.reader)
+        inbox = gathered(session, node, status)
+        mark_read(session, status, inbox)
+        return [row["id"] for row in inbox.others]
+
+    assert look() == look() == []
+    for now_ms in (0, 60_000, 120_000):
+        office.follow(helper)
+        if drafts := helper.help(now_ms, office.entropy)[0]:
+            office.sign(office.key("node", "mia"), [tuple(draft) for draft in drafts])
+    assert (look(), look()) == ([record.hex()], [])
