@@ -88,6 +88,6 @@ def _last_word(row: _Row) -> _Row | None:
 
 
 def _quoted(later: _Row, now_ms: int) -> str:
-    hint = _("its text is marked; to read it: hamkor show {id} --why PURPOSE")
+    hint = _("its text is marked; to read it: hamkor show {id} --why TEXT")
     text = hint.format(id=later["short"]) if later.get("masked") else later["text"]
     return f"{clock_time(later['time_ms'], now_ms)}, {sender(later)} ({later['short']}): {text}"
