@@ -119,3 +119,8 @@ def test_form_takes_the_short_id_that_screens_show(sit, office, monkeypatch):
     screen = sit(0, "new", "evidence", typed=["E-1", "bag", "", "", case[:7]])
     assert case not in screen
     assert office.json(0, "show", id_in(screen))["fields"]["record"] == case
+
+
+def test_correction_by_enter_alone_signs_nothing(sit):
+    record = id_in(sit(0, "add", "seizure", "seized_at=14.03.2025 22:40", "region=Buxoro", "items=heroin 2 kg powder"))
+    assert "nothing was changed" in sit(0, "fix", record, status=2)

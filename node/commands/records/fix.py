@@ -178,4 +178,6 @@ def current_answers(type_name: str, now: Mapping[str, Value], questions: Sequenc
 def differences(now: Mapping[str, Value], after: Mapping[str, Value]) -> dict[str, Value]:
     """The fields that changed; None for one that was taken away."""
     changed = {name: value for name, value in after.items() if now.get(name) != value}
-    return changed | dict.fromkeys(name for name in now if name not in after)
+    changed |= dict.fromkeys(name for name in now if name not in after)
+    # The form shows a value in its own words. Those must not replace the author's while the value is the same.
+    return {name: value for name, value in changed.items() if name.removesuffix("_as_written") in changed}
