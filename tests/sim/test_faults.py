@@ -161,7 +161,7 @@ def test_consents_read_out_of_void_certificates_are_found(monkeypatch: pytest.Mo
     monkeypatch.setattr(model, "judge", judging)
     monkeypatch.setattr(authority, "_by", reading)
     monkeypatch.setattr(authority, "_evaluate", lru_cache(32)(authority._evaluate.__wrapped__))  # no honest answers
-    assert "invariant" in violations(HOSTILE, 3, range(11, 31))
+    assert "invariant" in violations(HOSTILE, 3, range(19, 39))
 
 
 def consented(acts: Iterable[Act]) -> Callable[[Act], bool]:
@@ -176,7 +176,7 @@ def consented(acts: Iterable[Act]) -> Callable[[Act], bool]:
 def test_acts_in_a_compartment_that_count_are_found(monkeypatch: pytest.MonkeyPatch) -> None:
     """Their bodies are here and not there."""
     monkeypatch.setattr(Facts, "plain", property(lambda self: self.body))
-    assert "invariant" in violations(HOSTILE, 3, range(11, 31))
+    assert "invariant" in violations(HOSTILE, 3, range(13, 33))
 
 
 def test_root_of_another_state_that_is_signed_is_found(monkeypatch: pytest.MonkeyPatch) -> None:

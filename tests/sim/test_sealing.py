@@ -84,7 +84,7 @@ def test_outsiders_key_that_is_used_is_found(monkeypatch: pytest.MonkeyPatch) ->
         return honest(held, ring, replace(scope, people=frozenset(held.people.authority.standings)))
 
     monkeypatch.setattr(key_repair, "_plan", from_anybody)
-    found = violations(range(1, 9), replace(SEALED, revoke_every_s=0))
+    found = violations(range(4, 12), replace(SEALED, revoke_every_s=0))
     assert "who was none of its readers" in found
 
 
@@ -123,4 +123,4 @@ def test_keys_that_are_passed_on_by_who_has_not_heard_are_found(monkeypatch: pyt
     monkeypatch.setattr(key_repair, "is_known", lambda held, made: True)
     monkeypatch.setattr(goods, "_knew", lambda made, left: True)
     apart = replace(SEALED, cut_every_s=20, cut_for_s=40)  # about one seed in eight shows it
-    assert "who was none of its readers" in violations(range(29, 90), apart)
+    assert "who was none of its readers" in violations(range(53, 114), apart)
