@@ -216,7 +216,7 @@ def test_what_was_closed_or_erased_since_is_neither_shown_nor_in_any_copy(past: 
         (("node-1", "2026-02-01", "find", "heroin"), 1, "from that time or earlier"),
         (("nobody", "7d", "find", "heroin"), 2, "no node has the name"),
         (("node-1", "0123456789", "find", "heroin"), 2, "not a complete checkpoint"),
-        (("node-1", "yesterday", "find", "heroin"), 2, "is no time"),
+        (("node-1", "someday", "find", "heroin"), 2, "is no time"),
         (("node-1", "7d", "add", "seizure"), 2, "as-of needs a command"),
         (("node-1", "7d", "log", "--follow"), 2, "as-of needs a command"),
         (("node-1", "7d", "find"), 2, "required"),

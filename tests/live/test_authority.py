@@ -105,7 +105,7 @@ def test_revoked_key_is_void_after_its_cutoff_and_shown_so_everywhere(network: N
     network.write("karimov", "comment", bad, "is this right?")
     said = network.text("--home", "scc", "revoke", "tosheva", "--last", good[:10], "--reason", "laptop stolen", "--key",
                         "scc.key", secret=SECRET)  # fmt: skip
-    assert "entries stay valid: 1" in said
+    assert "counts up to entry 0" in said
     assert "hamkor rekey --key OLD.key -o NEW.key" in said
     hits = network.run("--home", "scc", "find", "work", secret=None)["hits"]
     assert {(hit["id"], hit["status"]) for hit in hits} == {(good, "ok"), (bad, "void")}

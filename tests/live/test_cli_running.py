@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import signal
 import socket
 import subprocess
@@ -156,7 +157,8 @@ def test_answer_that_cannot_be_written_is_one_sentence(office: Office, words: li
     assert done.returncode == 3
     assert done.stderr == "hamkor: the answer could not be written: No space left on device\n"
     closed = subprocess.run(["sh", "-c", '"$@" >&-', "sh", *command], stderr=subprocess.PIPE, check=False, env=env)
-    assert (closed.returncode, closed.stderr) == (0, b"")
+    assert closed.returncode == 0
+    assert re.fullmatch(rb"(shown: 20 of \d+; more: --limit \d+\n)?", closed.stderr)
 
 
 def test_ledger_is_exported_and_audited_while_the_node_runs(office: Office, tmp_path: Path) -> None:

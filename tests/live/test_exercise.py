@@ -42,9 +42,10 @@ def test_demonstration_is_told_as_an_exercise_and_fits_no_real_ledger(
     kept, page = tmp_path / "kept", tmp_path / "debrief.html"
     command = [sys.executable, "-m", "node.cli", "--lang", "en", "demo", "--json", "--keep", str(kept)]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False, timeout=600)
-    for pid in map(int, done.stderr.partition("Stop it with: kill ")[2].split()):
+    for pid in map(int, done.stderr.partition("Stop it with: kill ")[2].partition("\n")[0].split()):
         end(pid)
     assert done.returncode == 0, done.stderr[-2000:]
+    assert "&& hamkor page" in done.stderr
     shown = json.loads(done.stdout)
     assert set(shown) == {
         "nodes", "entries", "records", "conflicts", "same", "roots", "converged", "audit", "seconds",
