@@ -68,3 +68,11 @@ def test_former_name_runs_as_a_program():
     for former, answer in (("node.indexer", "--help is not a hamkor home"), ("protocol.make_vectors", "usage:")):
         run = subprocess.run([sys.executable, "-m", former, "--help"], capture_output=True, text=True, check=False)
         assert run.stdout.startswith(answer), former
+
+
+def test_module_that_kept_its_name_looks_up_what_it_lost():
+    """In one process another former name may have put them back already, which would hide that it does not."""
+    modules, names = table()
+    for former in names.keys() - modules.keys():
+        module = import_module(former)
+        assert not hasattr(module, "__file__") or "__getattr__" in vars(module), former
