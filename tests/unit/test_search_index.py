@@ -1,6 +1,7 @@
 """Both indexes that hamkor has do what the contract says."""
 
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -18,7 +19,9 @@ class TestIndexOnDisk(SearchSuite):
 
 class TestIndexInMemory(SearchSuite):
     @pytest.fixture
-    def index(self) -> IndexWriter:
+    def index(self, monkeypatch: pytest.MonkeyPatch) -> IndexWriter:
+        """Beside a full disk, which is nothing to it."""
+        monkeypatch.setattr("ledger.search.projection.disk_usage", lambda _: SimpleNamespace(free=0, total=1 << 30))
         return MemoryIndex()
 
 
