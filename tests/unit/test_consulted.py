@@ -236,7 +236,8 @@ def test_hidden_row_keeps_its_names_and_none_of_its_content() -> None:
     }  # fmt: skip
     before = set(row)
     hide(row)
-    assert set(row) == {*before, "masked"}
+    assert set(row) == {*before, "masked", "retracted"}
+    assert row["retracted"] is None, "in every masked row, so that the key itself tells nothing"
     assert "secret" not in str(row)
     assert (row["kind"], row["type"], row["author"], row["marked"]) == ("", "operation", {"name": "known"}, "RED")
 
