@@ -1,4 +1,4 @@
-"""What every `ledger.search.IndexWriter` must do. Subclass `SearchSuite` in a test file and give `index`.
+"""What every `ledger.search.index.IndexWriter` must do. Subclass `SearchSuite` in a test file and give `index`.
 
 The index on disk and the one in memory, which holds what was sealed, pass the same tests.
 """
@@ -9,7 +9,7 @@ from decimal import Decimal
 import pytest
 
 from keys.signing import SigningKey
-from ledger.search import IndexWriter
+from ledger.search.index import IndexWriter
 from ledger.search.query import Query, parse_query, wanted_authors
 from ledger.search.reviews import DAY_MS, MONTH_MS, Term
 from protocol.body import Consultation, encode_consultation, encode_record, encode_step

@@ -23,7 +23,7 @@ from typing import Final
 from keys.errors import DamagedError, FormatError, HamkorError, IndexDamagedError
 from keys.locked_memory import close_to_others
 from ledger.entries.follower import Follower
-from ledger.search import IndexWriter
+from ledger.search.index import IndexWriter
 from ledger.search.projection import Projection
 from node.clock import wall_ms
 from node.home import open_home

@@ -13,7 +13,7 @@ from keys.errors import HamkorError
 from keys.signing import PublicKey, SigningKey
 from ledger.entries.eraser import ErasedText
 from ledger.entries.follower import Follower
-from ledger.search import Index
+from ledger.search.index import Index
 from node.clock import now
 from node.errors import error_value, not_understood
 from node.requests.framing import framed, message

@@ -11,7 +11,7 @@ from keys.signing import PublicKey, SigningKey
 from ledger.entries import checkpoint_store as attest
 from ledger.entries.ledger import Ledger
 from ledger.entries.rows import log_of, said_at, seqs_of
-from ledger.search import Index
+from ledger.search.index import Index
 from protocol.body import Alarm, encode_alarm, parse_alarm
 from protocol.entry import EntryId
 from protocol.frame import Draft

@@ -19,7 +19,7 @@ from ledger.entries.rows import held_id, log_of, said_at, seqs_back
 from ledger.entries.versions import versions
 from ledger.entries.what_counts import may_count
 from ledger.records.view import author_view, short_id
-from ledger.search import HISTORY_MAX, Index, JudgedCheckpoint
+from ledger.search.index import HISTORY_MAX, Index, JudgedCheckpoint
 from ledger.storage import Reader
 from ledger.storage.layout import PLACE, LogState, decode_log
 from node.clock import wall_ms

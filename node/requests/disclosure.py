@@ -9,7 +9,7 @@ from typing import Final, Protocol, cast
 from keys.errors import FormatError, LocalError, UsageError
 from keys.signing import PublicKey, Signature
 from ledger.entries.ledger import Ledger
-from ledger.search import Index
+from ledger.search.index import Index
 from ledger.search.marked_records import late_marks
 from node.clock import wall_ms
 from node.requests.arguments import Request, ids_in

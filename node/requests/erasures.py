@@ -11,7 +11,7 @@ from ledger.entries.eraser import goes_with, is_erased, text_state, void_texts, 
 from ledger.entries.ledger import Ledger
 from ledger.entries.versions import versions
 from ledger.records.view import author_view, short_id
-from ledger.search import Index
+from ledger.search.index import Index
 from node.requests.named_keys import meant, refusal
 from protocol.body import parse_consultation
 from protocol.codec import Value

@@ -12,7 +12,7 @@ from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
 from ledger.records.handling import document_mark
 from ledger.records.view import short_id
-from ledger.search import Hit, Index
+from ledger.search.index import Hit, Index
 from ledger.search.likeness import CHECKED_MAX, OTHER_EVENT, alike_pairs
 from ledger.search.query import Query
 from protocol.codec import Value

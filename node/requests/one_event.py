@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import cast
 
 from ledger.entries.ledger import Ledger
-from ledger.search import Index
+from ledger.search.index import Index
 from ledger.search.marked_records import record_marks
 from node.errors import not_understood
 from protocol.codec import Value

@@ -8,8 +8,9 @@ from ledger.records.document import FIELD, Document
 from ledger.records.handling import document_mark, handling_level
 from ledger.records.view import author_view, document_view, entry_view, history_view, short_id
 from ledger.records.workflow import names
-from ledger.search import HISTORY_MAX, operation, step_operations
+from ledger.search.index import HISTORY_MAX
 from ledger.search.marked_records import record_marks
+from ledger.search.operations import operation, step_operations
 from node.requests.alert_chain import validity
 from node.requests.arguments import Request, text_in
 from node.requests.erasures import check_there, erasure_view, gone_view

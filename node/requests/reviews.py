@@ -8,7 +8,7 @@ from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
 from ledger.records.handling import document_mark
 from ledger.records.view import author_view, short_id, summary
-from ledger.search import Due, Index
+from ledger.search.index import Due, Index
 from ledger.search.reviews import last_review, review_ms
 from node.requests.alert_chain import ended, validity
 from protocol.codec import Value

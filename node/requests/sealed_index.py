@@ -17,8 +17,9 @@ from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Arrived
 from ledger.records.document import Document
 from ledger.records.view import author_view, document_view, entry_view, short_id
-from ledger.search import HISTORY_MAX, Hit, Index, step_operations
+from ledger.search.index import HISTORY_MAX, Hit, Index
 from ledger.search.marked_records import record_marks
+from ledger.search.operations import step_operations
 from ledger.search.projection import MemoryIndex
 from ledger.search.query import Query
 from ledger.search.reviews import Terms

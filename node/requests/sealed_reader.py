@@ -31,7 +31,7 @@ from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Arrived, Ledger
 from ledger.entries.rows import Kept
 from ledger.records.view import author_view
-from ledger.search import Index
+from ledger.search.index import Index
 from ledger.search.index_rows import SEALING
 from node.requests.handing_on import Courier, Debt
 from node.requests.key_reports import awaited_view, crossings_view, lacking_view, list_news_view, sole_readers_view

@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
-from ledger.search import Index
+from ledger.search.index import Index
 from node.clock import wall_ms
 from node.requests.checkpoints import CheckpointRequests, Held
 from node.requests.disclosure import Disclosure, Readings

@@ -14,8 +14,9 @@ from ledger.records.document import Document, Operation
 from ledger.records.handling import document_mark
 from ledger.records.view import author_view, plain, short_id, summary
 from ledger.records.workflow import Area, area, asked_units, custody, in_name_of, message_of, names, told_units
-from ledger.search import Index, step_operations
+from ledger.search.index import Index
 from ledger.search.marked_records import record_marks
+from ledger.search.operations import step_operations
 from node.clock import wall_ms
 from node.requests.alert_chain import validity
 from protocol.codec import Value

@@ -13,8 +13,9 @@ from keys.errors import FormatError
 from ledger.entries.ledger import Ledger
 from ledger.records.view import author_view, summary
 from ledger.records.workflow import names
-from ledger.search import Search, step_operations, wanted_authors
-from ledger.search.query import parse_query
+from ledger.search.operations import step_operations
+from ledger.search.query import parse_query, wanted_authors
+from ledger.search.sqlite_index import Search
 from node.client.direct import up_to_date
 from node.home import Home
 from node.session.store import open_reader

@@ -17,7 +17,7 @@ from keys.signing import SigningKey
 from ledger.entries.ledger import Ledger, create
 from ledger.records.document import TAG, Document, changes, fold
 from ledger.records.view import document_view, entry_view, history_view
-from ledger.search import operation, step_operations
+from ledger.search.operations import operation, step_operations
 from ledger.search.projection import Projection
 from ledger.search.query import Query
 from ledger.storage import Storage

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from ledger.entries.ledger import create
-from ledger.search import Total
+from ledger.search.index import Total
 from ledger.search.projection import Projection
 from ledger.search.query import Query, parse_query
 from node.children import python

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from ledger.entries.ledger import Ledger, create
-from ledger.search import Hit
+from ledger.search.index import Hit
 from ledger.search.projection import Projection
 from ledger.search.query import parse_query
 from protocol.acts import Certify, encode_act

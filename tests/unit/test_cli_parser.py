@@ -196,6 +196,11 @@ def test_help_loads_nothing_heavy() -> None:
     assert done.stderr.strip() == "[]"
 
 
+def test_find_loads_neither_the_ledger_nor_its_index() -> None:
+    code = "import sys, node.commands.records.find; print({'ledger.entries.ledger', 'sqlite3'} & set(sys.modules))"
+    assert subprocess.check_output([sys.executable, "-c", code], cwd=ROOT, text=True) == "set()\n"
+
+
 def test_help_costs_little_more_than_starting_python() -> None:
     def taken_s(*words: str) -> float:
         started = time.perf_counter()

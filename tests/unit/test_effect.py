@@ -8,7 +8,7 @@ from keys.signing import SigningKey
 from ledger.entries.causal_past import NAMED_MAX, acts_to_name, causal_past, known_authority, unknown_acts
 from ledger.entries.ledger import Ledger, create
 from ledger.entries.what_if import moved, why_not_change, why_not_revoke, with_acts, without_effect, would_pass
-from ledger.search import operation
+from ledger.search.operations import operation
 from node.submit import naming
 from protocol.acts import Act, Admit, Approve, Certify, Propose, Remove, Revoke, Threshold, encode_act
 from protocol.body import encode_record, encode_step, parse_step

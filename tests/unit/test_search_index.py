@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 import tests.search_suite as suite
-from ledger.search import IndexWriter
+from ledger.search.index import IndexWriter
 from ledger.search.projection import MemoryIndex, Projection
 from tests.search_suite import SearchSuite
 

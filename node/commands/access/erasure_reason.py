@@ -8,7 +8,7 @@ from keys.errors import FormatError, HamkorError
 from keys.signing import SigningKey
 from ledger.entries.ledger import Ledger
 from ledger.entries.rows import said_at
-from ledger.search import HISTORY_MAX
+from ledger.search.index import HISTORY_MAX
 from ledger.search.personal_words import personal_spans
 from node.client.direct import up_to_date
 from node.client.sealed_access import fetch

@@ -11,7 +11,7 @@ from ledger.entries.ledger import Ledger
 from ledger.proof import build_erased, build_proof
 from ledger.proof.summary import proof_view
 from ledger.proof.verdict import PROVEN, REFUSED, Verdict, verify_file, verify_proof
-from ledger.search import HISTORY_MAX
+from ledger.search.index import HISTORY_MAX
 from ledger.search.marked_records import record_marks
 from node.cli.arguments import Parser, add_own_key, add_why, runs
 from node.client.direct import up_to_date

@@ -13,8 +13,8 @@ from ledger.entries.ledger import Ledger
 from ledger.records.handling import document_mark, strictest
 from ledger.records.view import author_view, document_view
 from ledger.records.workflow import position
-from ledger.search import Search, wanted_authors
-from ledger.search.query import Query, parse_query
+from ledger.search.query import Query, parse_query, wanted_authors
+from ledger.search.sqlite_index import Search
 from node.client.direct import up_to_date
 from node.clock import wall_ms
 from node.commands.import_export.cells import cell_text

@@ -13,7 +13,7 @@ from ledger.authority import Authority, Standing
 from ledger.entries.ledger import Ledger
 from ledger.entries.what_if import if_root_ended, moved, why_not_revoke, with_acts
 from ledger.records.view import entry_view, plain, short_id, standing_view
-from ledger.search import Index
+from ledger.search.index import Index
 from ledger.search.marked_records import record_marks
 from ledger.search.moments import span
 from ledger.search.stolen_keys import changed_records, entries_of
