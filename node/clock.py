@@ -59,6 +59,11 @@ def now() -> "Now":
     return Now(mono_ns=time.monotonic_ns(), wall_ms=wall_ms())
 
 
+def mono_ns() -> int:
+    """The clock for waiting, without loading the engine as `now` does."""
+    return time.monotonic_ns()
+
+
 def wall_ms() -> int:
     """Milliseconds since the Unix epoch, for dates in entries and on screen."""
     real_ms = machine_ms()
