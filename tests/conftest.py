@@ -1,5 +1,7 @@
 """Hypothesis without deadlines: machines here are slow at times, and time is never what a test is about.
 
+It tries the same examples in every run; `--hypothesis-profile random` tries others each time.
+
 With HAMKOR_CI=1, which .ci/run sets, a test that skips because git or the repository's history is missing fails.
 """
 
@@ -25,8 +27,9 @@ os.environ["XDG_RUNTIME_DIR"] = _ACCOUNT.name
 unlocked_key.gettempdir = lambda: _ACCOUNT.name
 os.environ.pop("HAMKOR_KEY", None)
 os.environ.pop("COLUMNS", None)  # xdist says 80 in its workers, though nothing here writes to a terminal
-settings.register_profile("default", deadline=None, suppress_health_check=[HealthCheck.too_slow], print_blob=True)
-settings.load_profile("default")
+settings.register_profile("random", deadline=None, suppress_health_check=[HealthCheck.too_slow], print_blob=True)
+settings.register_profile("seeded", settings.get_profile("random"), derandomize=True)
+settings.load_profile("seeded")
 collect_ignore_glob = [] if find_spec("fastecdsa") else ["live/test_transport*.py"]  # they import all of libp2p
 
 

@@ -3,14 +3,14 @@
 from contextlib import suppress
 
 import pytest
-from hypothesis import given
+from hypothesis import example, given
 from hypothesis import strategies as st
 
 from keys.errors import AdmissionError, FormatError, UsageError
 from ledger.entries.ledger import Ledger, create
 from ledger.search.folding import fold
 from ledger.search.projection import Projection
-from ledger.search.query import Query, parse_query
+from ledger.search.query import NAMES, Query, parse_query
 from node.requests.desk import Desk
 from node.requests.join import Join
 from node.requests.table import REQUESTS, load
@@ -102,11 +102,12 @@ def test_find(desk: Desk, words: str, types: list[str]) -> None:
 
 
 @given(st.text(max_size=60))
+@example("TYPE:")
 def test_nothing_that_is_typed_breaks_the_search(desk: Desk, words: str) -> None:
     try:
         answer = desk.answer({"op": "find", "words": words})
-    except UsageError:
-        assert not words.strip()
+    except UsageError:  # nothing, or a filter that is wrong
+        assert not words.strip() or any(f"{name}:" in words.casefold() for name in NAMES)
     else:
         assert isinstance(answer, dict)
 

@@ -1,6 +1,7 @@
 """The table "Ordinary days" of the officer's page: one test for each row, in its order."""
 
 from pathlib import Path
+from unittest.mock import patch
 
 from tests.sealed_town import NODE, REPORT, Town, answering, town
 
@@ -116,7 +117,12 @@ def test_it_was_sealed_for_the_wrong_people(town: Town) -> None:
     record = town.report("xatosoz --to scc-hq", "Saidov")
     town.ok(f"comment {record} izohsoz", "Saidov")
     town.ok(f"tell {record} --to Umarov --yes", "Tosheva")
-    assert "scc Tosheva, scc scc-hq, sss Umarov" in town.ok(f"retract {record} adashdim", "Saidov")
+    assert "repeat this with --hide" in town.ok(f"retract {record} skript", "Saidov")  # a script of 3799082
+    town.carry("mia-hq", "scc-hq")
+    assert "xatosoz" in town.page(record, at="scc-hq")
+    assert "your own agency" in town.refused(f"retract {record} begona --hide", "Tosheva", "scc-hq")
+    with patch("node.commands.records.retract.can_ask", return_value=True):
+        assert "scc Tosheva, scc scc-hq, sss Umarov" in town.ok(f"retract {record} adashdim", "Saidov")
     town.carry("mia-hq", "scc-hq")
     for line in (f"show {record}", f"history {record}", "find type:intel", "log --limit 99", "news"):
         assert "soz" not in town.run(f"{line} --json", at="scc-hq")[1], line
@@ -128,6 +134,9 @@ def test_it_was_sealed_for_the_wrong_people(town: Town) -> None:
     town.ok(f"retract {record} takror --keep-text", "Saidov")
     town.carry("mia-hq", "scc-hq")
     assert "xatosoz" in town.page(record, at="scc-hq")
+    town.ok(f"retract {record} baribir --hide", "Saidov")
+    town.carry("mia-hq", "scc-hq")
+    assert "xatosoz" not in town.page(record, at="scc-hq")
 
 
 def test_a_court_must_see_one(town: Town) -> None:

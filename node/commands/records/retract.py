@@ -5,6 +5,7 @@ from ledger.records.document import RETRACTED
 from node.cli.arguments import Parser, add_id, add_key, list_of, runs
 from node.commands.records.write import target_of, write_step
 from node.i18n import _
+from node.render import note
 from node.session import Session
 from node.session.prompt import can_ask
 from node.session.typed_text import text_to_sign
@@ -16,14 +17,21 @@ def declare(parser: Parser) -> None:
     add_id(parser)
     list_of(parser, "reason", str, "WORD", nargs="*")
     parser.add_argument("--undo", action="store_true", help=_("let it stand again"))
-    parser.add_argument(
-        "--keep-text", action="store_true", help=_("of a sealed record: other agencies go on seeing it")
+    text = parser.add_mutually_exclusive_group()
+    text.add_argument(
+        "--hide", action="store_true", help=_("of a sealed record: hide it from other agencies, from a script too")
     )
+    text.add_argument("--keep-text", action="store_true", help=_("of a sealed record: other agencies go on seeing it"))
     add_key(parser)
 
 
-def retract(session: Session, *, id_: str, reason: list[str], undo: bool, keep_text: bool = False) -> int:
-    """`retract`: the record stays and is shown as retracted. A sealed one is hidden from other agencies."""
+def retract(
+    session: Session, *, id_: str, reason: list[str], undo: bool, hide: bool = False, keep_text: bool = False
+) -> int:
+    """`retract`: the record stays and is shown as retracted.
+
+    A sealed one is also hidden from other agencies. A script must ask for that: released ones send nothing new.
+    """
     target = target_of(session, id_)
     refs = target.refs([RETRACTED])
     if undo:
@@ -31,8 +39,14 @@ def retract(session: Session, *, id_: str, reason: list[str], undo: bool, keep_t
     if not any(reason) and (reason or not can_ask()):
         raise UsageError(_("give the reason, or --undo"))
     with text_to_sign(session, reason, _("Why?"), target.record.hex(), secret=target.is_secret) as text:
-        if target.mine is None or keep_text or session.key[1].agency != target.agency:
-            return write_step(session, target, "retract", {"reason": text}, refs)
+        can_hide = target.mine is not None and session.key[1].agency == target.agency
+        if hide and not can_hide:
+            raise UsageError(_("--hide is for sealed records of your own agency; `hamkor erase` removes other texts"))
+        if target.mine is None or keep_text or not can_hide or not (hide or can_ask()):
+            status = write_step(session, target, "retract", {"reason": text}, refs)
+            if can_hide and not keep_text:
+                note(_("Its readers still see its text. To hide it at other agencies, repeat this with --hide."))
+            return status
         status = write_step(session, target, "retract", {"reason": text, "hide": True}, refs)
     from node.commands.access.withdrawal import report_withdrawal  # imported late: most records are plain
 
