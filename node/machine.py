@@ -1,6 +1,7 @@
 """The accounts of a machine: where each finds its node, and whom to ask for access."""
 
 import grp
+import os
 import pwd
 from pathlib import Path
 from typing import Final
@@ -21,15 +22,22 @@ def account_folder() -> Path:
         ) from None
 
 
-def usual_home() -> Path:
-    """The default home: the account's own, or the machine's shared one if only that exists."""
-    if HOME.is_dir():
-        try:
-            own = account_folder() / ".hamkor"
-        except LocalError:
-            return HOME
-        return own if own.exists() else HOME
+def own_home() -> Path:
+    """Where this account keeps a node of its own. Raises LocalError if it has no home directory."""
     return account_folder() / ".hamkor"
+
+
+def machine_home() -> Path | None:
+    """The home of the package's service, with or without a node in it; None where the machine has none."""
+    return HOME if HOME.is_dir() else None
+
+
+def has_own_home() -> bool:
+    """Whether `own_home` exists. A link to a disk that is not mounted does."""
+    try:
+        return os.path.lexists(own_home())
+    except LocalError:
+        return False
 
 
 def account_name(uid: int) -> str:

@@ -83,8 +83,9 @@ def build_parser(words: Sequence[str] = (), *, whole: bool = True) -> Parser:
     parser = Front(prog="hamkor")
     parser.register("action", "parsers", Chosen)
     parser.add_argument(
-        "--home", metavar="DIR", type=Path, help=_("the node's home (default: HAMKOR_HOME, else ~/.hamkor)")
-    )
+        "--home", metavar="DIR", type=Path,
+        help=_("the node's home (default: HAMKOR_HOME, else ~/.hamkor, else /var/lib/hamkor)"),
+    )  # fmt: skip
     parser.add_argument("--lang", choices=LANGUAGES, help=_("the language to speak (default: by LANG)"))
     message = _("show program's version number and exit")
     parser.add_argument("--version", action="version", version="hamkor 0.2.0", help=message)

@@ -20,9 +20,8 @@ from keys.translatable import either, told
 from keys.unlocked_key import opened
 from node.client import Node, open_node, write
 from node.clock import CLOCK_FILE, wall_ms
-from node.home import Home, open_home
+from node.home import Home, find_home, open_home
 from node.i18n import _, spoken
-from node.machine import account_folder
 from node.progress import ProgressBar
 from node.render import note, when
 from node.session.passphrase import (
@@ -105,8 +104,18 @@ class Session:
 
     @property
     def home_path(self) -> Path:
-        """--home, else HAMKOR_HOME, else ~/.hamkor."""
-        return self.home_option or Path(os.environ.get("HAMKOR_HOME") or account_folder() / ".hamkor")
+        """--home, else HAMKOR_HOME, else ~/.hamkor; where that does not exist, the machine's home if it has one."""
+        return find_home(self.home_option).path
+
+    @property
+    def found_machine_home(self) -> bool:
+        """Whether nobody named a home and the machine's was found, as it was by no released command line."""
+        return find_home(self.home_option).of_machine
+
+    @property
+    def new_home_path(self) -> Path:
+        """Where this command makes a node: `home_path`, unless that is the machine's and closed to this account."""
+        return find_home(self.home_option, new=True).path
 
     @property
     def home(self) -> Home:

@@ -20,7 +20,8 @@ from node.commands.records.forms import photo_of
 from node.daemon.accounts import open_home_to
 from node.daemon.control import Request, SendItems, serve_control
 from node.home import Settings, create_home, open_home
-from node.machine import account_name, usual_home
+from node.machine import account_name
+from node.session import Session
 from protocol.codec import Value, decode, encode
 
 OTHER, GROUP = 1234, 4321  # an account that is no other's, and a group that it is in
@@ -135,11 +136,29 @@ def test_an_account_finds_its_own_node_or_else_the_machines(
     folder: Path, monkeypatch: pytest.MonkeyPatch, *, own: bool, machines: bool
 ) -> None:
     monkeypatch.setenv("HOME", str(folder))
+    monkeypatch.delenv("HAMKOR_HOME", raising=False)
     monkeypatch.setattr("node.machine.HOME", folder / "var")
     for name, there in ((".hamkor", own), ("var", machines)):
         if there:
             (folder / name).mkdir()
-    assert usual_home() == folder / ("var" if machines and not own else ".hamkor")
+    session, expected = Session(), folder / ("var" if machines and not own else ".hamkor")
+    assert (session.home_path, session.new_home_path) == (expected, expected)
+    assert session.found_machine_home == (machines and not own)
+    assert not Session(home_option=folder / "var").found_machine_home
+    monkeypatch.setattr("os.access", lambda *_, **__: False)  # as an ordinary account finds it
+    assert (session.home_path, session.new_home_path) == (expected, folder / ".hamkor")
+    monkeypatch.setenv("HAMKOR_HOME", str(folder / "var"))
+    assert (session.new_home_path, session.found_machine_home) == (folder / "var", False)
+
+
+def test_an_own_home_on_a_disk_that_is_away_is_not_replaced_by_the_machines(
+    folder: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("HOME", str(folder))
+    monkeypatch.delenv("HAMKOR_HOME", raising=False)
+    monkeypatch.setattr("node.machine.HOME", folder)
+    (folder / ".hamkor").symlink_to(folder / "not mounted")
+    assert Session().home_path == folder / ".hamkor"
 
 
 def test_who_only_uses_a_node_is_told_where_it_does_not_run(

@@ -469,7 +469,7 @@ def _check_plan(session: Session, plan: FoundingPlan, *, hosts: bool) -> None:
             draft_charter(cards, network=plan.network or "", threshold=1, founded_ms=1, nonce=bytes(NONCE_BYTES))
     if hosts and not 0 <= (plan.threshold or 0) <= plan.guests + 1:
         raise UsageError("--threshold must be from 1 to {count}, the number of agencies", count=plan.guests + 1)
-    path = session.home_path.absolute()
+    path = session.new_home_path.absolute()
     folder = next(one for one in (path, *path.parents) if os.path.lexists(one))
     if not folder.is_dir() or not os.access(folder, os.W_OK | os.X_OK):
         raise HomeError("{path} cannot be made a home: this account cannot write in {folder}", path=path, folder=folder)

@@ -63,7 +63,7 @@ def add_node_options(parser: argparse.ArgumentParser) -> None:
 
 def refuse_home(session: Session, *, plan: NodePlan) -> None:
     """Raise HomeError where the new home would be one already, and UsageError for addresses that are none."""
-    path = session.home_path
+    path = session.new_home_path
     if (path / SETTINGS).exists():
         raise HomeError("{path} is a hamkor home already; nothing was changed", path=path)
     for address in [*(plan.listen or ()), *plan.announce]:
@@ -102,7 +102,7 @@ def new_home(
 
     members: the council now, where that is known; otherwise the founders are taken.
     """
-    path = session.home_path
+    path = session.new_home_path
     charter = verify_charter(decode_charter_file(charter_file))
     agencies = members or [agency.name for agency in charter.agencies]
     if plan.agency is None or plan.agency not in agencies:

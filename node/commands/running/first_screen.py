@@ -2,6 +2,7 @@
 
 import os
 import re
+from pathlib import Path
 from typing import Final
 
 from keys.errors import UsageError
@@ -24,7 +25,7 @@ _ID: Final = re.compile(r"(?=.*\d)[0-9a-f]{7,64}")  # what may be an id, and is 
 
 def here(session: Session) -> int:
     """`hamkor` alone."""
-    if not (session.home_path / SETTINGS).exists():
+    if not _may_be_home(session.home_path):
         return _nowhere(session)
     from node.client.delivery import unsent_sentence
     from node.commands.running.status import links, sentence, troubles
@@ -70,6 +71,16 @@ def here(session: Session) -> int:
     return 0
 
 
+def _may_be_home(path: Path) -> bool:
+    try:
+        (path / SETTINGS).stat()
+    except PermissionError:
+        return True  # opening it says whom to ask
+    except OSError:
+        return False
+    return True
+
+
 def _commands(unit: str) -> list[str]:
     return [f"hamkor {command:<23} {what}" for command, what in (
         (_("find PLATE or NAME"), _("does anybody know them?")),
@@ -83,7 +94,7 @@ def _commands(unit: str) -> list[str]:
 
 def _nowhere(session: Session) -> int:
     say(_("hamkor: a ledger that several agencies keep together and none owns."))
-    if session.home_option or os.environ.get("HAMKOR_HOME"):
+    if session.home_option or os.environ.get("HAMKOR_HOME") or session.found_machine_home:
         say(_("There is no node in {path}. What do you want?").format(path=session.home_path))
     else:
         say(_("This machine has no node yet (in ~/.hamkor, or where HAMKOR_HOME says). What do you want?"))
