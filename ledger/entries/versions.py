@@ -5,7 +5,7 @@
 On a link the peer's `hello` counts: a node may have gone back to an older program.
 """
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from contextlib import suppress
 
 from keys.errors import FormatError, StorageError
@@ -33,20 +33,27 @@ def versions(ledger: Ledger) -> dict[PublicKey, Version]:
         }
 
 
-def lacking(ledger: Ledger, word: str, keys: Collection[PublicKey]) -> dict[PublicKey, Version]:
-    """The nodes that lack capability `word`, among `keys` and the nodes where those people serve."""
+def lacking(
+    ledger: Ledger, word: str, keys: Collection[PublicKey], said: Mapping[PublicKey, Version] | None = None
+) -> dict[PublicKey, Version]:
+    """The nodes that lack capability `word`, among `keys` and the nodes where those people serve.
+
+    said: in place of `versions(ledger)`, where links have told more.
+    """
     standings = ledger.authority.standings
     places = {_place(standings[key]) for key in keys if key in standings and standings[key].rank != "node"}
     return {
         node: version
-        for node, version in versions(ledger).items()
+        for node, version in (said or versions(ledger)).items()
         if word not in version.can and (node in keys or _place(standings[node]) in places)
     }
 
 
-def cannot_read(ledger: Ledger, words: Collection[str], me: PublicKey | None) -> dict[PublicKey, Version]:
+def cannot_read(
+    ledger: Ledger, words: Collection[str], me: PublicKey | None, said: Mapping[PublicKey, Version] | None = None
+) -> dict[PublicKey, Version]:
     """The certified nodes that lack one of these capabilities. me: this node, known to run this program."""
-    said = versions(ledger) | ({} if me is None else {me: THIS})
+    said = {**(said or versions(ledger)), **({} if me is None else {me: THIS})}
     return {node: version for node, version in said.items() if not set(words) <= set(version.can)}
 
 

@@ -5,8 +5,11 @@ from typing import Final, cast
 
 from keys.translatable import parted
 from ledger.records.view import author_view
+from node.clock import wall_ms
 from node.daemon.driver import Driver
+from node.daemon.health_watch import own_clock
 from node.requests.node_state import NodeState
+from node.requests.silent_nodes import cut_off_ms
 from protocol.codec import Value
 
 _LOGS_MAX: Final = 20  # of those in which two nodes differ, shown
@@ -51,8 +54,14 @@ class LiveStatus:
 
     def clock(self) -> Value:
         """What speaks against this clock and those of peers."""
-        view = self.state.clock({key: peer.ahead_ms for key, peer in self.driver.engine.peers.items()})
-        return view | ({"waits": False} if self.driver.own.clock_is_right else {})
+        return own_clock(self.driver)
+
+    def cut_off_ms(self) -> Value:
+        """Since when the node has had no link, if that is a day ago and it wants one; else None."""
+        driver = self.driver
+        if driver.engine.peers or driver.offline:
+            return None
+        return cut_off_ms(driver.ledger, driver.signer.public, driver.last_heard, driver.unlinked, wall_ms())
 
     def unlinked(self) -> Value:
         """The agencies with which the node does not link."""

@@ -8,7 +8,7 @@ from contextlib import suppress
 from itertools import islice
 from typing import Final
 
-from keys.errors import FormatError, UsageError
+from keys.errors import FormatError, StorageError, UsageError
 from keys.signing import PublicKey
 from ledger.authority import Standing
 from ledger.entries.checkpoint_store import KIND, checkpoints_in, latest
@@ -66,6 +66,22 @@ class CheckpointRequests:
             ]
         return {"nodes": rows, "alarms": self.alarms()}
 
+    def lacks(self, held: Mapping[PublicKey, Mapping[PublicKey, int]]) -> dict[PublicKey, Value]:
+        """For each node: how many entries that count here it is not known to have, and the date of the oldest.
+
+        held: how much of each log the node was seen to hold, beside what it attests. Checkpoints are not counted.
+        """
+        found: dict[PublicKey, Value] = {}
+        with self._ledger.storage.read() as view:
+            logs = {PublicKey(key): decode_log(key, raw) for key, raw in view.scan("logs")}
+            for node, sizes in held.items():
+                attested: dict[PublicKey, int] = {}
+                with suppress(StorageError):  # `status` tells of the index
+                    attested = _sizes(self._projection.attested(node))
+                attested |= {key: size for key, size in sizes.items() if size > attested.get(key, 0)}
+                found[node] = _behind(view, attested, {key: log for key, log in logs.items() if key != node})
+        return found
+
     def _nodes(self) -> list[Standing]:
         authority = self._ledger.authority
         return [known for key, known in sorted(authority.standings.items()) if authority.is_node(key)]
@@ -79,7 +95,7 @@ class CheckpointRequests:
         return {
             **author_view(self._ledger.authority, node), "me": node == self._me,
             "checkpoint": _row(last) if last is not None else None, "differing": differing, "malformed": malformed,
-            "held_back": self._held_back(node, state, logs), "behind": _behind(view, state, logs),
+            "held_back": self._held_back(node, state, logs), "behind": _behind(view, _sizes(state), logs),
             "differs_since_ms": index.differs_since_ms(node),
             "otherwise": self._otherwise(view, state, logs, held) if last is not None else None,
         }  # fmt: skip
@@ -274,11 +290,15 @@ def _row(judged: JudgedCheckpoint) -> dict[str, Value]:
     }  # fmt: skip
 
 
-def _behind(view: Reader, state: State, logs: Mapping[PublicKey, LogState]) -> dict[str, Value]:
-    """How much counts here, checkpoints left out, that a state does not have; and when the oldest of it was written."""
+def _sizes(state: State) -> dict[PublicKey, int]:
+    return {key: size for key, (size, _last) in state.items()}
+
+
+def _behind(view: Reader, sizes: Mapping[PublicKey, int], logs: Mapping[PublicKey, LogState]) -> dict[str, Value]:
+    """How much counts here, checkpoints left out, beyond these sizes of logs; and when the oldest of it was written."""
     total, since = 0, []
     for key, log in logs.items():
-        size = state[key][0] if key in state else 0
+        size = sizes.get(key, 0)
         missing = log.size - size - (checkpoints_in(view, log, size, log.size) if log.size > size else 0)
         if missing > 0:
             total += missing

@@ -55,6 +55,11 @@ def _refusal(why: str) -> ClockError:
     return ClockError(why + "; " + _("nothing was signed; set the clock, or add --clock-is-right if it is right"))
 
 
+def is_off(clock: Mapping[str, Value]) -> bool:
+    """Whether the ledger, or the linked nodes, contradict this machine's clock. clock: see `clock_view`."""
+    return bool(clock["waits"] or clock["alone"] or clock.get("outvoted"))
+
+
 def clock_rows(answer: Mapping[str, Value]) -> Iterator[tuple[str, str]]:
     """The lines of `status` about clocks: none where all is well, or the node is of an older program."""
     clock = answer.get("clock")

@@ -1,6 +1,6 @@
 """Finds wrong clocks, from the dates in the ledger and the times that linked nodes report."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from statistics import median_low
 
 from keys.signing import PublicKey
@@ -33,8 +33,14 @@ def clock_view(
         "doubt": None if found is None else found._asdict(),
         "waits": found is not None and found.sure,
         "alone": _alone(ledger, linked),
+        "outvoted": _is_outvoted([off_ms for off_ms in linked.values() if off_ms is not None]),
         "nodes": nodes,
     }
+
+
+def _is_outvoted(ahead_ms: Sequence[int]) -> bool:
+    """Whether most linked clocks differ from this one in the same direction. Of two nodes, both are suspect."""
+    return any(2 * sum(sign * off_ms > CLOCK_OFF_MS for off_ms in ahead_ms) > len(ahead_ms) for sign in (1, -1))
 
 
 def _alone(ledger: Ledger, linked: Mapping[PublicKey, int | None]) -> int | None:

@@ -38,7 +38,7 @@ def who(sources: Sources, request: Request) -> Value:
 def cannot(sources: Sources, request: Request) -> Value:
     """The nodes that lack the capability in "can" (SPEC.md 4.5), among those where these "keys" read."""
     keys = set(map(PublicKey, ids_in(request, "keys")))
-    found = lacking(sources.ledger, text_in(request, "can"), keys)
+    found = lacking(sources.ledger, text_in(request, "can"), keys, sources.programs())
     return [  # this node runs this program, whether it has said so yet or not
         author_view(sources.ledger.authority, key) | {"program": one.program}
         for key, one in found.items() if key != sources.me

@@ -82,7 +82,7 @@ def prepare(sources: Sources, request: Request) -> Value:
 def _check_all_read(sources: Sources, words: Value) -> None:
     """Raises AdmissionError where a certified node would not know the act that is to be signed."""
     needed = [word for word in words if isinstance(word, str)] if isinstance(words, list) else []
-    behind = cannot_read(sources.ledger, needed, sources.me) if needed else {}
+    behind = cannot_read(sources.ledger, needed, sources.me, sources.programs()) if needed else {}
     if behind:
         names = [
             sources.ledger.authority.standings[node].name

@@ -4,7 +4,6 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 
 from keys.signing import PublicKey
-from ledger.entries.versions import versions
 from ledger.entries.what_if import not_for_all
 from ledger.records.view import author_view
 from node.clock import wall_ms
@@ -42,7 +41,14 @@ class NodeState:
 
     def programs(self) -> dict[str, int]:
         """How many nodes run each program."""
-        return dict(sorted(Counter(version.program for version in versions(self.ledger).values()).items()))
+        return dict(sorted(Counter(version.program for version in self.sources.programs().values()).items()))
+
+    def open_forks(self) -> list[str]:
+        """The names of this agency's keys that have signed twice at one place, and that it has not ended yet."""
+        authority = self.ledger.authority
+        me = authority.of(self._me) if self._me is not None else None
+        forked = (authority.of(key) for key in {key for key, _seq, _proof in self.ledger.forks()} - {self._me})
+        return sorted(one.name for one in forked if one and me and one.agency == me.agency and one.ended is None)
 
     def sealed_acts(self) -> list[str]:
         """The ids of acts that have no effect because not everybody can read them."""

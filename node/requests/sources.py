@@ -1,9 +1,10 @@
 """What answers are made from. Every function that answers a request takes this first."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
+from ledger.entries.versions import versions
 from ledger.search.index import Index
 from node.clock import wall_ms
 from node.requests.checkpoints import CheckpointRequests, Held
@@ -12,8 +13,10 @@ from node.requests.marked_search import Searched
 from node.requests.reviews import Reviews
 from node.requests.workflows import Boards
 from protocol.codec import Value
+from protocol.version import Version
 
 Absent = Callable[[], list[Value]]
+Programs = Callable[[], Mapping[PublicKey, Version]]
 
 
 class Sources:
@@ -22,13 +25,14 @@ class Sources:
     me: the node's key, if it has one. absent: the nodes that are silent, and since when. whole: whether all that
     another node holds is here. journal: where readings of marked records are noted. clock: the time for queries, ms.
     held: see `CheckpointRequests`. past: the ledger is an earlier state, whose records may have been marked since.
+    programs: what each node runs, where more is known than its log says.
     """
 
     def __init__(
         self, ledger: Ledger, projection: Index, me: PublicKey | None = None, absent: Absent = list,
         whole: Callable[[], bool] = lambda: False, journal: Readings | None = None,
         clock: Callable[[], int] = wall_ms, held: Held = lambda _: None, *,
-        past: bool = False,
+        past: bool = False, programs: Programs | None = None,
     ) -> None:  # fmt: skip
         self.ledger = ledger
         self.index = projection
@@ -37,6 +41,7 @@ class Sources:
         self.whole = whole
         self.journal = journal
         self.clock = clock
+        self.programs = programs or (lambda: versions(ledger))
         self.searched = Searched(ledger, projection, clock, journal.marks if past and journal is not None else None)
         self.disclosure = Disclosure(ledger, projection, me, journal)
         self.boards = Boards(ledger, projection, me, absent)

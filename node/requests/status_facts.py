@@ -11,9 +11,9 @@ from typing import TYPE_CHECKING, Any, Final, Literal
 from keys.translatable import joined
 from node.access_text import crossing_text, sole_reader_text
 from node.i18n import _, noted, spoken
-from node.render import last_heard
+from node.render import last_heard, when
 from node.requests.checkpoint_lines import agreement, disagreeing, is_alarmed, late_nodes, mismatches
-from node.requests.clock_doubts import clock_rows
+from node.requests.clock_doubts import clock_rows, is_off
 from node.requests.team_lines import team_rows
 
 if TYPE_CHECKING:
@@ -39,7 +39,8 @@ class StatusFact:
     source: "Callable[[NodeState], object] | None" = None
     home: bool = False  # the source needs the node's home, which a bare desk lacks
     live: str = ""  # at a running node: this attribute or method of `LiveStatus` in place of the source
-    alarm: bool | Callable[[Answer], bool] = False  # whether a value needs somebody: the command ends with 1
+    alarm: bool | Callable[[Answer], bool] = False  # whether a value needs somebody: `--check` ends with 1
+    always_fails: bool = False  # such an alarm ends the command with 1 without `--check` too, as it did when released
     trouble: Sentence | None = None  # always shown, first
     lag: Sentence | None = None  # shown beside an alarm, and with -v
     note: Sentence | None = None  # always shown
@@ -56,7 +57,21 @@ def lines(answer: Answer, kind: Literal["trouble", "lag", "note", "detail"], *ke
 
 def needs_somebody(answer: Answer) -> bool:
     """Whether any fact is an alarm."""
-    return any(fact.alarm(answer) if callable(fact.alarm) else fact.alarm for fact in FACTS if answer.get(fact.key))
+    return bool(_alarms(answer))
+
+
+def passes_check(answer: Answer) -> bool:
+    """Whether the node runs, is certified, and needs nobody."""
+    return bool(answer["running"] and answer.get("certified", True)) and not needs_somebody(answer)
+
+
+def always_fails(answer: Answer) -> bool:
+    """Whether `status` ends with 1 even without `--check`."""
+    return any(fact.always_fails for fact in _alarms(answer))
+
+
+def _alarms(answer: Answer) -> list[StatusFact]:
+    return [one for one in FACTS if answer.get(one.key) and (one.alarm(answer) if callable(one.alarm) else one.alarm)]
 
 
 def _line(label: str, text: str) -> Sentence:
@@ -103,6 +118,16 @@ def _upgrade(answer: Answer) -> Lines:
         "attests nothing until then; if no newer hamkor knows that act, end the key that signed it (hamkor log)"
     )
     yield _("UPGRADE"), text.format(ids=_ids(answer["acts_unknown"]))
+
+
+def _cut_off(answer: Answer) -> Lines:
+    text = _("no link since {time}, so alerts and answers neither come nor go; check the network (hamkor peers)")
+    yield _("CUT OFF"), text.format(time=when(answer["cut_off_ms"]))
+
+
+def _open_forks(answer: Answer) -> Lines:
+    text = _("these keys of your agency signed twice at one place: {names}; end them (hamkor revoke)")
+    yield _("FORKS"), text.format(names=", ".join(answer["open_forks"]))
 
 
 def _sealed_acts(answer: Answer) -> Lines:
@@ -191,21 +216,26 @@ FACTS: Final = (
     StatusFact("peers", lambda _at: 0, home=True, live="peers", detail=_line(noted("links"), "{peers}")),
     StatusFact("programs", lambda at: at.programs(), detail=_programs),
     # alarms
-    StatusFact("failure", live="failure", alarm=True, trouble=_line(noted("FAILURE"), "{failure}")),
-    StatusFact("crowded", live="crowded", alarm=True, trouble=_crowded),
-    StatusFact("unwell", lambda at: at.unwell(), home=True, live="unwell", alarm=True, trouble=_unwell),
+    StatusFact("failure", live="failure", alarm=True, always_fails=True,
+               trouble=_line(noted("FAILURE"), "{failure}")),
+    StatusFact("crowded", live="crowded", alarm=True, always_fails=True, trouble=_crowded),
+    StatusFact("unwell", lambda at: at.unwell(), home=True, live="unwell",
+               alarm=True, always_fails=True, trouble=_unwell),
     StatusFact("failed_services", live="failed_services", alarm=True, trouble=_failed_services),
     StatusFact("acts_unknown", lambda at: [one.hex() for one in at.ledger.authority.unknown],
                alarm=True, trouble=_upgrade),
     StatusFact("disagreements", lambda _at: [], home=True, live="disagreements",
-               alarm=True, trouble=_unless_outdated(disagreeing)),
+               alarm=True, always_fails=True, trouble=_unless_outdated(disagreeing)),
     StatusFact("checkpoints", lambda at: at.sources.checkpoints.status() if at.indexed else None,
-               alarm=is_alarmed, trouble=_unless_outdated(mismatches), lag=_unless_outdated(late_nodes),
-               detail=agreement),
+               alarm=is_alarmed, always_fails=True, trouble=_unless_outdated(mismatches),
+               lag=_unless_outdated(late_nodes), detail=agreement),
+    StatusFact("clock", lambda at: at.clock({}), home=True, live="clock",
+               alarm=lambda answer: is_off(answer["clock"]), trouble=clock_rows),
+    StatusFact("cut_off_ms", live="cut_off_ms", alarm=True, trouble=_cut_off),
+    StatusFact("open_forks", lambda at: at.open_forks(), alarm=True, trouble=_open_forks),
     # other troubles
     StatusFact("forks", lambda at: len(at.ledger.forks()), trouble=_line(noted("FORKS"), "{forks} (hamkor forks)")),
     StatusFact("acts_not_for_all", lambda at: at.sealed_acts(), trouble=_sealed_acts),
-    StatusFact("clock", lambda at: at.clock({}), home=True, live="clock", trouble=clock_rows),
     StatusFact("arrived", lambda at: at.ledger.arrival(), trouble=_index_lag),
     # what a running node adds if it holds sealed entries (`joined_status`)
     StatusFact("sealed_unread", trouble=_unread),

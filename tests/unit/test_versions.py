@@ -9,13 +9,13 @@ from keys.errors import FormatError
 from keys.signing import SigningKey
 from ledger.entries.versions import lacking, versions
 from node.cli import main
-from node.engine.events import Disconnect, PeerUp, Received
+from node.engine.events import Disconnect, PeerUp, Received, TroublesChanged
 from protocol.acts import Certify, Revoke
 from protocol.body import encode_address
 from protocol.card import consent_bytes
 from protocol.codec import encode
 from protocol.message import Hello, Ping, Same, encode_message
-from protocol.version import LINKED, RELEASED, THIS, Version, encode_version, parse_version
+from protocol.version import LINKED, RELEASED, THIS, Version, encode_version, parse_version, troubles_of
 from tests.ledgers import World
 from tests.unit.test_engine import NODES, OFFICERS, Wire, new_ledger, records
 
@@ -39,6 +39,28 @@ def test_hello_tells_the_program_and_both_come_together(version: int, program: V
     }
     assert wire.ledgers[0].root() == wire.ledgers[1].root()
     assert not any(peer.counted() for engine in wire.engines for peer in engine.peers.values())
+
+
+@pytest.mark.parametrize(("version", "told"), [(1, None), (2, ["disk", "of-a-later-day"])])
+def test_troubles_are_told_once_and_never_to_the_first_release(version: int, told: list[str] | None) -> None:
+    wire = Wire()
+    link(wire, version)
+    wire.pump()
+    peer, troubles = wire.engines[1].peers[NODES[0].public], TroublesChanged(frozenset({"disk", "of-a-later-day"}))
+    assert len(wire.feed(0, troubles)) == version - 1
+    assert wire.feed(0, troubles) == []
+    wire.pump()
+    assert peer.runs is not None
+    assert troubles_of(peer.runs) == told
+    wire.feed(0, TroublesChanged(frozenset()))
+    wire.pump()
+    assert troubles_of(peer.runs) == (told and [])
+    assert not peer.counted()
+
+
+def test_second_release_tells_only_of_a_crowded_disk() -> None:
+    assert troubles_of(Version(THIS.program, ("sealed",))) is None
+    assert troubles_of(Version(THIS.program, ("crowded", "sealed"))) == ["disk"]
 
 
 def test_what_a_newer_program_adds_is_passed_over_and_counted() -> None:

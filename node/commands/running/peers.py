@@ -1,23 +1,36 @@
-"""`hamkor peers`: the other nodes: who is linked, who is not, who misbehaved."""
+"""`hamkor peers`: the other nodes: what each runs, whether it is linked, what it lacks, what is wrong with it."""
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any, Final
 
 from node.cli.arguments import Parser, runs
 from node.clock import wall_ms
 from node.commands.running.bundles import counts_text
 from node.errors import not_understood
-from node.i18n import _
-from node.render import moment, print_json, say, table
+from node.i18n import _, noted
+from node.render import hanging, moment, print_json, say, say_lines, table
 from node.session import Session
-from protocol.codec import Value
+
+Row = Mapping[str, Any]  # a node of an older program sends fewer keys
+
+_TROUBLES: Final = {
+    "disk": noted("its disk is full or failing"),
+    "store": noted("its store is damaged, or is being filled again"),
+    "index": noted("its search index does not work"),
+    "signing": noted("its key cannot sign"),
+    "clock": noted("its clock is wrong"),
+    "program": noted("it must be upgraded"),
+    "other": noted("hamkor status there names a further fault"),
+}
 
 
 def declare(parser: Parser) -> None:
     """The arguments of `peers`."""
     runs(parser, peers, "hamkor peers")
+    parser.add_argument("-v", "--verbose", action="store_true", help=_("what came over each link, too"))
 
 
-def peers(session: Session) -> int:
+def peers(session: Session, *, verbose: bool = False) -> int:
     """`peers`: exit 0 when there is any link, else 1."""
     answer = session.ask("peers")
     if not isinstance(answer, dict) or not isinstance(answer["peers"], list):
@@ -26,30 +39,61 @@ def peers(session: Session) -> int:
     if session.json:
         print_json(answer)
     else:
-        table(
-            (_("node"), _("unit"), _("program"), _("link"), _("heard"), _("new"), _("again"), _("refused")),
-            [
-                (
-                    peer["name"], peer["unit"],
-                    str(peer.get("program") or "").removeprefix("hamkor ") if peer["heard_ms"] else "",
-                    _link_word(peer),
-                    moment(peer["heard_ms"], wall_ms()),
-                    peer.get("admitted"), peer.get("duplicates"), counts_text(peer["refused"]),
-                )
-                for peer in listed
-            ],
-        )  # fmt: skip
-        strangers = answer.get("strangers")
-        for stranger in strangers if isinstance(strangers, list) else []:
-            if isinstance(stranger, dict):
-                message = _("refused at the door: {key}, {times} times, from {addresses}")
-                hosts = stranger.get("addresses")
-                addresses = ", ".join(map(str, hosts if isinstance(hosts, list) else ())) or "?"
-                say(message.format(key=str(stranger["key"])[:16], times=stranger["times"], addresses=addresses))
+        by_name = sorted(listed, key=lambda peer: (bool(peer.get("ended")), str(peer["name"])))
+        _fleet_table(by_name)
+        if verbose:
+            say()
+            _traffic_table(by_name)
+        say_lines([line for text in _remarks(by_name, answer) for line in hanging("", text, 2)])
     return 0 if any(peer["up"] for peer in listed) else 1
 
 
-def _link_word(peer: Mapping[str, Value]) -> str:
+def _fleet_table(listed: Sequence[Row]) -> None:
+    now_ms, rows = wall_ms(), []
+    for peer in listed:
+        lacks = peer.get("lacks") or {}
+        rows.append((
+            peer["name"], peer["unit"], _program(peer), _link_word(peer), moment(peer["heard_ms"], now_ms),
+            lacks.get("entries"), moment(lacks["since_ms"], now_ms) if lacks.get("entries") else "", _state_word(peer),
+        ))  # fmt: skip
+    table((_("node"), _("unit"), _("program"), _("link"), _("heard"), _("lacks"), _("since"), _("state")), rows)
+
+
+def _traffic_table(listed: Sequence[Row]) -> None:
+    rows = [(peer["name"], peer.get("admitted"), peer.get("duplicates")) for peer in listed if peer["up"]]
+    table((_("node"), _("new"), _("again")), rows)
+
+
+def _program(peer: Row) -> str:
+    """Its version; nothing for a node that may never have run."""
+    return str(peer.get("program") or "").removeprefix("hamkor ") if peer["heard_ms"] or peer.get("has_run") else ""
+
+
+def _link_word(peer: Row) -> str:
     if peer.get("unlinked"):
         return _("unlinked")
     return _("banned") if peer["banned"] else _("up") if peer["up"] else _("no")
+
+
+def _state_word(peer: Row) -> str:
+    if peer.get("ended"):
+        return _("revoked")
+    if peer.get("troubles"):
+        return _("FAULT")
+    return _("well") if peer["up"] and peer.get("troubles") is not None else "?"
+
+
+def _remarks(listed: Sequence[Row], answer: Row) -> Iterator[str]:
+    """The lines below the table: troubles, what was not taken from a node, and who was refused."""
+    for peer in listed:
+        if troubles := peer.get("troubles"):
+            text = _("{node}: {troubles}") if peer["up"] else _("{node}, when last heard: {troubles}")
+            words = (_(_TROUBLES[word]) if word in _TROUBLES else word for word in troubles)
+            yield text.format(node=peer["name"], troubles="; ".join(words))
+    for peer in listed:
+        if peer["refused"]:
+            yield _("not taken from {node}: {counts}").format(node=peer["name"], counts=counts_text(peer["refused"]))
+    for stranger in answer.get("strangers") or ():
+        message = _("refused at the door: {key}, {times} times, from {addresses}")
+        addresses = ", ".join(map(str, stranger.get("addresses") or ())) or "?"
+        yield message.format(key=str(stranger["key"])[:16], times=stranger["times"], addresses=addresses)

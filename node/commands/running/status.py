@@ -1,34 +1,40 @@
 """`hamkor status`: whether this node is well. Its facts are the rows of `node/requests/status_facts.py`."""
 
 from collections.abc import Iterator, Mapping
-from typing import Any
+from typing import Any, Final
 
 from keys.unlocked_key import opened
 from node.cli.arguments import Parser, runs
+from node.client import open_node
 from node.commands.membership.unlock import opened_rows, opened_view
 from node.errors import not_understood
 from node.i18n import _
 from node.render import print_json, room, say, wrapped
-from node.requests.status_facts import lines, needs_somebody
+from node.requests.status_facts import always_fails, lines, needs_somebody, passes_check
 from node.session import Session
 from protocol.codec import Value
+
+_ANSWER_S: Final = 9.0  # with the command's own start, a node that hangs is reported within ten seconds
 
 
 def declare(parser: Parser) -> None:
     """The arguments of `status`."""
     runs(parser, status, "hamkor status")
     parser.add_argument("-v", "--verbose", action="store_true", help=_("what it holds, too"))
+    parser.add_argument("--check", action="store_true", help=_("end with 0 only if the node runs and needs nobody"))
 
 
-def status(session: Session, *, verbose: bool) -> int:
-    """`status`: exit 1 when nodes disagree, or a part of this one does not work."""
-    answer = session.ask("status", settle=True)
+def status(session: Session, *, verbose: bool, check: bool = False) -> int:
+    """`status`: exit 1 when nodes disagree, or a part of this one does not work. check: whenever somebody is needed."""
+    with open_node(session.home, _ANSWER_S) as node:
+        answer = node.ask("status", settle=True)
     if not isinstance(answer, dict):
         raise not_understood()
+    fails = not passes_check(answer) if check or session.found_machine_home else always_fails(answer)
     open_key = opened_view(opened())
     if session.json:
-        print_json(answer | {"unlocked": open_key or None})
-        return int(needs_somebody(answer))
+        print_json(answer | {"unlocked": open_key or None, "well": passes_check(answer)})
+        return int(fails)
     answer["unlocked"] = open_key
     session.used_home = None  # disk trouble is reported below
     needed = needs_somebody(answer)
@@ -40,7 +46,7 @@ def status(session: Session, *, verbose: bool) -> int:
     for label, text in rows:
         for at, part in enumerate(wrapped(text, room() - width - 2)):
             say("  " + ("" if at else label).ljust(width) + part)
-    return int(needed)
+    return int(fails)
 
 
 def sentence(answer: Mapping[str, Value]) -> str:

@@ -1,0 +1,54 @@
+"""Looks at this node's own health, and has the engine tell linked nodes when it changes (SPEC.md 6)."""
+
+from typing import Final
+
+import trio
+
+from node.clock import wall_ms
+from node.daemon.driver import Driver
+from node.engine.events import TroublesChanged
+from node.requests.clock_doubts import is_off
+from node.requests.clocks import clock_view
+from node.requests.health import why_silent
+from node.requests.write_check import why_closed
+from protocol.codec import Value
+
+_LOOK_S: Final = 10.0  # between looks, or the interval of sync if that is shorter
+_HEARD_S: Final = 3600.0  # between notes of who is linked, while entries arrive: a power cut leaves no time for one
+
+
+async def watch_health(driver: Driver) -> None:
+    """Keep linked nodes told, and keep what they tell. Writes nothing while nothing changes."""
+    noted_s, arrival = trio.current_time(), driver.ledger.arrival()
+    said: object = None
+    while True:
+        driver.feed(TroublesChanged(own_troubles(driver)))
+        before, said = said, {key: peer.runs for key, peer in driver.engine.peers.items()}
+        if said != before:
+            driver.fleet.keep_hellos()
+        if arrival != driver.ledger.arrival() and trio.current_time() > noted_s + _HEARD_S:
+            noted_s, arrival = trio.current_time(), driver.ledger.arrival()
+            driver.note_heard()
+        await trio.sleep(min(_LOOK_S, driver.home.settings.sync_interval_s))
+
+
+def own_troubles(driver: Driver) -> frozenset[str]:
+    """The parts of this node that need somebody, by their words in SPEC.md 6."""
+    home, ledger = driver.home, driver.ledger
+    parts = {
+        "disk": driver.engine.failure or why_closed(home.path),
+        "store": ledger.awaited or ledger.damage,
+        "index": driver.indexing.trouble(),
+        "signing": not ledger.awaited and (driver.own.failure or why_silent(home, ledger, driver.signer.public)),
+        "clock": is_off(own_clock(driver)),
+        "program": ledger.authority.unknown,
+        "other": driver.services.failures() or driver.dialler.wrong,
+    }
+    return frozenset(part for part, why in parts.items() if why)
+
+
+def own_clock(driver: Driver) -> dict[str, Value]:
+    """What speaks against this clock and those of peers."""
+    linked = {key: peer.ahead_ms for key, peer in driver.engine.peers.items()}
+    view = clock_view(driver.ledger, driver.signer.public, wall_ms(), linked)
+    return view | ({"waits": False} if driver.own.clock_is_right else {})
