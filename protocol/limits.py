@@ -55,6 +55,18 @@ CAN_WORDS_MAX: Final = 256  # capabilities, one word each
 
 ERASED_AT_ONCE_MAX: Final = 4096  # entries that one erasure names: as in any array
 
+# Hits: part of the validity of what officers and desks write (SPEC.md 20).
+SELECTORS_MAX: Final = 200  # in one target: an officer's measure of a day
+FORMS_MAX: Final = 500  # in one target, and items in one question: a desk's measure of a day for what is kept
+SELECTOR_FORMS_MAX: Final = 4  # a person's two names, each of which may sound in two ways
+WHY_BYTES_MAX: Final = 240  # these three fit in a question's box, whose size is fixed
+PHONE_BYTES_MAX: Final = 32
+ASKER_NAME_BYTES_MAX: Final = 80
+ASKED_MS: Final = 86_400_000  # a question stands for a day
+KEPT_MS: Final = 180 * 86_400_000  # a kept one for half a year, as in pointer indexes of the police
+ROUND_MS_MIN: Final = 1000  # between a desk's rounds
+ROUND_MS_MAX: Final = 86_400_000
+
 # Clocks: no part of validity. What a writer's program holds its clock to before it signs (SPEC.md A.4).
 CLOCK_OFF_MS: Final = 3_600_000  # 1 hour: a smaller error hardly moves a deadline; a larger one is reported
 CLOCK_WRONG_MS: Final = 86_400_000  # 1 day: a clock set to another zone is off by less, and is no reason to stay silent
