@@ -10,6 +10,7 @@ One message is one packet on a Unix socket in a folder that only this account re
 | `s`, message  | its signature                                                        |
 | `o`, box      | the secret in it; nothing where it is for somebody else              |
 | `w`           | JSON: whose key it is, where its file is, for how many seconds more  |
+| `r`           | nothing; beside it a connection to `reader_process.py`, if it runs   |
 | `e`           | nothing: the key is forgotten                                        |
 """
 
@@ -36,7 +37,7 @@ _WAIT_S: Final = 10.0  # for an answer
 class OpenedKey(SigningKey):
     """An officer's key in another process. It has no `seed`. A packet each way costs twice what a signature does."""
 
-    __slots__ = ("_stream", "left_s", "owner", "path", "why")
+    __slots__ = ("_stream", "keeps", "left_s", "owner", "path", "why")
 
     def __init__(self, stream: socket.socket) -> None:
         self._stream = stream
@@ -46,6 +47,7 @@ class OpenedKey(SigningKey):
         self.path = Path(about["path"])  # the key file; the mark is next to it
         self.left_s = float(about["left_s"])
         self.why = tuple(map(str, about["why"]))  # the protections that this machine refused
+        self.keeps = about.get("keeps") is True  # what it has opened; the keeper of a released program does not
 
     def __del__(self) -> None:
         """Close the connection to the keeper."""
@@ -62,6 +64,15 @@ class OpenedKey(SigningKey):
     def unseal(self, box: bytes) -> bytes | None:
         """Open a box; None if it is not for this key."""
         return self._ask(b"o" + box) or None
+
+    def reader(self) -> socket.socket:
+        """A connection to the process that keeps what this key has opened; only if it `keeps`. Raises OSError."""
+        self._stream.sendall(b"r")
+        _, descriptors, _, _ = socket.recv_fds(self._stream, 1, 1)
+        if not descriptors:
+            raise ConnectionRefusedError
+        os.set_inheritable(descriptors[0], False)  # noqa: FBT003  # it takes no name
+        return socket.socket(fileno=descriptors[0])
 
     def forget(self) -> None:
         """Lock the key: the next use needs the passphrase."""

@@ -6,7 +6,7 @@ The functions take a row of any answer of a node (`node/requests/alert_chain.py`
 from collections.abc import Mapping
 from typing import Any
 
-from ledger.records.workflow import message_of, time_ms
+from ledger.records.field_values import message_of, time_ms
 from node.i18n import _
 from protocol.schema import happened
 from protocol.zone import written

@@ -10,16 +10,18 @@ node passes on.
 """
 
 from bisect import bisect_left
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import cast
 
+from keys.entropy import Entropy
 from keys.errors import FormatError
 from keys.signing import PublicKey, Signature, SigningKey, verify
 from ledger.authority import evaluate_held
 from ledger.authority.council import ActEntry
 from ledger.compartments.catalogue import Catalogue, hold
+from ledger.compartments.key_repair import Draft, help_out, lacks_now
 from ledger.compartments.people import People, people
 from ledger.compartments.plain_entries import open_all
 from ledger.compartments.ring import Ring
@@ -31,8 +33,11 @@ from ledger.entries.rows import Kept
 from node.client import Node
 from node.errors import not_understood
 from node.home import Home
+from node.requests.arguments import Request
 from node.requests.desk import Desk
 from node.requests.handing_on import Courier
+from node.requests.join import joined
+from node.requests.one_event import Events
 from node.requests.reader_names import handed_to, spaces_for
 from node.requests.sealed_index import Opened
 from protocol.acts import Cutoff
@@ -78,19 +83,49 @@ class Sealed:
 
 @dataclass(frozen=True)
 class Mine:
-    """The sealed entries as one key can read them."""
+    """The sealed entries as one key can read them. ready: the same, opened already."""
 
     sealed: Sealed
     ring: Ring
+    ready: Opened | None = None
 
     @cached_property
     def opened(self) -> Opened:
         """The opened entries. Nobody else is told who reads them."""
+        if self.ready is not None:
+            return self.ready
         authority = self.sealed.held.people.authority
         found = Opened(InMemory(self.sealed.charter_file, self.sealed.charter, authority))
         found.viewers = frozenset([self.ring.public])
         found.take(open_all(self.sealed.held, self.ring, self.sealed.entries))
         return found
+
+    def with_more(self, sealed: Sealed) -> "Mine":
+        """The same key with what `fetch_more` gave; this one is spent. Opens all anew if an old entry opens now."""
+        items = self.opened.records.items
+        found = open_all(sealed.held, self.ring, (item for item in sealed.entries if item.entry.id not in items))
+        order = [*items, *(item.entry.id for item in found)]
+        is_open = set(order).__contains__
+        if order != [*filter(is_open, (item.entry.id for item in sealed.entries))]:
+            return Mine(sealed, self.ring)
+        self.opened.take(found)
+        return Mine(sealed, self.ring, self.opened)
+
+    def joined(self, request: Request, answer: Value, asked: Request, in_plain: Events) -> Value:
+        """The node's answer with these entries, marked ones too. asked: by `join.question`; in_plain: see `Opened`."""
+        unread = answer.get("sealed_unread") if isinstance(answer, dict) else None
+        left = unread - len(self.opened.records.items) if isinstance(unread, int) else 0
+        self.opened.in_plain = in_plain
+        try:
+            own = self.opened.answer({**asked, "why": "own"})
+        finally:
+            self.opened.in_plain = None  # it holds the asker's connections
+        return joined(request, answer, {"answer": own, "unread": max(0, left)})
+
+    def help_others(self, entropy: Entropy) -> list[Draft]:
+        """The entries to be signed so that other readers get the keys that they lack."""
+        held, ring = self.sealed.held, self.ring
+        return [*help_out(held, ring, lacks_now(held, ring), entropy), *self.courier.pay(self.courier.debts(), entropy)]
 
     @cached_property
     def courier(self) -> Courier:
@@ -119,21 +154,37 @@ def fetch(home: Home, node: Node, only: Sequence[int] | None = None) -> Sealed:
     named: list[Entry] = []
     given = list(_rows(node, only, named))
     who = fetch_people(charter, node)  # after the rows, so that every act before a named place is among them
-    rows = []
+    return _with_rows(Sealed(charter_file, charter, hold(charter.network_id, who), ()), given, named)
+
+
+def fetch_more(sealed: Sealed, node: Node, only: Sequence[int]) -> Sealed:
+    """The same with the `sealed` entries of these arrivals, and the readers and keys that have come since.
+
+    The caller must know that no act has come, and that no entry has changed (`SealedReader.state`).
+    """
+    named: list[Entry] = []
+    have = {item.arrival for item in sealed.rows}
+    given = [row for row in _rows(node, only, named, min([max(have, default=-1) + 1, *only])) if row[0] not in have]
+    return _with_rows(sealed, given, named)
+
+
+def _with_rows(sealed: Sealed, given: Iterable[tuple[int, bool, Entry]], named: Iterable[Entry]) -> Sealed:
+    charter, more = sealed.charter, []
     for arrival, disputed, entry in given:
         if not _is_signed(entry, charter.network_id):
             continue
-        standing = who.authority.of(entry.key)
+        standing = sealed.held.people.authority.of(entry.key)
         counts = not disputed and standing is not None and standing.counts(entry.seq)
-        rows.append(Arrived(arrival, entry, disputed=not counts))
-    held = hold(charter.network_id, who).with_rows(map(_as_row, rows))
+        more.append(Arrived(arrival, entry, disputed=not counts))
+    held = sealed.held.with_rows(map(_as_row, more))
+    rows = sorted([*sealed.rows, *more], key=lambda item: item.arrival)
     ids_given = {item.entry.id for item in rows if item.entry.body is not None and not item.disputed}
     places = [
         Known(entry.key, entry.seq) for entry in named
         if entry.kind not in ("act", "readers") or entry.id in ids_given  # else the node withholds what it says
         if _is_signed(entry, charter.network_id)
     ]  # fmt: skip
-    return Sealed(charter_file, charter, held.with_places(places), rows)
+    return replace(sealed, held=held.with_places(places), rows=rows)
 
 
 def fetch_people(charter: Charter, node: Node) -> People:
@@ -186,13 +237,15 @@ def _acts(node: Node) -> tuple[list[Entry], dict[PublicKey, int]]:
                 raise not_understood()
 
 
-def _rows(node: Node, only: Sequence[int] | None, named: list[Entry]) -> Iterator[tuple[int, bool, Entry]]:
-    """Yield (arrival, whether the node disputes it, entry) for every entry about compartments.
+def _rows(
+    node: Node, only: Sequence[int] | None, named: list[Entry], start: int = 0
+) -> Iterator[tuple[int, bool, Entry]]:
+    """Yield (arrival, whether the node disputes it, entry) for every entry about compartments from `start` on.
 
     named: receives the entries at the places that makers of keys name. A released node sends none.
     """
     wanted = sorted(only or ())
-    cursor: Value = 0
+    cursor: Value = start
     while isinstance(cursor, int):
         rest = wanted[bisect_left(wanted, cursor) :]
         until = rest[ITEMS_MAX - 1] if len(rest) > ITEMS_MAX else SEQ_MAX  # the others fit into no one request

@@ -19,7 +19,7 @@ from ledger.entries.clock_check import doubt
 from ledger.entries.ingest import Outcome
 from ledger.entries.ledger import CommitResult, Ledger
 from ledger.entries.versions import versions
-from ledger.records.workflow import names
+from ledger.records.field_values import names
 from ledger.search.projection import Projection
 from node.clock import wall_ms
 from node.daemon.bell import Bell

@@ -62,7 +62,9 @@ class Answering:
             continue
         match question:
             case {"op": "unread_for", "key": bytes() as key}:
-                return self._reader.for_officer(PublicKey(key))
+                return self._reader.for_officer(PublicKey(key), brief=question.get("brief") is True)
+            case {"op": "state"}:
+                return self._reader.state()
             case {"op": "files_gone", "texts": list() as texts}:
                 gone = self._reader.files_gone(ErasedText(*text) for text in texts if isinstance(text, list))
                 return {"files": None if gone is None else [*gone]}

@@ -16,9 +16,9 @@ from typing import Any, Final
 
 from ledger.entries.ledger import Ledger
 from ledger.records.document import LINK, Document
+from ledger.records.field_values import message_of, names, time_ms
 from ledger.records.handling import document_mark
 from ledger.records.view import author_view, short_id
-from ledger.records.workflow import message_of, names, time_ms
 from ledger.search.index import Index
 from protocol.codec import Value
 from protocol.schema import ends

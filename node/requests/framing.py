@@ -5,6 +5,7 @@ may list any number of entries, and wraps records that are already nested as dee
 """
 
 from collections.abc import Mapping
+from io import BufferedIOBase
 from typing import Final
 
 from keys.errors import UsageError
@@ -27,6 +28,18 @@ def framed(value: Mapping[str, Value], size_max: int = ANSWER_BYTES_MAX) -> byte
             size_max=size_max,
         )
     return len(raw).to_bytes(4, "big") + raw
+
+
+def read_message(file: BufferedIOBase) -> dict[str, Value]:
+    """The next message. Raises EOFError where the other side has gone, and FormatError."""
+    prefix = file.read(4)
+    size = int.from_bytes(prefix, "big")
+    if size > ANSWER_BYTES_MAX:
+        raise not_understood()
+    raw = file.read(size)
+    if len(prefix) < 4 or len(raw) < size:
+        raise EOFError
+    return message(raw)
 
 
 def message(raw: bytes) -> dict[str, Value]:

@@ -9,7 +9,6 @@ from collections.abc import Mapping
 from typing import Final
 
 from keys.moved import keep_moved_names
-from ledger.records.document import RETRACTED, REVIEWED
 from node.requests.table import row_of
 from protocol.codec import Value
 from protocol.entry import EntryId
@@ -40,6 +39,12 @@ def record_id_of(row: Mapping[str, Value]) -> EntryId:
     return EntryId(record if isinstance(record, bytes) else bytes.fromhex(str(record)))
 
 
+def entry_id_of(row: Mapping[str, Value]) -> bytes:
+    """The entry that a row shows, or from which it is a link."""
+    known = row.get("id") or row.get("record") or row["from"]
+    return known if isinstance(known, bytes) else bytes.fromhex(str(known))
+
+
 def hide(row: dict[str, Value]) -> None:
     """Blank a row's content. Its keys stay, so that programs still find them."""
     for name in ("follows", "remarks", "remarks_more", "ended_ms"):  # that they are there would tell something
@@ -47,6 +52,8 @@ def hide(row: dict[str, Value]) -> None:
     row["retracted"] = None
     live = row.get("live")  # by slot; the slots' names reveal content
     if isinstance(live, dict):
+        from ledger.records.document import RETRACTED, REVIEWED  # not above: every command that reads loads this file
+
         row["live"] = {slot: ops for slot, ops in live.items() if slot in (RETRACTED, REVIEWED)}
     kept = _KEPT_OF_FOLLOWER if "binding" in row else _KEPT
     for name, value in row.items():

@@ -5,9 +5,9 @@ from typing import cast
 
 from keys.errors import IndexBehindError, UsageError
 from ledger.records.document import FIELD, Document
+from ledger.records.field_values import names
 from ledger.records.handling import document_mark, handling_level
 from ledger.records.view import author_view, document_view, entry_view, history_view, short_id
-from ledger.records.workflow import names
 from ledger.search.index import HISTORY_MAX
 from ledger.search.marked_records import record_marks
 from ledger.search.operations import operation, step_operations

@@ -13,9 +13,10 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from itertools import chain, islice
 from typing import Final
 
-from keys.entropy import Entropy
+from keys.entropy import Entropy, system_entropy
 from keys.errors import DamagedError, FormatError, LocalError
 from keys.signing import PublicKey, SigningKey
 from ledger.compartments.catalogue import Catalogue, hold
@@ -71,6 +72,7 @@ class SealedReader:
         self._unshown = frozenset[Space]()  # at a joint team's node: the compartments that are not for the whole team
         self._shown = frozenset[Space]()
         self._known_holders: Holders | None = None
+        self._basis_name = b""  # drawn anew whenever anything happens but the arrival of more entries
         self._begin()
 
     def _begin(self) -> None:
@@ -103,6 +105,7 @@ class SealedReader:
         arrived = [place for place in self._unknown if place.seq < ledger.heads.get(place.log).size]
         if arrived and self._search.cursor() >= ledger.arrival() and not self._search.sealed(self._cursor, 1):
             self._held = held.with_places(arrived)  # only now: a removal before such a place may not have been indexed
+            self._basis_name = system_entropy(16)
             return True
         if batch := self._due[:_OPENED_AT_ONCE]:
             opened.take(open_all(held, self._ring, _entries(ledger, batch), self._unshown))
@@ -133,6 +136,8 @@ class SealedReader:
         again = [row for row in _rows_at(ledger, sorted(some)) if row.body is not None]
         self._withheld = rest + sorted(set(some) - {row.arrival for row in again})
         self._sealed -= sum(row.kind == "sealed" for row in again)
+        if again:
+            self._basis_name = system_entropy(16)
         return again
 
     def _take(self, held: Catalogue, rows: Sequence[Kept]) -> Catalogue:
@@ -160,6 +165,7 @@ class SealedReader:
         held, opened, (authority, cuts) = self._held, self._opened, self._basis
         if held is not None and opened is not None and ledger.authority is authority and ledger.cuts == cuts:
             return held, opened
+        self._basis_name = system_entropy(16)
         who = people(ledger.authority, ledger.acts, first_forks(ledger))
         if held is not None and opened is not None and ledger.cuts == cuts and _are_same(who, held.people):
             self._basis = ledger.authority, cuts
@@ -208,7 +214,7 @@ class SealedReader:
         if question.get("op") == "show" and self._held is not None:
             result["readers"] = self._access(EntryId(bytes.fromhex(str(question["prefix"]))))
         if question.get("op") == "find" and self._held is not None:
-            result["awaited"] = awaited_view(self._holders, self._closed_for(self._me), self._me)
+            result["awaited"] = awaited_view(self._holders, self._shut_to(self._me), self._me)
         return result | {"answer": self._opened.answer(question)}
 
     def _access(self, known: EntryId) -> Value:
@@ -237,25 +243,41 @@ class SealedReader:
             self._known_holders = Holders(self._courier.held)
         return self._known_holders
 
-    def _closed_for(self, key: PublicKey) -> dict[Envelope, int]:
-        """The entries that are not open here and that a key may open, with their arrivals."""
+    def _closed_for(self, key: PublicKey) -> Iterator[tuple[Space, bytes, Mapping[EntryId, int]]]:
+        """The arrivals of entries that are not open here and that a key may open, by compartment and epoch."""
         if self._held is None or not self._closed:
-            return {}
+            return
         mine, handed = spaces_for(self._held, key, {space for space, _ in self._closed}), handed_to(self._held, key)
+        for (space, epoch), arrivals in self._closed.items():
+            yield space, epoch, arrivals if space in mine else {one: arrivals[one] for one in arrivals.keys() & handed}
+
+    def _shut_to(self, key: PublicKey) -> dict[Envelope, int]:
+        """Those of them whose epoch was not given to that key. Cost: nothing for each of the others."""
         return {
-            Envelope(known, space, epoch): arrivals[known] for (space, epoch), arrivals in self._closed.items()
-            for known in (arrivals if space in mine else arrivals.keys() & handed)
+            Envelope(known, space, epoch): arrival for space, epoch, arrivals in self._closed_for(key)
+            if key not in self._holders.of_epoch(space, epoch) for known, arrival in arrivals.items()
         }  # fmt: skip
 
     def unread_for(self, key: PublicKey) -> list[int]:
         """The arrivals of entries that are not open here, and that another key may open."""
-        return sorted(self._closed_for(key).values())
+        return sorted(self._unread_for(key))
 
-    def for_officer(self, key: PublicKey) -> dict[str, Value]:
-        """The answer to the request `unread_for`: those arrivals, whose keys have not come, and how lists changed."""
-        closed, held = self._closed_for(key), self._courier.held
+    def _unread_for(self, key: PublicKey) -> Iterator[int]:
+        return chain.from_iterable(arrivals.values() for _, _, arrivals in self._closed_for(key))
+
+    def state(self) -> dict[str, Value]:
+        """For a program that keeps opened entries: "basis" changes when they have to go, "progress" when more came."""
+        return {"basis": self._basis_name, "progress": [self._cursor, sum(map(len, self._closed.values()))]}
+
+    def for_officer(self, key: PublicKey, *, brief: bool = False) -> dict[str, Value]:
+        """The answer to the request `unread_for`: those arrivals, whose keys have not come, and how lists changed.
+
+        brief: one of the arrivals is enough.
+        """
+        closed, held = self._shut_to(key), self._courier.held
+        arrivals = islice(self._unread_for(key), 1) if brief else self.unread_for(key)
         return {
-            "arrivals": [*sorted(closed.values())], "awaited": awaited_view(self._holders, closed, key),
+            "arrivals": [*arrivals], "awaited": awaited_view(self._holders, closed, key),
             "lists": list_news_view(held, key), "crossed_lists": crossings_view(held, held.people.agency(key)),
             "keyless": [*sorted(self._keyless(closed, key))],
         }  # fmt: skip
@@ -263,7 +285,7 @@ class SealedReader:
     def _keyless(self, closed: Mapping[Envelope, int], key: PublicKey) -> set[int]:
         """The arrivals of the entries for an officer or this node that neither can open yet, and of their grants."""
         holders, ours, arrivals = self._holders, {key, self._me}, set[int]()
-        for entry, arrival in {**closed, **self._closed_for(self._me)}.items():
+        for entry, arrival in {**closed, **self._shut_to(self._me)}.items():
             if ours & holders.meant(entry) and not any(one in holders.of_entry(entry) for one in ours):
                 arrivals |= {arrival, *(grant.arrival for grant in holders.held.handed.get(entry.id, ()))}
         return arrivals

@@ -6,7 +6,7 @@ The index knows which records are open, so the oldest of them is found behind an
 from collections.abc import Mapping
 from typing import Any, Final
 
-from ledger.records.workflow import names
+from ledger.records.field_values import names
 from node.requests.arguments import Request, ids_in
 from node.requests.sources import Sources
 from node.requests.workflows import ROWS_MAX

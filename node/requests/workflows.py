@@ -11,9 +11,10 @@ from keys.signing import PublicKey
 from ledger.authority.units import Voices
 from ledger.entries.ledger import Ledger
 from ledger.records.document import Document, Operation
+from ledger.records.field_values import message_of, names
 from ledger.records.handling import document_mark
 from ledger.records.view import author_view, plain, short_id, summary
-from ledger.records.workflow import Area, area, asked_units, custody, in_name_of, message_of, names, told_units
+from ledger.records.workflow import Area, area, asked_units, custody, in_name_of, told_units
 from ledger.search.index import Index
 from ledger.search.marked_records import record_marks
 from ledger.search.operations import step_operations

@@ -6,7 +6,7 @@ files.py, file_input.py, officer_files.py  files in and out        store.py     
 
 import os
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import AbstractContextManager, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -18,7 +18,7 @@ from keys.passphrases import canonical
 from keys.signing import SigningKey
 from keys.translatable import either, told
 from keys.unlocked_key import opened
-from node.client import Node, open_node, write
+from node.client import Node, open_node
 from node.clock import CLOCK_FILE, wall_ms
 from node.home import Home, find_home, open_home
 from node.i18n import _, spoken
@@ -35,10 +35,10 @@ from node.session.passphrase import (
 from node.session.plain_notice import tell_plain
 from protocol.codec import Value
 from protocol.entry import EntryId
-from protocol.frame import Draft
 
 if TYPE_CHECKING:
     from node.client.sealed_access import Mine
+    from protocol.frame import Draft
 
 _FILES_MAX = 16  # key files in a home that are looked at
 
@@ -49,6 +49,7 @@ class SessionMemory:
 
     unlocked: dict[Path, tuple[SigningKey, KeyOwner]] = field(default_factory=dict)
     opened: "dict[EntryId | None, Mine | None]" = field(default_factory=dict)  # by the entry wanted; None: all
+    own_rows: set[bytes] | None = None  # the entries in answers that only the officer's key opened; None: it read none
     choices: dict[tuple[str, tuple[str, ...]], int] = field(default_factory=dict)  # (question, options) -> answer
     exercise_named: bool = False
     readers_shown: str = ""  # the sentence on who will read, to which the person has agreed in a form
@@ -57,6 +58,10 @@ class SessionMemory:
     written: EntryId | None = None  # the last entry, of which the person hears whether it was sent (`sending.py`)
     addressees: set[str] = field(default_factory=set)  # the units that it is for
     last_words: list[str] = field(default_factory=list)  # notes for when the command has printed its answer
+
+    def note_own(self, entries: Iterable[bytes]) -> None:
+        """The officer's key has read, and opened these entries of an answer."""
+        self.own_rows = {*(self.own_rows or ()), *entries}
 
 
 @dataclass(slots=True, kw_only=True)
@@ -85,13 +90,15 @@ class Session:
             return node.ask(op, **fields)
 
     def sign(
-        self, node: Node, signer: SigningKey, key_path: Path, kind: str, drafts: Sequence[Draft],
+        self, node: Node, signer: SigningKey, key_path: Path, kind: str, drafts: "Sequence[Draft]",
         progress: Callable[[int], None] | None = None, *, spaces: Sequence[bytes | None] = (),
     ) -> list[EntryId]:  # fmt: skip
         """Sign entries with an unlocked key and hand them to the node; returns their ids once they are durable."""
+        from node.client.writing import write  # not above: most commands only read
+
         return write(node, signer, key_path, kind, drafts, progress, clock_is_right=self.clock_is_right, spaces=spaces)
 
-    def write(self, kind: str, drafts: Sequence[Draft], *, show_progress: bool = True) -> list[EntryId]:
+    def write(self, kind: str, drafts: "Sequence[Draft]", *, show_progress: bool = True) -> list[EntryId]:
         """Write plain entries in the officer's name; returns their ids once they are durable."""
         path, owner = self.key
         if owner.rank == "officer":  # any other key is refused below

@@ -3,7 +3,7 @@
 import sys
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
-from typing import Any, Final, cast
+from typing import TYPE_CHECKING, Any, Final, cast
 
 from keys.errors import UsageError
 from node.access_text import awaited_text
@@ -14,10 +14,13 @@ from node.render import last_heard, note, print_json
 from node.requests.arguments import COUNTED_MAX, LIMIT_MAX
 from node.requests.index_lag import is_partial
 from node.session import Session
+from node.session.kept import kept_answer
 from node.session.officer_files import officer_of
 from node.session.purpose import ask, follow, reader
 from protocol.codec import Value
-from protocol.frame import Run
+
+if TYPE_CHECKING:
+    from protocol.frame import Run
 
 _SILENT_MAX: Final = 3
 
@@ -53,9 +56,21 @@ class _Reading:
             return answer
         if answer is None or (isinstance(answer, list) and op != "conflicts"):
             return answer
-        from node.session.sealed import with_mine  # not above: most of what is read is in plain
+        return self._with_own({"op": op, **fields}, answer)
 
-        return with_mine(self._session, self._node, {"op": op, **fields}, answer)
+    def _with_own(self, request: Mapping[str, Value], answer: Value) -> Value:
+        """The cheapest way first: nothing is for the key; its keeper has it open; this process opens it."""
+        session, node = self._session, self._node
+        if session.own_key() is None:
+            return answer
+        if (officer := officer_of(session)) is not None and not session.memory.opened:
+            if not officer_facts(session, node).get("arrivals"):
+                return answer
+            if (kept := kept_answer(session, node, officer[0], request, answer)) is not None:
+                return kept
+        from node.session.sealed import with_mine  # not above: it loads all that opens and searches
+
+        return with_mine(session, node, request, answer)
 
     def _may_add(self, op: str, answer: Mapping[str, Value]) -> bool:
         """Whether a key that is at hand may open sealed comments on the plain record in an answer."""
@@ -63,7 +78,7 @@ class _Reading:
             return False
         return bool(officer_facts(self._session, self._node).get("arrivals")) and reader(self._session) is not None
 
-    def submit(self, run: Run) -> Value:
+    def submit(self, run: "Run") -> Value:
         """See `Node.submit`."""
         return self._node.submit(run)
 
@@ -104,9 +119,9 @@ def fit_text(hit: Mapping[str, Any]) -> str:
 
 
 def officer_facts(session: Session, node: Node) -> dict[str, Any]:
-    """What the node knows without the officer's key: entries for them, keys that they await, changes of their lists."""
+    """What the node knows without the officer's key: an entry for them, the keys they await, changes of their lists."""
     officer = officer_of(session)
-    return {} if officer is None else answer_map(node.ask("unread_for", key=officer[1].public))
+    return {} if officer is None else answer_map(node.ask("unread_for", key=officer[1].public, brief=True))
 
 
 def add_awaited(session: Session, node: Node, answer: dict[str, Any]) -> None:

@@ -75,7 +75,7 @@ def gathered(
     rows = answer_rows(answer["rows"])
     waiting = waiting_for(node, unit, asker)
     inbox.unlisted = unlisted(answer) + unlisted(waiting)
-    if session.memory.opened.get(None) is None:
+    if session.memory.own_rows is None:
         inbox.closed = cast("int", answer.get("closed", 0))
     elif missed := {arrival for arrival in personal if arrival <= after}:  # the key was closed at the last look
         earlier = answer_rows(answer_map(node.ask("news", after=own_after, **asker))["rows"])
@@ -130,11 +130,11 @@ def unlisted(answer: Mapping[str, Value]) -> int:
 
 def mark_read(session: Session, status: Mapping[str, Value], inbox: Gathered) -> None:
     """Remember that all of this was shown. What only the officer's key opens stays while it is closed, or waits."""
-    cursor, mine = int(str(inbox.answer["cursor"])), session.memory.opened.get(None)
+    cursor, own = int(str(inbox.answer["cursor"])), session.memory.own_rows or set()
     keep_unopened(session, _key_of(status), set(sorted(inbox.unopened)[-_CLOSED_MAX:]))
     looked(session, _key_of(status), cursor, inbox.now_ms)
     waiting = [bytes.fromhex(row["id"]) for row in (*inbox.alerts, *inbox.questions) if row.get("waits")]
-    if not inbox.closed and not (mine is not None and any(map(mine.opened.ledger.opened, waiting))):
+    if not inbox.closed and own.isdisjoint(waiting):
         looked(session, _key_of(status) + _OWN, cursor, inbox.now_ms)
 
 

@@ -8,7 +8,7 @@ refuses.
 """
 
 import sys
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any, Final
 
 from keys.errors import UsageError
@@ -19,7 +19,6 @@ from node.errors import not_understood
 from node.i18n import _
 from node.render import note
 from node.requests.masking import content_rows, record_id_of
-from node.requests.signed_reading import check_read, sign_reading
 from node.requests.table import REQUESTS, RUNNING
 from node.session import Session
 from protocol.codec import Value
@@ -57,6 +56,8 @@ def _sign_for_answer(node: Node, signer: SigningKey, op: str, fields: Mapping[st
     given = answer.get("to_sign") if isinstance(answer, dict) else None
     if given is None or not isinstance(answer, dict):
         return answer
+    from node.requests.signed_reading import check_read, sign_reading  # not above: few answers have marked records
+
     found = node.ask("signed", **sign_reading(signer, given, str(fields["command"]), str(fields["why"])))
     match found:
         case {"answer": told, "read": read}:
@@ -80,6 +81,19 @@ def read_one(session: Session, node: Node, op: str, **fields: Value) -> Value:
     if isinstance(found, dict) and found.get("masked"):
         found = node.ask(op, **fields, **session.purpose(asked(str(found["marked"]))))
     return found
+
+
+def same_in_plain(
+    session: Session, node: Node, request: Mapping[str, Value], records: Collection[bytes]
+) -> list[dict[str, Value]]:
+    """The node's plain reports of the same events as these sealed ones, using the request's purpose."""
+    said = {name: request[name] for name in ("why", "command") if name in request}
+    try:
+        found = ask(session, node, "same", {"records": [*sorted(records)], **said})
+    except UsageError:  # a node that was not started again since the upgrade
+        return []
+    rows = found.get("rows") if isinstance(found, dict) else None
+    return [row for row in rows if isinstance(row, dict)] if isinstance(rows, list) else []
 
 
 def consult(session: Session, records: Iterable[bytes], mark: str = "") -> bool:

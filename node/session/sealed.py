@@ -3,18 +3,16 @@
 import os
 import sys
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from functools import partial
 from pathlib import Path
 from typing import cast
 
 from keys.entropy import system_entropy
-from keys.errors import HamkorError, LocalError, PassphraseError, UsageError
+from keys.errors import HamkorError, LocalError, PassphraseError
 from keys.keyfile import load_key_file, read_owner
 from keys.locked_memory import close_to_others
 from ledger.compartments.catalogue import Catalogue
 from ledger.compartments.encryption import NoWriterError, prepare, prepare_any
 from ledger.compartments.key_repair import Draft as SpacedDraft
-from ledger.compartments.key_repair import help_out, lacks_now
 from ledger.compartments.lists import members_of
 from ledger.compartments.ring import Ring
 from node.client import Node
@@ -22,16 +20,16 @@ from node.client.sealed_access import Mine, Sealed, fetch
 from node.i18n import _, spoken
 from node.machine import account_name
 from node.render import note
-from node.requests.join import joined, question
-from node.requests.masking import content_rows, hide, record_id_of
-from node.requests.one_event import InPlain, read_same
+from node.requests.join import question
+from node.requests.masking import content_rows, entry_id_of, hide, record_id_of
+from node.requests.one_event import read_same
 from node.requests.reader_names import compartment_text, list_text, names_of, reader_text
 from node.requests.signed_reading import check_purpose
 from node.session import Session
 from node.session.misuse import misuse
 from node.session.passphrase import ask_passphrase, try_passphrases
 from node.session.prompt import can_ask
-from node.session.purpose import ask
+from node.session.purpose import same_in_plain
 from protocol.body import Consultation, encode_consultation, parse_record, parse_step
 from protocol.codec import Value
 from protocol.compartment import Definition, Grantee, Space, list_name
@@ -92,10 +90,8 @@ def help_newcomers(session: Session, node: Node, mine: Mine | None) -> None:
     path = session.own_key()
     if mine is None or path is None or session.home.past is not None:
         return
-    held, ring = mine.sealed.held, mine.ring
-    drafts = help_out(held, ring, lacks_now(held, ring), system_entropy)
     try:
-        sign_drafts(session, node, [*drafts, *mine.courier.pay(mine.courier.debts(), system_entropy)])
+        sign_drafts(session, node, mine.help_others(system_entropy))
     except HamkorError as error:
         note(_("others lack keys to read this, and could not be given them: {why}").format(why=spoken(error.told)))
 
@@ -126,28 +122,11 @@ def with_mine(session: Session, node: Node, request: Mapping[str, Value], answer
     mine = _open_own(session, node, EntryId(bytes.fromhex(one)) if isinstance(one, str) else None)
     if mine is None:
         return answer
-    opened = mine.opened
-    opened.in_plain = partial(_in_plain, session, node, request)
-    unread = answer.get("sealed_unread") if isinstance(answer, dict) else None
-    left = unread - len(opened.records.items) if isinstance(unread, int) else 0
-    both = joined(request, answer, {"answer": opened.answer({**asked, "why": "own"}), "unread": max(0, left)})
-    rows = [row for row in content_rows(str(request["op"]), both) if row["marked"] and not row.get("masked")]
-    own = [row for row in rows if opened.ledger.opened(bytes.fromhex(str(row.get("id") or row.get("record"))))]
-    note_or_hide(session, node, mine, request, own)
+    both = mine.joined(request, answer, asked, lambda ids, _: read_same(same_in_plain(session, node, request, ids)))
+    own = [row for row in content_rows(str(request["op"]), both) if mine.opened.ledger.opened(entry_id_of(row))]
+    session.memory.note_own(map(entry_id_of, own))
+    note_or_hide(session, node, mine, request, [row for row in own if not row.get("masked")])
     return both
-
-
-def _in_plain(
-    session: Session, node: Node, request: Mapping[str, Value], records: Collection[bytes], _marked: object
-) -> InPlain:
-    """The node's plain reports of the same events as these sealed ones, using the request's purpose."""
-    said = {name: request[name] for name in ("why", "command") if name in request}
-    try:
-        found = ask(session, node, "same", {"records": [*sorted(records)], **said})
-    except UsageError:  # a node that was not started again since the upgrade
-        return InPlain({}, {})
-    rows = found.get("rows") if isinstance(found, dict) else None
-    return read_same([row for row in rows if isinstance(row, dict)] if isinstance(rows, list) else [])
 
 
 def note_or_hide(

@@ -11,8 +11,8 @@ from typing import Final
 
 from keys.errors import FormatError
 from ledger.entries.ledger import Ledger
+from ledger.records.field_values import names
 from ledger.records.view import author_view, summary
-from ledger.records.workflow import names
 from ledger.search.operations import step_operations
 from ledger.search.query import parse_query, wanted_authors
 from ledger.search.sqlite_index import Search

@@ -15,7 +15,8 @@ from keys.signing import SigningKey
 from ledger.entries import ingest
 from ledger.entries.ledger import Ledger, create, load
 from ledger.storage.lmdb_store import open_lmdb
-from node.client import open_node, write
+from node.client import open_node
+from node.client.writing import write
 from node.submit import sign_batch
 from protocol.entry import Place, open_row
 from protocol.frame import Draft, Run, encode_frame
@@ -225,7 +226,7 @@ def commands(bench: Bench) -> None:
         "commands", f"a node with {bench.size:,} is held by a question for", 1000 * held, "ms",
         note="the longest that another waited meanwhile; links and gossip wait as long",
     ))  # fmt: skip
-    for name, work, most in (("find", f"hamkor find, {size}", 400), ("help", "hamkor --help", 150)):
+    for name, work, most in (("find", f"hamkor find, {size}", 120), ("help", "hamkor --help", 150)):
         cost = 1000 * found[name]
         bench.table.add(
             Row("commands", work, cost, "ms", python, "python -c ''", goal=f"under {most} ms", met=cost < most)

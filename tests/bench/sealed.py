@@ -1,11 +1,15 @@
 """What sealed records cost beside plain ones: written, synced, opened, found. Node 0 reads them, no other does."""
 
-from collections.abc import Callable
-from contextlib import closing
+import os
+import subprocess
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager
 from itertools import count
 from pathlib import Path
+from unittest.mock import patch
 
 from keys.entropy import system_entropy
+from keys.keyfile import KeyOwner, create_key_file
 from keys.mark import Mark, mark_path
 from keys.signing import SigningKey
 from ledger.compartments.catalogue import hold
@@ -15,7 +19,8 @@ from ledger.compartments.ring import Ring
 from ledger.entries.ledger import Ledger, load
 from ledger.search.projection import Projection
 from ledger.storage.lmdb_store import open_lmdb
-from node.client import open_node, write
+from node.client import open_node
+from node.client.writing import write
 from node.requests.sealed_reader import SealedReader
 from protocol.compartment import definition
 from protocol.frame import Draft, sign_run
@@ -24,18 +29,22 @@ from tests.bench.local import BATCH, HAMKOR, Bench, whole
 from tests.bench.pair import WAIT_S, Pair, holding, number
 from tests.bench.table import Row, rounds, timed
 from tests.bench.work import admit, plate, report
-from tests.cluster import Cluster, until
+from tests.cluster import CHEAP, Cluster, until
 
 _WRITTEN = 8 * BATCH
 _FOUND_MS = 200  # for a whole command, beside what plain records take
+_QUERIES = ("heroin", "opium region:UZ-SU", '"fuel tank" since:2026-06', "Termez truck", "nowhere")
 
 
 class _World:
-    """A node that holds reports, sealed for its own unit or in plain, and others that hold nothing yet."""
+    """A node that holds reports, sealed for its own unit or in plain, and others that hold nothing yet.
 
-    def __init__(self, bench: Bench, name: str, *, sealed: bool) -> None:
+    agency: the officers'. Those of another than mia have no node here, so only their keys open what they seal.
+    """
+
+    def __init__(self, bench: Bench, name: str, *, sealed: bool, agency: str = "mia") -> None:
         self._size, self._folder = bench.size, bench.folder / name
-        self.cluster = Cluster.found(self._folder, nodes=1 + bench.rounds, officers=2)
+        self.cluster = Cluster.found(self._folder, nodes=1 + bench.rounds, officers=2, agencies=(agency,))
         self.first, (author, self._writer) = self.cluster.nodes[0], self.cluster.officers
         self._receivers, self._at = count(1), count(bench.size, _WRITTEN)
         with closing(open_lmdb(self.first.home.store_path)) as storage:
@@ -90,6 +99,27 @@ class _World:
         """The same by a command."""
         return whole([*HAMKOR, "--home", str(self.first.home.path), "find", plate(self._size // 2)])
 
+    @contextmanager
+    def shift(self) -> Iterator[None]:
+        """While an officer's key is unlocked, for these commands only."""
+        key, folder = self.cluster.officers[0], self._folder / "officer"
+        folder.mkdir()
+        create_key_file(folder / "o.key", key, b"words", KeyOwner(key.public, "officer", "o", "scc", ""), cost=CHEAP)
+        with patch.dict(os.environ, dict.fromkeys(("XDG_RUNTIME_DIR", "TMPDIR", "HOME"), str(folder))):
+            self.output("unlock", by_passphrase=True)
+            try:
+                yield
+            finally:
+                self.output("lock")
+
+    def output(self, *words: str, by_passphrase: bool = False) -> bytes:
+        """What a command prints. With the passphrase it uses nothing that is kept for the shift."""
+        more = ["--key", str(self._folder / "officer/o.key"), "--passphrase-fd", "0"] if by_passphrase else []
+        command = [*HAMKOR, "--home", str(self.first.home.path), *words, *more]
+        done = subprocess.run(command, input=b"words\n", capture_output=True, check=False)
+        assert done.returncode in (0, 1), done.stderr
+        return done.stdout
+
     def index(self, path: Path) -> float:
         """Reports a second that become searchable; those that are sealed are opened first."""
         with closing(open_lmdb(self.first.home.store_path, readonly=True)) as storage:
@@ -117,6 +147,33 @@ def _drafts(pen: Pen | None, numbers: range, *, first: bool = False) -> tuple[li
         return [("record", report(at), ()) for at in numbers], []
     sealed = [*(pen.drafts if first else ()), *(pen.seal(contents("record", (), report(at))) for at in numbers)]
     return [(one.kind, one.body, ()) for one in sealed], [one.space for one in sealed]
+
+
+def elsewhere(bench: Bench) -> None:
+    """`find` at another agency's node, with a key that is unlocked, in turns with the same at one's own."""
+    own, other = _World(bench, "own", sealed=True), _World(bench, "other", sealed=True, agency="scc")
+    try:
+        for world in (own, other):
+            world.cluster.start([world.first], linked=False)
+        own.settle()
+        until(lambda: other.first.status()["sealed_unread"] == bench.size, WAIT_S, "the index")
+        with other.shift():
+            first = other.command()
+            found = rounds(5 * bench.rounds, own=own.command, other=other.command)
+            asked = [("find", words, "--limit", "1000", "--json") for words in _QUERIES]
+            same = sum(other.output(*words) == other.output(*words, by_passphrase=True) for words in asked)
+    finally:
+        for world in (own, other):
+            world.cluster.stop()
+    bench.table.add(Row(
+        "elsewhere", f"hamkor find among {bench.size:,} at another agency's node", 1000 * found["other"], "ms",
+        1000 * found["own"], "at one's own", goal="a tenth more at most", met=found["other"] <= 1.1 * found["own"],
+        note=f"the first of a shift opens them all: {first:.1f} s",
+    ))  # fmt: skip
+    bench.table.add(Row(
+        "elsewhere", "  answers that are, byte for byte, those opened anew", same, "queries", len(_QUERIES), "of",
+        goal="all", met=same == len(_QUERIES),
+    ))  # fmt: skip
 
 
 def sealed(bench: Bench) -> None:

@@ -11,7 +11,8 @@ import pytest
 
 from keys.keyfile import load_key_file
 from ledger.entries.checkpoint_store import latest, survey
-from node.client import open_node, write
+from node.client import open_node
+from node.client.writing import write
 from node.home import open_home
 from node.session.store import open_reader
 from protocol import verify_proof

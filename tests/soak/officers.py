@@ -15,9 +15,10 @@ from random import Random
 
 from keys.errors import AdmissionError, BusyError, HamkorError, HomeError, LocalError, MarkError, StorageError
 from keys.keyfile import KeyOwner, create_key_file
-from keys.mark import Mark
+from keys.mark import Mark, mark_path
 from keys.signing import SigningKey
-from node.client import _Daemon, mark_path, resubmit, write
+from node.client import _Daemon
+from node.client.writing import resubmit, write
 from node.home import Home
 from protocol.body import encode_step
 from protocol.entry import EntryId

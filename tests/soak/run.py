@@ -15,7 +15,8 @@ from pathlib import Path
 from keys.errors import AdmissionError, BusyError, HamkorError
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
-from node.client import _Daemon, write
+from node.client import _Daemon
+from node.client.writing import write
 from node.clock import RETRY_WAIT_S, wall_ms
 from node.engine.settings import EngineSettings
 from node.home import Home, write_settings

@@ -197,7 +197,8 @@ def test_help_loads_nothing_heavy() -> None:
 
 
 def test_find_loads_neither_the_ledger_nor_its_index() -> None:
-    code = "import sys, node.commands.records.find; print({'ledger.entries.ledger', 'sqlite3'} & set(sys.modules))"
+    heavy = {"ledger.entries.ledger", "sqlite3", "ledger.authority", "protocol.acts", "protocol.body", "zstandard"}
+    code = f"import sys, node.commands.records.find; print({heavy} & set(sys.modules))"
     assert subprocess.check_output([sys.executable, "-c", code], cwd=ROOT, text=True) == "set()\n"
 
 

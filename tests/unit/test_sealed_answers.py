@@ -27,6 +27,7 @@ from node.index.sealed_answers import Answering
 from node.requests.desk import Desk
 from node.requests.join import joined, joined_status, question
 from node.requests.sealed_reader import SealedReader
+from node.session import SessionMemory
 from node.session.inbox import gathered, mark_read
 from node.uncounted_text import uncounted_notes
 from protocol.acts import Certify, Revoke
@@ -510,7 +511,7 @@ def test_record_is_news_once_when_its_key_comes_after_the_last_look(
     new, helper = Asked(office, key), at("mia").reader
     node = SimpleNamespace(ask=lambda op, **f: new.reader.for_officer(f["key"]) if op == "unread_for" else new(op, **f))
     home = SimpleNamespace(exercise=False, of_account=tmp_path.joinpath, searches_path=tmp_path / "searches")
-    session = SimpleNamespace(own_key=lambda: None, purpose=dict, home=home, memory=SimpleNamespace(opened={}))
+    session = SimpleNamespace(own_key=lambda: None, purpose=dict, home=home, memory=SessionMemory())
     status = {"node": {"key": key.public.hex(), "unit": "mia-1", "agency": "mia"}}
 
     def look() -> list[str]:

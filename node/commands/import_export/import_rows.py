@@ -22,7 +22,7 @@ from keys.errors import FormatError, LocalError, UsageError
 from keys.files import written_file
 from keys.keyfile import KeyOwner
 from node.cli.arguments import add_key
-from node.client import resubmit
+from node.client.writing import resubmit
 from node.clock import wall_ms
 from node.commands.access.plain_text_rules import never_plain
 from node.commands.import_export.cells import guarded, unguarded, workbook_rows

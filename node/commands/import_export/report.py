@@ -7,8 +7,8 @@ from typing import Any, Final
 
 from keys.errors import LocalError
 from keys.files import written_file
+from ledger.records.field_values import names
 from ledger.records.handling import strictest
-from ledger.records.workflow import names
 from ledger.search.gazetteer import centroid, region_codes, region_name, region_of, substance_name, substance_of
 from ledger.search.query import parse_query, split_query, with_period
 from node.cli.arguments import Parser, add_own_key, add_why, list_of, runs

@@ -14,7 +14,7 @@ from itertools import islice
 from typing import Final
 
 from keys.errors import UsageError
-from ledger.records.workflow import decimal
+from ledger.records.field_values import decimal
 from node.commands.import_export.column_formats import Column, cleaned, is_empty, is_total
 from node.commands.import_export.column_maps import FieldSource, Map, schema_of
 from node.commands.import_export.sheet import Row, Sheet

@@ -17,7 +17,7 @@ from io import TextIOWrapper
 from pathlib import Path
 from typing import IO, Any, Final, TextIO
 
-from ledger.records.workflow import decimal, time_ms
+from ledger.records.field_values import decimal, time_ms
 from node.commands.import_export.cells import Cell, cell_text, guarded, split_long, workbook_rows, would_change
 from node.commands.import_export.column_maps import schema_of
 from node.entities import entities_in

@@ -26,8 +26,8 @@ from keys.signing import SEED_BYTES, PublicKey, SigningKey
 from keys.translatable import told
 from node.addresses import address_of, as_typed, host_and_port, reachable_at
 from node.cli.arguments import Parser, add_clock, list_of, runs
-from node.client import alone_with
 from node.client.visits import hosting
+from node.client.writing import alone_with
 from node.clock import wall_ms
 from node.commands.membership.certify import certify_own_node
 from node.commands.membership.invite import invitation_of

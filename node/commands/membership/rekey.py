@@ -17,8 +17,8 @@ from ledger.compartments.key_repair import help_out, lacks_now
 from ledger.compartments.ring import Ring
 from ledger.entries.ledger import Ledger, load
 from node.cli.arguments import Parser, add_passphrase, runs
-from node.client import write
 from node.client.sealed_access import fetch
+from node.client.writing import write
 from node.commands.membership.cards import roles_of
 from node.commands.membership.new_node import NO_PASSPHRASE_COST
 from node.home import Home, dialable, is_alive

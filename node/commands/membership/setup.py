@@ -13,7 +13,7 @@ from keys.keyfile import read_owner
 from keys.mark import Mark, mark_path
 from node.addresses import address_of
 from node.cli.arguments import Parser, add_clock, list_of, runs
-from node.client import alone_with
+from node.client.writing import alone_with
 from node.commands.membership.certify import certify_own_node
 from node.commands.membership.new_node import (
     NodePlan,

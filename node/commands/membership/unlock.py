@@ -12,6 +12,7 @@ from typing import Any, Final
 from keys.errors import HamkorError, KeyFileError, UsageError
 from keys.keyfile import KeyOwner, read_owner
 from keys.locked_memory import close_to_others
+from keys.swap import is_swapped
 from keys.translatable import told
 from keys.unlocked_key import OpenedKey, opened
 from node.children import python
@@ -19,7 +20,7 @@ from node.cli.arguments import Parser, add_passphrase, runs
 from node.clock import wall_ms
 from node.i18n import _
 from node.machine import account_folder
-from node.render import print_json, say, when
+from node.render import note, print_json, say, when
 from node.session import Session
 
 SHIFT_S: Final = 8 * 3600
@@ -56,13 +57,16 @@ def unlock(session: Session, *, duration: str | None) -> int:
     if before is not None:
         before.forget()
     about = {"path": str(path), "name": owner.name, "agency": owner.agency, "unit": owner.unit, "for_s": for_s}
-    _start(signer.seed + json.dumps(about).encode())
+    reader = None if is_swapped() else python("node.client.shift_reader")[0]
+    _start(signer.seed + json.dumps(about | {"reader": reader}).encode())
     view = opened_view(opened())
     if session.json:
         print_json({"unlocked": view})
     else:
         for label, text in opened_rows(view):
             say(f"{label}: {text}")
+        if reader is None:
+            note(_("this machine's swap is not encrypted, so each search opens what is sealed for you anew"))
     return 0
 
 

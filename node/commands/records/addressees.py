@@ -5,7 +5,7 @@ from difflib import get_close_matches
 from typing import Final
 
 from keys.errors import UsageError
-from ledger.records.workflow import names
+from ledger.records.field_values import names
 from node.client import Node
 from node.i18n import _
 from node.render import note

@@ -14,7 +14,7 @@ from itertools import zip_longest
 from typing import Any, Final
 
 from keys.keyfile import KeyOwner
-from ledger.records.workflow import decimal
+from ledger.records.field_values import decimal
 from ledger.search.folding import fold
 from ledger.search.gazetteer import country_of, region_of
 from ledger.search.moments import Tense

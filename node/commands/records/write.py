@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, cast
 
 from keys.errors import LocalError, UsageError
 from ledger.records.document import FIELD
-from ledger.records.workflow import names
+from ledger.records.field_values import names
 from node.client import Node
 from node.clock import wall_ms
 from node.commands.access.plain_text_rules import Readers, is_sealed, refuse_mark

@@ -1,6 +1,6 @@
 """`hamkor alert`: alerts to units, and who has received and read each."""
 
-from ledger.records.workflow import message_of, names
+from ledger.records.field_values import message_of, names
 from node.cli.arguments import (
     Each,
     Parser,

@@ -4,7 +4,7 @@ import sys
 from collections.abc import Sequence
 from typing import Any
 
-from ledger.records.workflow import message_of
+from ledger.records.field_values import message_of
 from node.commands.records.addressees import check_units
 from node.commands.records.fields import parse_fields
 from node.commands.records.write import Target, write_record

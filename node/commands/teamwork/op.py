@@ -4,8 +4,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from keys.errors import UsageError
+from ledger.records.field_values import time_ms
 from ledger.records.view import plain_map
-from ledger.records.workflow import time_ms
 from node.cli.arguments import Each, Parser, add_more_fields, add_why, command, subcommands
 from node.clock import wall_ms
 from node.commands.records.fit_to_type import local_time

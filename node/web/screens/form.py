@@ -8,7 +8,7 @@ from typing import Final
 from starlette.responses import JSONResponse, Response
 
 from keys.errors import UsageError
-from ledger.records.workflow import names
+from ledger.records.field_values import names
 from node.clock import wall_ms
 from node.commands.access.plain_text_rules import Readers, is_sealed
 from node.commands.access.seal import readers_sentence

@@ -6,7 +6,7 @@ from typing import Any, Final, NamedTuple
 from starlette.responses import Response
 
 from keys.errors import UsageError
-from ledger.records.workflow import names
+from ledger.records.field_values import names
 from node.commands.access.tell import tell
 from node.commands.records.accept import accept
 from node.commands.records.comment import comment

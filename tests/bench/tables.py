@@ -1,0 +1,97 @@
+"""What a row of an imported table costs the command, the node and its indexer, beside the release 3799082."""
+
+import csv
+import os
+import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import suppress
+from itertools import count
+from pathlib import Path
+from random import Random
+
+import pytest
+
+from keys.keyfile import KeyOwner, create_key_file
+from tests.bench.local import Bench
+from tests.bench.pair import WAIT_S, number
+from tests.bench.table import Row, rounds
+from tests.bench.wire import processor_s
+from tests.bench.work import plate
+from tests.cluster import CHEAP, Cluster, until
+from tests.released import released_program
+
+_RELEASE = "3799082"
+_ROWS_MAX = 20_000
+MAP = """[fields]
+seized_at = "Дата"
+region = "Область"
+place = "Место"
+"items[0].substance" = "Вещество"
+"items[0].form" = "Вид"
+"items[0].amount" = "Вес"
+"items[0].unit" = "Ед."
+vehicles = "Транспорт"
+suspects = "Задержанные"
+narrative = "Примечание"
+"""
+_REGIONS = ("Сурхандарьинская", "Самаркандская область", "Andijon", "Buxoro viloyati", "UZ-QA")
+_PLACES = ("пост Сариасия", "Термез", "Denov", "Guliston", "Жартепа", "Oybek posti")
+_DRUGS = (("героин", "порошок"), ("опий", "растение"), ("gashish", "plant"), ("трамадол", "таблетки"))
+_NAMES = ("Каримов", "Tosheva", "Рахимов", "Yusupov", "Назарова")
+_WORDS = ("в", "тайнике", "под", "сиденьем", "при", "досмотре", "обнаружен", "пакет", "yukxonada", "topildi")
+
+
+def table_rows(size: int) -> Iterator[list[str]]:
+    """Seizures as an office keeps them. Days, weights, plates, names and notes differ from row to row."""
+    yield [line.split('"')[-2] for line in MAP.splitlines()[1:]]
+    for at in range(size):
+        rng = Random(at)
+        yield [
+            f"{rng.randint(1, 28):02}.{rng.randint(1, 12):02}.2025 {rng.randrange(24):02}:{rng.randrange(60):02}",
+            rng.choice(_REGIONS), rng.choice(_PLACES), *rng.choice(_DRUGS), f"{rng.randint(1, 9999)},{at % 9 + 1}",
+            rng.choice(("г", "кг")), plate(at), f"{rng.choice(_NAMES)} {at}",
+            " ".join([*rng.sample(_WORDS, 7), str(at)]),
+        ]  # fmt: skip
+
+
+def tables(bench: Bench) -> None:
+    """`import-csv` at a running node, until all is searchable; processor time, so that other work changes little."""
+    size, at, released = min(bench.size, _ROWS_MAX), count(), None
+    with (bench.folder / "table.csv").open("w", encoding="utf-8", newline="") as file:
+        csv.writer(file, delimiter=";").writerows(table_rows(size))
+    (bench.folder / "map.toml").write_text(MAP, encoding="utf-8")
+    works = {"ours": lambda: _import_s(bench.folder, next(at), None)}
+    with suppress(pytest.skip.Exception):  # without the history there is nothing to compare with
+        released = released_program(bench.folder, _RELEASE)
+        subprocess.run([sys.executable, "-m", "compileall", "-q", str(released)], check=True)
+        works["released"] = lambda: _import_s(bench.folder, next(at), released)
+    cost = {name: 1e6 * seconds / size for name, seconds in rounds(bench.rounds, **works).items()}
+    bench.table.add(Row(
+        "tables", f"import of {size:,} rows: command, node and indexer", cost["ours"], "us a row", cost.get("released"),
+        _RELEASE, goal="half", met=cost["ours"] <= cost["released"] / 2 if released else None,
+    ))  # fmt: skip
+
+
+def _import_s(folder: Path, turn: int, program: Path | None) -> float:
+    cluster = Cluster.found(folder / f"tables-{turn}", nodes=1)
+    (node,), (officer,), key_path = cluster.nodes, cluster.officers, cluster.folder / "officer.key"
+    create_key_file(key_path, officer, b"words", KeyOwner(officer.public, "officer", "o", "mia", "unit-0"), cost=CHEAP)
+    node.program = program
+    command = [
+        sys.executable, "-m", "node.cli", "--home", str(node.home.path), "import-csv", str(folder / "table.csv"),
+        "--type", "seizure", "--map", str(folder / "map.toml"), "--key", str(key_path), "--passphrase-fd", "0",
+    ]  # fmt: skip
+
+    def spent_s() -> float:
+        until(lambda: number(node, "projected") >= number(node, "entries"), WAIT_S, "the index", poll_s=0.3)
+        assert node.process is not None
+        return processor_s(node.process.pid) + os.times().children_user + os.times().children_system
+
+    try:
+        cluster.start(linked=False)
+        before_s = spent_s()
+        subprocess.run(command, input=b"words\n", cwd=program, check=True, capture_output=True)
+        return spent_s() - before_s
+    finally:
+        cluster.stop()
