@@ -17,7 +17,14 @@ from protocol.body import SALT_BYTES, with_acts, with_salt
 from protocol.codec import Value, decode, pack
 from protocol.entry import EntryId, NetworkId, Place, open_row, signed_bytes
 from protocol.frame import Draft, Run, sign_run
-from protocol.limits import BODY_BYTES_MAX, FRAME_BYTES_MAX, FRAME_BYTES_TARGET, FRAME_ENTRIES_MAX, REFS_MAX
+from protocol.limits import (
+    BODY_BYTES_MAX,
+    FRAME_BYTES_MAX,
+    FRAME_BYTES_TARGET,
+    FRAME_ENTRIES_MAX,
+    REFS_MAX,
+    ROOT_ENTRIES_MAX,
+)
 
 if TYPE_CHECKING:  # the client signs, and admits nothing
     from ledger.entries.ingest import Outcome
@@ -125,6 +132,17 @@ def refuse_other_network(mark: Mark, network_id: NetworkId, size: int = 0) -> No
             raise other_network_error(mark, size, why)
 
 
+def log_is_full(key: PublicKey) -> AdmissionError:
+    """The refusal of an entry beyond the limit of a council key's log (SPEC.md 4.4.4)."""
+    return AdmissionError(
+        "revoked",
+        "key {key} was proposed as a root key, so its log ends at {most} entries; make a new key (hamkor rekey), have "
+        "it certified, and write the rest with that",
+        key=key.hex()[:12],
+        most=ROOT_ENTRIES_MAX,
+    )
+
+
 def other_network_error(mark: Mark, size: int, why: str) -> AdmissionError | MarkError:
     """The refusal, with the released exit status: the node's if the mark's rows would continue a log of `size`."""
     return AdmissionError("signature", why) if mark.pending and mark.first_seq == size else MarkError(why)
@@ -144,6 +162,8 @@ def submit_answer(outcome: "Outcome") -> dict[str, Value]:
             )
         if aside.reason == "forked":
             raise AdmissionError("forked", "log {key} is forked; nothing can be added to it", key=aside.key.hex()[:12])
+        if aside.reason == "void" and aside.seq == ROOT_ENTRIES_MAX:
+            raise log_is_full(aside.key)
         if aside.reason == "void":
             raise AdmissionError(
                 "revoked", "key {key} was revoked meanwhile; nothing was written", key=aside.key.hex()[:12]

@@ -8,7 +8,7 @@ places of the erasures that name the entry, 12 bytes each. A closed text is kept
 """
 
 from bisect import bisect_left
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cache
 from hashlib import sha256
 from typing import Final, NamedTuple, TypeAlias, cast
@@ -95,6 +95,18 @@ def erased_records(reader: Reader) -> int:
     if reader.get("meta", EMPTIED) is None:
         return 0
     return sum(value[:1] == RECORD for _, value in reader.scan("meta", GONE, _GONE_END))
+
+
+def records_gone(reader: Reader, grown: Mapping[int, int]) -> Iterator[tuple[EntryId, str]]:
+    """Yield (id, "closed" or "erased") of the records that a recent erasure names. grown: as `Ledger.grown`."""
+    closed = Closed(reader)
+    for at, value in reader.scan("meta", GONE, _GONE_END):
+        known = EntryId(at[len(GONE) :])
+        if any(seq >= grown.get(number, seq + 1) for number, seq in PLACE.iter_unpack(value[1:])):
+            if value[:1] == RECORD:
+                yield known, "erased"
+            elif closed.is_record(known):
+                yield known, "closed"
 
 
 class Closed:

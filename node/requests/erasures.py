@@ -40,11 +40,24 @@ def erasure_view(ledger: Ledger, search: Index, entry: Entry, me: PublicKey | No
         "author": author_view(ledger.authority, entry.key), "can_go": entry.kind in TEXTS,
         "state": state, "words": [_word(ledger, theirs, *word) for word in words],
         "steps": len(search.steps_of(entry.id, 10_000)), "links": links,
+        "steps_by_others": _steps_by_others(ledger, search, entry),
         "read_by": list(_readers(ledger, search, entry)), "nodes": nodes,
         "lost_nodes": [*_lost_nodes(ledger, search, _Said(theirs, _said(ledger, words)), entry)],
         "may": isinstance(key, bytes) and may_erase(ledger.authority, PublicKey(key), agencies),
         "sealed_steps": list(_named_with(ledger, entry, [known for _, _, known in words])),
     }  # fmt: skip
+
+
+def _steps_by_others(ledger: Ledger, search: Index, entry: Entry) -> Value:
+    """How many steps of each other agency go with a plain record, or went. Nodes' steps stay."""
+    authority, counts = ledger.authority, Counter[str]()
+    owner = authority.first_root(entry.key)
+    for known in search.all_steps_of(entry.id, 10_000) if entry.kind == "record" else ():
+        step = ledger.entry(known)
+        standing = authority.of(step.key) if step is not None and step.kind == "step" else None
+        if standing is not None and standing.rank != "node" and authority.first_root(standing.key) != owner:
+            counts[standing.agency] += 1
+    return {**dict(sorted(counts.items()))}
 
 
 def gone_view(ledger: Ledger, entry: Entry) -> Value:

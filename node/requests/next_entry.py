@@ -13,8 +13,10 @@ from node.clock import wall_ms
 from node.i18n import noted
 from node.requests.arguments import Request
 from node.requests.sources import Sources
+from node.submit import log_is_full
 from protocol.codec import Value
 from protocol.kinds import KINDS
+from protocol.limits import ROOT_ENTRIES_MAX
 
 _AWAITED: Final = noted(
     "this node lost its store and gets it back from the others: write again when hamkor status says that it is well"
@@ -66,6 +68,8 @@ def prepare(sources: Sources, request: Request) -> Value:
             name=standing.name,
             forked_at=log.forked_at,
         )
+    if log is not None and log.size >= ROOT_ENTRIES_MAX and sources.ledger.authority.speaks(public):
+        raise log_is_full(public)
     return {
         "network_id": sources.ledger.network_id,
         "seq": log.size if log is not None else 0,

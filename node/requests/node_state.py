@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 
 from keys.signing import PublicKey
+from ledger.entries.capped_logs import capped_logs
 from ledger.entries.what_if import not_for_all
 from ledger.records.view import author_view
 from node.clock import wall_ms
@@ -14,6 +15,7 @@ from node.requests.sources import Sources
 from node.requests.teams import teams_view
 from node.requests.write_check import why_closed
 from protocol.codec import Value
+from protocol.limits import ROOT_ENTRIES_MAX
 
 
 class NodeState:
@@ -53,6 +55,27 @@ class NodeState:
     def sealed_acts(self) -> list[str]:
         """The ids of acts that have no effect because not everybody can read them."""
         return [act.id.hex() for act in not_for_all(self.ledger)]
+
+    def capped_logs(self) -> list[Value]:
+        """The certified keys that were proposed as root keys. "by": the agency that did so, or else its key."""
+        authority, rows = self.ledger.authority, list[Value]()
+        for standing, proposal, room, lost in capped_logs(self.ledger):
+            by = author_view(authority, proposal.key)["agency"] or proposal.key.hex()[:12]
+            rows.append(author_view(authority, standing.key) | {
+                "by": by, "proposal": proposal.id.hex(), "room": room, "lost": lost,
+                "ended": standing.ended is not None, "ours": self._is_ours(standing.key),
+            })  # fmt: skip
+        return rows
+
+    def long_logs(self) -> list[str]:
+        """The names of this agency's keys in use from which such a proposal would take entries, or soon would."""
+        authority, long = self.ledger.authority, ROOT_ENTRIES_MAX * 9 // 10
+        keys = [head.key for head in self.ledger.heads if head.size >= long and not authority.speaks(head.key)]
+        return [authority.standings[key].name for key in keys if authority.may_write(key) and self._is_ours(key)]
+
+    def _is_ours(self, key: PublicKey) -> bool:
+        first_root = self.ledger.authority.first_root
+        return self._me is not None and first_root(key) == first_root(self._me)
 
     def teams(self) -> Value:
         """The joint teams."""

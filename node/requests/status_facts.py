@@ -12,6 +12,7 @@ from keys.translatable import joined
 from node.access_text import crossing_text, sole_reader_text
 from node.i18n import _, noted, spoken
 from node.render import last_heard, when
+from node.requests.capped_lines import capped_before, capped_in_use, long_logs, needs_new_key
 from node.requests.checkpoint_lines import agreement, disagreeing, is_alarmed, late_nodes, mismatches
 from node.requests.clock_doubts import clock_rows, is_off
 from node.requests.team_lines import team_rows
@@ -233,6 +234,8 @@ FACTS: Final = (
                alarm=lambda answer: is_off(answer["clock"]), trouble=clock_rows),
     StatusFact("cut_off_ms", live="cut_off_ms", alarm=True, trouble=_cut_off),
     StatusFact("open_forks", lambda at: at.open_forks(), alarm=True, trouble=_open_forks),
+    StatusFact("capped_logs", lambda at: at.capped_logs(), alarm=needs_new_key, trouble=capped_in_use,
+               detail=capped_before),
     # other troubles
     StatusFact("forks", lambda at: len(at.ledger.forks()), trouble=_line(noted("FORKS"), "{forks} (hamkor forks)")),
     StatusFact("acts_not_for_all", lambda at: at.sealed_acts(), trouble=_sealed_acts),
@@ -251,6 +254,7 @@ FACTS: Final = (
                note=_line(noted("to review"), "{review_due} (hamkor review)")),
     StatusFact("files_only_here", live="files_only_here", note=_files_only_here),
     StatusFact("not_heard", live="driver.not_heard", note=_not_heard),
+    StatusFact("long_logs", lambda at: at.long_logs(), detail=long_logs),
     StatusFact("teams", lambda at: at.teams(), detail=team_rows),
     # for other sentences, and for --json
     StatusFact("node", lambda at: at.node()),

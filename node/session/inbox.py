@@ -53,6 +53,7 @@ class Gathered:
     units: list[str] = field(default_factory=list)  # that wrote, the latest first
     awaited: list[NewsRow] = field(default_factory=list)  # our alerts and questions that some unit owes a word
     same: list[list[NewsRow]] = field(default_factory=list)  # [ours, theirs]: seizures that another agency calls one
+    lost: list[NewsRow] = field(default_factory=list)  # others' records that went, and the officer's steps with them
     unlisted: int = 0  # rows beyond what the node lists
     closed: int = 0  # entries sealed for the officer, whose key is not open
     unopened: set[int] = field(default_factory=set)  # arrivals of sealed entries that are news once they open
@@ -73,6 +74,7 @@ def gathered(
     answer = answer_map(node.ask("news", after=after, since=since, closed=[*personal], limit=limit, **asker))
     inbox = Gathered(None if since else since_ms, int(str(answer["now_ms"])), answer)
     rows = answer_rows(answer["rows"])
+    inbox.lost = answer_rows(answer.get("lost_steps", []))
     waiting = waiting_for(node, unit, asker)
     inbox.unlisted = unlisted(answer) + unlisted(waiting)
     if session.memory.own_rows is None:
@@ -158,6 +160,14 @@ def owed_sentence(row: NewsRow, now_ms: int) -> str:
         return _("no answer yet from {units}").format(units=", ".join(units))
     units = [unit["unit"] + ("" if unit["delivered_ms"] else f" ({_('not received yet')})") for unit in owing]
     return _("NOT ACKNOWLEDGED by {units}").format(units=", ".join(units))
+
+
+def lost_sentence(row: NewsRow) -> str:
+    """That another agency has closed or erased its record, and the officer's steps with it."""
+    closed = _("{agency} closed its record {id} in order to erase it. Your steps on it will go too: {count}")
+    erased = _("{agency} erased its record {id}. Your steps on it went too: {count}")
+    text = erased if row["state"] == "erased" else closed
+    return text.format(agency=row["author"]["agency"] or "–", id=row["short"], count=row["steps"])
 
 
 def _sort_in(inbox: Gathered, row: NewsRow, watched: Mapping[str, str], unit: str) -> None:

@@ -20,7 +20,7 @@ from node.pages.page import cleaned
 from node.record_state import clock_time, days_of, is_alert_in_force, message, sender, state_sentences
 from node.render import moment, time_left, when, who_of
 from node.row_lines import row_marks
-from node.session.inbox import clock_of, owed_sentence
+from node.session.inbox import clock_of, lost_sentence, owed_sentence
 from node.values import (
     code_label,
     gist,
@@ -99,7 +99,7 @@ def _environment() -> Environment:
         _, clock_of, clock_time, code_label, days_of, entities_of, history_sentences, is_bookkeeping, label, language,
         moment, difference_lines, operation_text, owed_sentence, page_lines, question_title, reader_lines,
         relation_label, row_marks, row_text, seizure_text, sender, state_sentences, step_sentence, time_left,
-        type_label, value_text, when, who_of, is_alert_in_force,
+        type_label, value_text, when, who_of, is_alert_in_force, lost_sentence,
     )  # fmt: skip
     environment.globals.update(
         {function.__name__: function for function in functions}, now_ms=wall_ms,

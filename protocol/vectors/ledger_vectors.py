@@ -42,6 +42,7 @@ class Script:
 
     entries: dict[str, list[tuple[Entry, bytes]]] = field(default_factory=dict)
     forks: list[Fork] = field(default_factory=list)
+    now_ms: int | None = field(default=None, init=False)  # dates what is written; None: a second for each entry before
 
     def write(
         self, who: str, kind: str, body: bytes, refs: Sequence[EntryId] = (), at: int | None = None,
@@ -52,7 +53,7 @@ class Script:
         before = log if at is None else log[:at]
         key = signer(who)
         place = before[-1][0].after if before else Place(key.public, 0, None)
-        time_ms = T0 + 1000 * len(before)
+        time_ms = T0 + 1000 * len(before) if self.now_ms is None else self.now_ms
         row = sign_row(key, NETWORK, place, kind=kind, body=body, time_ms=time_ms, refs=sorted(refs), space=space)
         entry = open_row(row, place)
         if at is None:

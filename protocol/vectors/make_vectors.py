@@ -88,7 +88,9 @@ from protocol.vectors.compartment_vectors import compartments
 from protocol.vectors.document_vectors import documents
 from protocol.vectors.edge_vectors import EDGES
 from protocol.vectors.erasure_vectors import erasures
+from protocol.vectors.event_vectors import events
 from protocol.vectors.file_vectors import heads, key_files, marks, sealed_files
+from protocol.vectors.link_vectors import links
 from protocol.vectors.proof_vectors import proofs
 from protocol.vectors.readers_vectors import readerships
 from protocol.vectors.reading_vectors import readings
@@ -112,6 +114,7 @@ from protocol.vectors.vector_cast import (
     plain,
     seeded,
 )
+from protocol.vectors.workflow_vectors import workflows
 from protocol.version import Version, encode_version
 
 FOLDER: Final = Path(__file__).parent
@@ -849,9 +852,11 @@ FILES: Final[dict[str, Callable[[], tuple[str, list[Case], list[Case]]]]] = {
     "act": acts, "answer": answers, "audit": audits,
     "body": bodies, "bundle": bundles, "card": cards, "chain": chains, "charter": charters,
     "checkpoint": checkpoints, "codec": codec, "compartment": compartments, "document": documents,
-    "entry": entries, "erasure": erasures, "frame": frames, "heads": heads, "keyfile": key_files, "ledger": all_ledgers,
-    "mark": marks, "merkle": merkle, "message": messages, "proof": proofs, "readers": readerships, "reading": readings,
-    "reconcile": reconcile, "sealed_file": sealed_files, "text": texts, "visit": visits,
+    "entry": entries, "erasure": erasures, "event": events, "frame": frames,
+    "heads": heads, "keyfile": key_files, "ledger": all_ledgers,
+    "link": links, "mark": marks,
+    "merkle": merkle, "message": messages, "proof": proofs, "readers": readerships, "reading": readings,
+    "reconcile": reconcile, "sealed_file": sealed_files, "text": texts, "visit": visits, "workflow": workflows,
 }  # fmt: skip
 
 

@@ -15,7 +15,7 @@ import pytest
 
 from keys.errors import HamkorError
 from protocol.spoken_words import to_words
-from tests.conformance import test_document_vectors, test_vectors
+from tests.conformance import test_document_vectors, test_link_vectors, test_vectors
 from tests.conformance import test_file_vectors as files
 from tests.unit import test_text_form, test_visit
 
@@ -85,6 +85,11 @@ def check_text(case: Any) -> None:
         test_text_form.test_text_that_came_through_a_mail_is_the_file(case)
 
 
+def check_link(case: Any) -> None:
+    if "zstd" in case:  # the others are tried in Node.js
+        test_link_vectors.check(case)
+
+
 def on_disk(*checks: Callable[[Any, Path], None]) -> tuple[Callable[[Any], None], ...]:
     def run(check: Callable[[Any, Path], None], case: Any) -> None:
         with TemporaryDirectory() as folder:
@@ -105,6 +110,7 @@ CHECKS: dict[str, tuple[Callable[[Any], None], ...]] = {  # of the valid cases, 
     "document": (test_document_vectors.test_what_a_record_says,),
     "heads": on_disk(files.test_heads_file_says_what_is_held, files.test_heads_file_that_is_refused),
     "keyfile": on_disk(files.test_key_file_holds_the_key, files.test_key_file_that_is_refused),
+    "link": (check_link,),
     "mark": on_disk(files.test_mark_says_what_was_signed, files.test_mark_that_lets_nothing_be_signed),
     "reading": (test_vectors.test_reading_is_signed, test_vectors.test_reading_is_not_signed),
     "reconcile": (test_vectors.test_fingerprint_of_a_range,),

@@ -8,15 +8,19 @@ import { speakers } from "./authority.mjs";
 import { readChain } from "./checkpoints.mjs";
 import { attempt, check, decode, hasFields, hex, isMap, same } from "./codec.mjs";
 import { isConsistent, logLeaf, node, rootFromPath, sha256, Tree, treeRoot } from "./crypto.mjs";
+import { documentsOf, eventsOf, reviewOf, statedReview } from "./documents.mjs";
 import { isSigned, readFrame, readRow } from "./entries.mjs";
 import { textStates } from "./erased.mjs";
 import { auditBundle, readMessage, readMessages, unpack } from "./ledger.mjs";
 import { checkProof } from "./proof.mjs";
 import { Compartments } from "./readers.mjs";
+import { playScene } from "./scene.mjs";
 import * as sealed from "./sealed.mjs";
 import { holding, isWithdrawn } from "./tells.mjs";
+import { alertStates, endersOf, receiptsOwed, requestStates } from "./workflows.mjs";
 
 const unhex = (digits) => (digits === null ? null : Buffer.from(digits, "hex"));
+const load = (folder, family) => JSON.parse(readFileSync(join(folder, `${family}.json`), "utf8"));
 const isZstd = ({ hex: digits }) => digits.startsWith("01");
 
 /** The plain form of a value read with BigInts, and of one in a vector's JSON: both as text, to be compared. */
@@ -125,6 +129,41 @@ function teamsOf({ counting, standing }) {
   return teams;
 }
 
+/** What one record says, slot by slot. */
+function readDocument(ledger, { name, hex: _, record, ...expected }) {
+  const document = documentsOf(ledger).find(({ id }) => id === record);
+  const names = (kind) => [...new Set(document.values(kind).map((one) => one.name))].sort();
+  const values = (...slot) => document.values(...slot).map(({ value }) => value);
+  const byJson = (a, b) => (sorted(a) < sorted(b) ? -1 : 1);
+  const found = {
+    fields: Object.fromEntries(names("field").map((field) => [field, values("field", field).sort(byJson)])),
+    tags: names("tag"), links: names("link").map((link) => link.split(" ")), files: names("file"),
+    retracted: values("retracted"), proposals: document.proposals,
+    reviewed: values("reviewed").map((said) => said.review_at).sort(), review_ms: statedReview(document),
+  };
+  for (const [slot, value] of Object.entries(expected)) check(sorted(found[slot]) === sorted(value), `${slot}: ${sorted(found[slot])}`);
+}
+
+/** Where records stand: a case has one map, of what is expected by record. */
+function readWorkflow(ledger, { name, hex: _, ...maps }, charter, types) {
+  const documents = documentsOf(ledger);
+  const { agencies, standing } = ledger.judgement;
+  const teams = teamsOf({ ...ledger, standing });
+  const [[what, expected]] = Object.entries(maps);
+  for (const [known, value] of Object.entries(expected)) {
+    const document = documents.find(({ id }) => id === known);
+    const found = {
+      requests: () => requestStates(document, agencies, teams),
+      alerts: () => alertStates(document, agencies, teams),
+      ended: () => endersOf(document, documents),
+      reviews: () => reviewOf(document, documents, charter.founded, types),
+      marked: () => document.isMarked,
+      receipts: () => receiptsOwed(documents, known, standing.get(known)),
+    }[what]();
+    check(sorted(found) === sorted(value), `${what}: ${sorted(found)}`);
+  }
+}
+
 function readProof({ file, hex: digits, result, reason }, charterFile) {
   const found = checkProof(file === undefined ? unhex(digits) : Buffer.from(file), charterFile);
   if (result) check(same(Buffer.from(sorted(found)), Buffer.from(sorted(result))), `another result: ${sorted(found)}`);
@@ -193,8 +232,9 @@ function readCompartment(raw, { is, name, error, reason, kind, unit, title, refs
 }
 
 /** How each family's case is read: raises Refused. null: the case is of a kind that this program does not read. */
-function readers(charterFile) {
+function readers(charterFile, folder) {
   const charter = readCharter(charterFile);
+  let cast; // what the cases of link.json share
   return {
     act: (raw, one) => (readAct(raw), one.value && says(raw, one)),
     audit: (raw, one) => {
@@ -225,7 +265,18 @@ function readers(charterFile) {
       return "value" in one ? check(written(runs) === written(one.value), "other runs") : undefined;
     },
     ledger: (raw, one) => readLedger(raw, { ...one, charter }),
-    document: (raw) => check(auditBundle(raw, charter).verdict === "sound", "a sound ledger"),
+    document: (raw, one) => readDocument(auditBundle(raw, charter, true), one),
+    event: (raw, { counted, possible }) => {
+      const found = eventsOf(documentsOf(auditBundle(raw, charter, true)));
+      check(sorted(found) === sorted({ counted, possible }), `others count: ${sorted(found)}`);
+    },
+    workflow: (raw, one) => readWorkflow(auditBundle(raw, charter, true), one, charter, join(folder, "..", "types")),
+    link: (_, one) => {
+      if (one.zstd) return null; // Node.js has no zstd with a dictionary
+      cast ??= load(folder, "link").valid[0];
+      cast.ledger ??= auditBundle(unhex(cast.hex), charter, true);
+      return playScene(one, cast.keys, cast.ledger, charter);
+    },
     merkle: (_, one) => readMerkle(one),
     message: (raw, one) => (one.name.includes("fork") && !one.name.includes("forked") ? readMessage(raw) : null),
     checkpoint: (_, one) => readCheckpoints(one, charter.network),
@@ -235,10 +286,9 @@ function readers(charterFile) {
 
 /** The vectors of these families, by default of all that are read here. `run` gives "valid", "refused: …" or else. */
 export function vectorsIn(folder, families) {
-  const load = (family) => JSON.parse(readFileSync(join(folder, `${family}.json`), "utf8"));
-  const read = readers(unhex(load("charter").valid[0].hex));
+  const read = readers(unhex(load(folder, "charter").valid[0].hex), folder);
   return (families ?? Object.keys(read)).flatMap((family) => {
-    const vectors = existsSync(join(folder, `${family}.json`)) ? load(family) : {};
+    const vectors = existsSync(join(folder, `${family}.json`)) ? load(folder, family) : {};
     return ["valid", "refused"].flatMap((title) => (vectors[title] ?? []).map((one) => ({
       name: `${family}: ${one.name}`, title,
       run: () => attempt(() => {

@@ -9,9 +9,9 @@ from keys.keyfile import KeyOwner
 from keys.unlocked_key import OpenedKey
 from node.cli.arguments import Parser, add_key, list_of, runs
 from node.commands.access.erasure_reason import without_names
-from node.commands.access.erasure_state import STATES, erasure_rows, lost_node_lines, tell_old_nodes
+from node.commands.access.erasure_state import STATES, erasure_rows, lost_node_lines, others_steps, tell_old_nodes
 from node.i18n import _, spoken
-from node.render import note, print_json, say, say_row, when, who_of
+from node.render import hanging, note, print_json, say, say_lines, say_row, when, who_of
 from node.session import Session
 from node.session.misuse import misuse
 from node.session.prompt import confirmed
@@ -168,6 +168,9 @@ def _tell(row: dict[str, Any]) -> None:
     say_row(f"{row['short']}  {_(row['kind'])}  {who_of(row)}  {when(row['time_ms'])}")
     if row["steps"]:
         say("  " + _("{count} steps are erased with it; receipts stay").format(count=row["steps"]))
+    if others := others_steps(row):
+        text = _("other agencies lose their steps on it, with attached files: {agencies}. Tell them first")
+        say_lines(hanging("  ", text.format(agencies=others), 2))
     if row["links"]:
         names = ", ".join(f"{one['short']} ({one['relation']})" for one in row["links"])
         say("  " + _("these refer to it, and stay: {names}").format(names=names))

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from node.cli.arguments import Parser, runs
-from node.commands.access.erasure_state import STATES, erasure_rows, lost_node_lines, tell_old_nodes
+from node.commands.access.erasure_state import STATES, erasure_rows, lost_node_lines, others_steps, tell_old_nodes
 from node.i18n import _, spoken
 from node.render import entry_head, print_json, say, say_row, when, who_of
 from node.session import Session
@@ -41,6 +41,8 @@ def erased(session: Session, *, id_: str) -> int:
         return 0 if row["state"] == "erased" else 1
     say_row(f"{row['short']}  {STATES[row['state']]()}")
     _say_words(row["words"])
+    if row["state"] != "kept" and (others := others_steps(row)):
+        say("  " + _("with it, steps by other agencies: {agencies}").format(agencies=others))
     nodes, lost = row["nodes"], lost_node_lines(row)
     if row["state"] == "erased":
         gone = sum(one["state"] == "gone" for one in nodes)

@@ -48,6 +48,11 @@ def tell_old_nodes(row: dict[str, Any]) -> None:
         note(keeps.format(names=old))
 
 
+def others_steps(row: dict[str, Any]) -> str:
+    """How many steps of which other agencies go with a record, as in "scc 2, sss 1"; empty if none do."""
+    return ", ".join(f"{agency} {count}" for agency, count in row.get("steps_by_others", {}).items())
+
+
 def lost_node_lines(row: dict[str, Any]) -> list[str]:
     """A line for each revoked or removed node that no erasure reaches."""
     text = _("{node} was shut out on {day}: it never hears of this, and keeps the text if it had it")

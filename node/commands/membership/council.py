@@ -17,6 +17,7 @@ from ledger.entries.what_if import (
     returning,
     voters,
     why_not_change,
+    why_not_root,
     why_not_speak,
     without_effect,
     would_pass,
@@ -194,7 +195,7 @@ def _proposal_view(ledger: Ledger, proposal: Motion) -> dict[str, Any]:
     authority = ledger.authority
     able = voters(authority, proposal.change)
     yes = [name for name in proposal.yes if name in able]
-    impossible = why_not_change(authority, proposal.change) if proposal.passed is None else None
+    impossible = _why_not(ledger, proposal.change) if proposal.passed is None else None
     entry = ledger.entry(proposal.id)
     return {
         "id": proposal.id.hex(), "short": short_id(ledger, proposal.id), "agency": proposal.agency,
@@ -204,6 +205,10 @@ def _proposal_view(ledger: Ledger, proposal: Motion) -> dict[str, Any]:
         "passed": proposal.passed.hex() if proposal.passed is not None else None, "impossible": impossible,
         "time_ms": entry.time_ms if entry is not None else None,
     }  # fmt: skip
+
+
+def _why_not(ledger: Ledger, change: Change) -> str | None:
+    return why_not_change(ledger.authority, change) or why_not_root(ledger, change)
 
 
 def _nothing_view(ledger: Ledger, entry: Any, act: Any, why: str) -> dict[str, Any]:
@@ -276,7 +281,7 @@ def propose(session: Session, *, key: Path, options: ChangeOptions) -> int:
             act = Propose(change)
             body = encode_act(act)
         owner = _speaker(ledger.authority, key=key)
-        why = why_not_change(ledger.authority, change) or _proposed_already(ledger, change)
+        why = _why_not(ledger, change) or _proposed_already(ledger, change)
         if why is not None:
             raise NoEffectError(why)
         after = would_pass(ledger, owner, act, change, ())
@@ -388,7 +393,7 @@ def approve(session: Session, *, id_: str, key: Path) -> int:
             raise NoEffectError(_("{agency} has said yes to it already").format(agency=name))
         if name not in able:
             raise NoEffectError(_("it is about {agency} itself, whose yes is not counted").format(agency=name))
-        why = why_not_change(ledger.authority, proposal.change)
+        why = _why_not(ledger, proposal.change)
         if why is not None:
             raise NoEffectError(why)
         after = would_pass(ledger, owner, Approve(proposal.id), proposal.change, proposal.yes)

@@ -1,10 +1,11 @@
 """Writes records and steps. Each is checked against its type's schema before it is signed."""
 
 import re
+import sys
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import TYPE_CHECKING, cast
+from typing import TYPE_CHECKING, Final, cast
 
 from keys.errors import LocalError, UsageError
 from ledger.records.document import FIELD
@@ -21,8 +22,9 @@ from node.render import note, print_json, say
 from node.session import Session
 from node.session.answers import answer_map
 from node.session.misuse import digits, misuse
+from node.session.officer_files import own_file, read_own, write_own
 from node.session.purpose import ask_to_write, asked
-from protocol.body import encode_record, encode_step
+from protocol.body import encode_record, encode_step, parse_step
 from protocol.codec import Value
 from protocol.compartment import Definition
 from protocol.entry import EntryId
@@ -32,6 +34,9 @@ from protocol.schema import Problem, record_problems, resolve, step_problems, ty
 
 if TYPE_CHECKING:
     from node.client.sealed_access import Mine
+
+_FINDINGS: Final = ("attach", "comment", "reply")  # steps whose writer may have no other copy
+_WARNED: Final = "warned of erasure"  # in the officer's file
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,11 +124,25 @@ def write_steps(session: Session, target: Target, drafts: list[Draft]) -> list[E
         units = target.to if session.key[1].unit == target.unit else [target.unit]
         session.memory.addressees.update(filter(None, units))
     if target.mine is None or target.readers is None:
+        _warn_of_erasure(session, target, drafts)
         return session.write("step", drafts)
     from node.session.sealed import seal
 
     with session.node() as node:
         return seal(session, node, target.mine, target.readers, drafts)
+
+
+def _warn_of_erasure(session: Session, target: Target, drafts: list[Draft]) -> None:
+    """Tell an officer at a terminal, once, that what they add to another agency's record is erased with it."""
+    if session.json or session.key[1].agency == target.agency or not sys.stderr.isatty():
+        return
+    path = own_file(session, "seen")
+    seen = read_own(path)
+    if _WARNED not in seen and any(parse_step(body).step in _FINDINGS for _kind, body, _refs in drafts):
+        text = _("If {agency} erases this record, your comments, replies and files on it go too.")
+        advice = _("Keep your findings in a record of your own, and link the two (hamkor link).")
+        note(f"{text.format(agency=target.agency)} {advice}")
+        write_own(path, seen | {_WARNED: True})
 
 
 def write_sealed_step(

@@ -40,7 +40,8 @@ def news(session: Session, *, since: str | None, limit: int) -> int:
         print_json(inbox.answer)
         return 0 if inbox.answer["rows"] else 1
     rows = [*inbox.questions, *inbox.answers, *inbox.mine, *(row for _name, row in inbox.watched), *inbox.others]
-    came = bool(rows or changes or inbox.happens or any(row.get("new") or row.get("steps") for row in inbox.alerts))
+    alerted = any(row.get("new") or row.get("steps") for row in inbox.alerts)
+    came = bool(rows or changes or inbox.happens or inbox.lost or alerted)
     began_ms = start_of(since, inbox.now_ms) if since else inbox.since_ms
     if came:
         say(_("since {time}:").format(time=when(began_ms)) if began_ms else _("all so far:"))

@@ -9,7 +9,7 @@ from node.i18n import _
 from node.record_state import days_of, message, sender, state_word
 from node.render import bold, fit, hanging, masked_text, moment, red, room, say, say_lines, when
 from node.row_lines import row_lines, step_lines
-from node.session.inbox import Gathered, NewsRow, clock_of, owed_sentence
+from node.session.inbox import Gathered, NewsRow, clock_of, lost_sentence, owed_sentence
 from node.values import in_words, step_sentence, type_label
 
 _EDGE_CHARS: Final = 118  # of a line, where a command stands at its end
@@ -93,6 +93,7 @@ def pressing_sections(inbox: Gathered) -> list[tuple[str, list[list[str]]]]:
         (_("you wait for"), [awaited_lines(row, now_ms) for row in inbox.awaited]),
         (_("sealed for you"), [news_lines(row, now_ms) for row in inbox.others if row.get("sealed")]),
         (_("counted twice"), [_same_lines(inbox.same)] if inbox.same else []),
+        (_("your steps are gone"), [_lost_lines(row) for row in inbox.lost]),
         (_("on what you wrote"), [news_lines(row, now_ms) for row in inbox.mine]),
         (_("what you watch"), [news_lines(row, now_ms) for _name, row in inbox.watched]),
     ]
@@ -104,6 +105,10 @@ def _same_lines(pairs: Sequence[Sequence[NewsRow]]) -> list[str]:
     units = ", ".join(dict.fromkeys(sender(theirs) for _ours, theirs in pairs))
     text = _("{units}: the same seizure as yours? Questions: {count}").format(units=units, count=len(pairs))
     return [*hanging("  ", text, 6), " " * 6 + bold("hamkor same")]
+
+
+def _lost_lines(row: NewsRow) -> list[str]:
+    return [*hanging("  ", lost_sentence(row), 6), " " * 6 + bold(f"hamkor erased {row['short']}")]
 
 
 def closed_sentence(inbox: Gathered) -> str:

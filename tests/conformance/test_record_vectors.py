@@ -1,0 +1,55 @@
+"""The vectors of events, deadlines, receipts, alerts and reviews, as a node's index and boards answer them."""
+
+from typing import Any
+
+import pytest
+
+from keys.signing import PublicKey
+from ledger.entries.ledger import Ledger
+from ledger.records.handling import document_mark
+from ledger.search.projection import MemoryIndex
+from ledger.search.reviews import review_ms
+from ledger.search.sqlite_index import Search
+from node.requests.workflows import Boards, receipts_due
+from tests.conformance.bundles import Case, imported, name_of, valid
+
+
+def indexed(case: Case) -> tuple[Ledger, MemoryIndex]:
+    ledger, index = imported(bytes.fromhex(case["hex"])), MemoryIndex()
+    while index.catch_up(ledger):
+        pass
+    return ledger, index
+
+
+@pytest.mark.parametrize("case", valid("event"), ids=name_of)
+def test_an_event_counts_once(case: Case) -> None:
+    ledger, index = indexed(case)
+    seizures = index.seizures(arrived.entry.id for arrived in ledger.arrived(0)[0])
+    assert sorted(one.hex() for one in seizures.keys() - index.repeated()) == case["counted"]
+    assert [[one.hex() for one in pair] for pair in index.same_events()[1]] == case["possible"]
+
+
+def answer(what: str, known: bytes, ledger: Ledger, index: MemoryIndex) -> object:
+    """What a node says of a record, or of a node's key, in the form of the vectors."""
+    if what == "receipts":
+        return sorted(one.hex() for one in receipts_due(ledger, index, PublicKey(known), -1)[0])
+    [(type_name, _entry, document)] = index.documents(ledger, [known])
+    if what == "marked":
+        return bool(document_mark(document))
+    if what == "reviews":
+        due_ms = index.terms().due_ms(review_ms(document, ledger.charter.founded_ms), document.agency, type_name)
+        return [due_ms, index.terms().closes_ms(due_ms, document.agency, type_name)]
+    boards = Boards(ledger, index, None, list)
+    voices = Search.voices(index, ledger)  # as for plain records
+    row: Any = (boards.request_row if what == "requests" else boards.alert_row)(document, voices, 0)
+    if what == "ended":
+        return sorted(one["id"] for one in row.get("followed_by", ()) if one["binding"])
+    names = ("state", "received_ms", "due_ms") if what == "requests" else ("delivered_ms", "read_ms", "acknowledged_ms")
+    return [[unit[name] for name in names] for unit in row["units"]]
+
+
+@pytest.mark.parametrize("case", valid("workflow"), ids=name_of)
+def test_where_a_record_stands(case: Case) -> None:
+    [what] = case.keys() - {"name", "hex"}
+    ledger, index = indexed(case)
+    assert {known: answer(what, bytes.fromhex(known), ledger, index) for known in case[what]} == case[what]

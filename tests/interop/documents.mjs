@@ -1,0 +1,134 @@
+// What records say (SPEC.md 9, 10.1), which reports of an event count (10.2), when a record is reviewed (10.3).
+
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { readBody } from "./bodies.mjs";
+import { attempt, hex, isInt, isMap, isText } from "./codec.mjs";
+
+const DAY = 86_400_000;
+const MONTH = 30.4375 * DAY;
+
+export const listOf = (value) => (Array.isArray(value) ? value : []);
+
+/** The records and steps that count and can be read, ascending by id. */
+function operationsOf({ counting, judgement }) {
+  const entries = [...counting.values()].flat().filter(({ kind, body, space }) => ["record", "step"].includes(kind) && body && !space);
+  return entries.flatMap(({ id, key, kind, body: bytes, refs, time }) => attempt(() => {
+    const body = readBody(kind, bytes);
+    const written = isInt(body.time_ms) ? Math.min(body.time_ms, time) : time;
+    const author = { key: hex(key), ...judgement.standing.get(hex(key)) };
+    const [type, step, record] = kind === "record" ? [body.type, "", id] : [undefined, body.step, body.record];
+    return [{ id: hex(id), author, written, saw: refs.map(hex), fields: body.fields, type, step, record: hex(record) }];
+  }, () => [])).sort((a, b) => (a.id < b.id ? -1 : 1));
+}
+
+/** [kind of slot, its name, value] of all that an operation says; null takes away. */
+function changesOf({ step, fields }) {
+  const link = ({ relation, to, remove }) => ["link", `${relation} ${to}`, remove === true ? null : true];
+  const tags = (names, value) => listOf(names).filter(isText).map((tag) => ["tag", tag, value]);
+  const set = (values) => Object.entries(isMap(values) ? values : {}).map(([name, value]) => ["field", name, value]);
+  const { tags: firstTags, links: firstLinks, ...others } = fields;
+  switch (step) {
+    case "": return [...set(others), ...tags(firstTags, true), ...listOf(firstLinks).filter(isMap).map(link)];
+    case "amend": case "accept": return set(fields.set);
+    case "tag": return [...tags(fields.add, true), ...tags(fields.remove, null)];
+    case "link": return [link(fields)];
+    case "attach": return [["file", fields.chunks, fields.detach === true ? null : fields]];
+    case "retract": return [["retracted", "", fields.undo === true ? null : fields.reason]];
+    case "review": return [["reviewed", "", fields]];
+    default: return [];
+  }
+}
+
+const SETS = ["tag", "link", "file"];
+
+class Document {
+  constructor(creation, steps) {
+    Object.assign(this, { id: creation.id, type: creation.type, written: creation.written, steps });
+    this.originator = creation.author.agency;
+    const isOwn = (op) => op.author.agency === this.originator;
+    const answers = (op) => isOwn(op) && op.saw.includes(op.fields.proposal);
+    const answered = steps.filter((op) => ["accept", "decline"].includes(op.step) && answers(op)).map((op) => op.fields.proposal);
+    const proposals = steps.filter((op) => ["amend", "retract"].includes(op.step) && !isOwn(op));
+    this.proposals = proposals.map(({ id }) => id).filter((id) => !answered.includes(id));
+    const said = [creation, ...steps].filter((op) => op.step !== "accept" || answers(op))
+      .flatMap((op) => changesOf(op).map(([kind, name, value]) => ({ kind, name, value, op })))
+      .filter(({ kind, op }) => isOwn(op) || SETS.includes(kind));
+    const replaces = (later, one) => later.kind === one.kind && later.name === one.name && later.op !== one.op &&
+      (one.op === creation || later.op.saw.includes(one.op.id)) &&
+      (later.op.author.agency === one.op.author.agency || (later.value === null && isOwn(later.op)));
+    this.standing = said.filter((one) => !said.some((later) => replaces(later, one)))
+      .filter(({ kind, value }) => value !== null || !SETS.includes(kind)).sort((a, b) => (a.op.id < b.op.id ? -1 : 1));
+  }
+
+  /** The values that stand in the slots of a kind, or in one of them, ascending by their operations' ids. */
+  values(kind, name) {
+    return this.standing.filter((one) => one.kind === kind && (name === undefined || one.name === name));
+  }
+
+  field(name) {
+    return this.values("field", name)[0]?.value ?? undefined;
+  }
+
+  /** [id, agency] for each link of that relation, and each agency that says so. */
+  links(relation) {
+    return this.values("link").map(({ name, op }) => [...name.split(" "), op.author.agency])
+      .filter(([said]) => said === relation).map(([, ...rest]) => rest);
+  }
+
+  get isRetracted() {
+    return this.values("retracted").some(({ value }) => value !== null);
+  }
+
+  /** SPEC.md 12. */
+  get isMarked() {
+    return this.values("field", "handling").some(({ value }) =>
+      ["AMBER", "AMBER+STRICT", "RED"].includes(value?.tlp) || listOf(value?.codes).some((code) => /^H[0-3]$/.test(code)));
+  }
+}
+
+/** The documents of an audited ledger, ascending by id. */
+export function documentsOf(ledger) {
+  const operations = operationsOf(ledger);
+  return operations.filter(({ type }) => type).map((creation) =>
+    new Document(creation, operations.filter(({ step, record }) => step && record === creation.id)));
+}
+
+/** The seizures that count, and the pairs that are possibly the same. */
+export function eventsOf(documents) {
+  const seizures = documents.filter(({ type }) => type === "seizure");
+  const sayers = (a, b) => a.links("same_event").filter(([to]) => to === b.id).map(([, agency]) => agency);
+  const pairs = seizures.flatMap((a, i) => seizures.slice(i + 1).map((b) => [a, b, [...sayers(a, b), ...sayers(b, a)]]))
+    .filter(([, , said]) => said.length > 0);
+  const groups = new Map(seizures.map((one) => [one, [one]]));
+  for (const [a, b, said] of pairs) {
+    if (!said.includes(a.originator) || !said.includes(b.originator)) continue;
+    const joined = seizures.filter((one) => groups.get(a).includes(one) || groups.get(b).includes(one));
+    for (const one of joined) groups.set(one, joined);
+  }
+  const counted = [...new Set(groups.values())].flatMap((group) => {
+    const standing = group.filter((one) => !one.isRetracted);
+    return standing.find((one) => (one.field("counting_agency") ?? one.originator) === one.originator) ?? standing[0] ?? [];
+  });
+  const possible = pairs.filter(([a, b]) => groups.get(a) !== groups.get(b) && !a.isRetracted && !b.isRetracted);
+  return { counted: counted.map(({ id }) => id).sort(), possible: possible.map(([a, b]) => [a.id, b.id]) };
+}
+
+/** The day that a record or its last review names for the next one; null: its type's months apply. */
+export function statedReview(document) {
+  const last = document.values("reviewed").sort((a, b) => a.op.written - b.op.written).at(-1);
+  const days = [...document.values("field", "handling"), last].map((said) => said?.value?.review_at)
+    .filter((day) => /^\d{4}(-\d\d){0,2}$/.test(day)).map((day) => Date.parse(`${`${day}-01-01`.slice(0, 10)}T00:00+05:00`))
+    .filter((day) => day > (last?.op.written ?? -1));
+  return days.length ? Math.max(Math.min(...days), document.written) : null;
+}
+
+/** When a record is due for review, and when it is closed to searches. types: the folder of their schemas. */
+export function reviewOf(document, documents, founded, types) {
+  const term = documents.filter((one) => one.type === "retention" && one.field("record_type") === document.type &&
+    one.originator === document.originator && !one.isRetracted && !one.isMarked).sort((a, b) => a.written - b.written).at(-1);
+  const monthsOf = (type) => JSON.parse(readFileSync(join(types, `${type}.json`), "utf8")).review_months;
+  const months = term?.field("review_months") ?? monthsOf(document.type) ?? 60;
+  const due = statedReview(document) ?? Math.max(document.written, founded, Date.UTC(2026, 0)) + months * MONTH;
+  return [due, due + (term?.field("closed_days") ?? 90) * DAY];
+}

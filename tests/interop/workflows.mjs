@@ -1,0 +1,61 @@
+// Who answers for a unit (SPEC.md 11.1); receipts, deadlines and the ends of alerts (11.2).
+
+import { ownerOf, speakers } from "./authority.mjs";
+import { listOf } from "./documents.mjs";
+
+const HOURS = { urgent: 8, normal: 72, routine: 168 };
+const RELATIONS = { cancel: "cancels", update: "updates" };
+
+const unitOf = ({ unit, rank, name }) => unit || (rank === "node" ? name : "");
+const timeOf = (text) => (/^\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) : null);
+
+/** For each unit in `to`, the steps that are its word. */
+function wordsOf(document, agencies, teams) {
+  const to = listOf(document.field("to"));
+  return to.map((unit) => document.steps.filter(({ author }) => {
+    if (unitOf(author)) return unitOf(author) === unit && speakers(document.originator, unit, agencies, teams).includes(author.agency);
+    return to.filter((one) => ownerOf(one, agencies) === author.agency).join() === unit;
+  }));
+}
+
+function earliest(steps, ...names) {
+  const times = steps.filter(({ step }) => names.includes(step)).map(({ written }) => written);
+  return times.length ? Math.min(...times) : null;
+}
+
+/** For each unit that a request asks: its state, when its clock started, when its answer is due. */
+export const requestStates = (request, agencies, teams) => wordsOf(request, agencies, teams).map((steps) => {
+  const started = earliest(steps, "receipt", "read", "ack", "delay", "reply", "refuse");
+  const named = timeOf(request.field("due_at"));
+  if (started === null) return ["undelivered", null, named];
+  const due = named ?? started + (HOURS[request.field("urgency")] ?? HOURS.routine) * 3_600_000;
+  const delays = steps.filter(({ step }) => step === "delay").flatMap(({ fields }) => timeOf(fields.until) ?? []);
+  const has = (name) => steps.some(({ step }) => step === name);
+  const states = { replied: has("reply"), refused: has("refuse"), delayed: delays.length > 0, acknowledged: has("ack") };
+  return [Object.keys(states).find((state) => states[state]) ?? "open", started, Math.max(due, ...delays)];
+});
+
+/** For each unit that an alert is for: when it was delivered, read and acknowledged. */
+export const alertStates = (alert, agencies, teams) => wordsOf(alert, agencies, teams).map((steps) =>
+  [earliest(steps, "receipt", "read", "ack"), earliest(steps, "read", "ack"), earliest(steps, "ack")]);
+
+/** The records for which a node has yet to write a receipt. */
+export const receiptsOwed = (documents, key, standing) => documents.filter((one) =>
+  ["alert", "rfi", "sop"].includes(one.type) && listOf(one.field("to")).includes(unitOf(standing)) &&
+  !one.steps.some(({ step, author }) => step === "receipt" && author.key === key)).map(({ id }) => id);
+
+/** The ids of the alerts that end an alert, ascending. */
+export function endersOf(alert, documents) {
+  const alerts = documents.filter(({ type }) => type === "alert");
+  const names = (later, one) => later.links(RELATIONS[later.field("kind")]).some(([to, by]) => to === one.id && by === later.originator);
+  const reached = (start, next) => {
+    const found = new Set([start]);
+    for (const one of found) for (const other of next(one)) found.add(other);
+    return [...found].slice(1);
+  };
+  const after = (start) => reached(start, (one) =>
+    alerts.filter((later) => later.originator === alert.originator && !later.isRetracted && names(later, one)));
+  const before = alert.field("kind") === "update" ? reached(alert, (later) => alerts.filter((one) => names(later, one))) : [];
+  const cancellations = before.flatMap(after).filter((one) => one.field("kind") === "cancel" && one.written >= alert.written);
+  return [...new Set([...after(alert), ...cancellations])].map(({ id }) => id).sort();
+}
