@@ -32,6 +32,14 @@ def machine_home() -> Path | None:
     return HOME if HOME.is_dir() else None
 
 
+def is_machine_home(path: Path) -> bool:
+    """Whether this is that home, under whatever name."""
+    try:
+        return path.samefile(HOME)
+    except OSError:
+        return False
+
+
 def has_own_home() -> bool:
     """Whether `own_home` exists. A link to a disk that is not mounted does."""
     try:

@@ -36,6 +36,7 @@ _GAP_S: Final = 1.0  # between the indexer's steps while entries come in
 _LINE_BYTES_MAX: Final = 4096  # of what it says last
 _WAIT_S: Final = 10.0  # for entries that have just come: the indexer is late by a second at most, busy machines by more
 _SOUND_S: Final = 60.0  # one that has worked for so long failed for a new reason
+_FOR_THE_NODE: Final = (signal.SIGTERM, signal.SIGHUP, signal.SIGINT)  # the indexer ignores them once it has started
 _KILLED: Final = noted("the process that keeps the search index was killed; is there enough memory?")
 _FORBIDDEN: Final = noted(
     "the system forbids the process that keeps the search index a call that it needs: allow @system-service"
@@ -82,7 +83,7 @@ class Indexing:
                 why = str(error)
             except OSError as error:  # no memory, or no process more
                 why = _why_not_started(error)
-            if self.rebuilding:
+            if self.rebuilding or not why:
                 continue
             self._failures = 1 if trio.current_time() - started > _SOUND_S else self._failures + 1
             self.failure = why
@@ -92,7 +93,7 @@ class Indexing:
             await trio.sleep(wait_s)
 
     async def _run_one(self) -> str:
-        """One process, until it ends; returns why it did."""
+        """One process, until it ends; returns why it did, or "" where that is no failure."""
         if is_replaced():  # another program may write an index that this one misreads
             return REPLACED
         plain = ("plain",) if self.failure == _FORBIDDEN else ()
@@ -116,6 +117,9 @@ class Indexing:
                 status = await process.wait()
                 if -status in SIGNALS:  # it reads the same store
                     begin_again()
+                if -status in _FOR_THE_NODE:  # the node has most likely got it, too, and ends this task
+                    await trio.sleep(_GAP_S)
+                    return ""
                 return _why_ended(status, last)
             finally:
                 self._process = self._asking = None

@@ -14,7 +14,7 @@ from typing import Final
 
 from keys.errors import LocalError
 from keys.files import replace_file
-from node.children import python
+from node.children import python_line
 from node.i18n import language
 from node.machine import account_folder
 from node.session import Session
@@ -73,7 +73,7 @@ def install_icon(session: Session) -> Path:
     Workplace(session).officers()  # a missing key shows now: an icon has no terminal to complain on
     key = named_key(session)
     words = ["--home", str(session.home.path.resolve()), "--lang", language(), "page"]
-    command, _environment = python("node.cli", *words, *(["--key", str(key)] if key else []))
+    command = python_line("node.cli", *words, *(["--key", str(key)] if key else []))
     entry = {
         "Type": "Application", "Name": "hamkor", "Exec": " ".join(map(_quote, command)), "Terminal": "false",
         "Icon": Path(__file__).parent / "static" / "icon.svg", "StartupWMClass": "hamkor", "Categories": "Office;",

@@ -15,6 +15,7 @@ from pathlib import Path
 import pytest
 
 from node.home import open_home
+from node.machine import machine_home
 from tests.cluster import HANGS_S, free_ports, until
 
 pytestmark = pytest.mark.live
@@ -36,6 +37,8 @@ class Terminal:
         env = {**os.environ, "PYTHONPATH": str(ROOT), "TERM": "xterm", "LANG": "C.UTF-8", "HOME": str(folder)}
         env.pop("HAMKOR_HOME", None)
         folder.mkdir(exist_ok=True)
+        if machine_home() is not None:  # the package is installed here, and its node is none of ours
+            (folder / ".hamkor").mkdir(exist_ok=True)
         self._process = subprocess.Popen(
             [sys.executable, "-m", "node.cli", *command.split()[1:]], stdin=theirs, stdout=theirs, stderr=theirs,
             cwd=folder, env=env, start_new_session=True,

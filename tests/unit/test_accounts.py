@@ -185,6 +185,7 @@ def test_an_account_without_a_home_directory_is_told_what_to_do(
 ) -> None:
     for name in ("HOME", "HAMKOR_HOME"):
         monkeypatch.delenv(name, raising=False)
+    monkeypatch.setattr("node.machine.HOME", Path("/nowhere"))
     monkeypatch.setattr(os, "getuid", lambda: 54_321)  # nobody's: so `~` means nothing
     assert main(["--lang", "en", "status"]) == LocalError.exit_code
     assert "no home directory: name the node's home with --home" in " ".join(capsys.readouterr().err.split())

@@ -34,6 +34,7 @@ from node.commands.membership.invite import invitation_of
 from node.commands.membership.new_node import (
     NodePlan,
     add_node_options,
+    confirm_own_node,
     listen_addresses,
     new_home,
     own_key,
@@ -41,7 +42,7 @@ from node.commands.membership.new_node import (
     say_where_it_listens,
     take_in,
 )
-from node.commands.membership.setup import ask_names, ask_option, run_command, say_words
+from node.commands.membership.setup import ask_names, ask_option, say_how_to_run, say_words
 from node.commands.membership.visit import Visit
 from node.home import Home, open_home, whole_address
 from node.i18n import _, spoken
@@ -133,6 +134,7 @@ class FoundingPlan(NodePlan):
 def found(session: Session, *, code: list[str], mail: bool, join: bool, plan: FoundingPlan) -> int:
     """`found`: exit 1 where the words were not the same for all."""
     refuse_home(session, plan=plan)
+    confirm_own_node(session)
     visit = Visit(code) if code else None
     _ask_agency(hosts=visit is None and not (mail and join), plan=plan)
     _check_plan(session, plan, hosts=visit is None and not (mail and join))
@@ -158,7 +160,7 @@ def found(session: Session, *, code: list[str], mail: bool, join: bool, plan: Fo
             key=key_path, charter=home.charter_path))  # fmt: skip
         say_where_it_listens(home, plan)
         say(_("Run the node:"))
-        say(f"  {run_command(session)}")
+        say_how_to_run(session, plan)
     return 0
 
 

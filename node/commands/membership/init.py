@@ -3,7 +3,14 @@
 from pathlib import Path
 
 from node.cli.arguments import Parser, add_passphrase, runs
-from node.commands.membership.new_node import NodePlan, make_node, own_key, refuse_home, say_where_it_listens
+from node.commands.membership.new_node import (
+    NodePlan,
+    confirm_own_node,
+    make_node,
+    own_key,
+    refuse_home,
+    say_where_it_listens,
+)
 from node.i18n import _
 from node.render import print_json, say
 from node.session import Session
@@ -28,6 +35,7 @@ def declare(parser: Parser) -> None:
 def init(session: Session, *, charter: Path, plan: NodePlan) -> int:
     """`init`."""
     refuse_home(session, plan=plan)
+    confirm_own_node(session)
     home = make_node(session, handed(charter, "charter"), plan=plan)
     if session.json:
         print_json({"home": str(home.path), "key": own_key(home), "card": str(home.card_path)})

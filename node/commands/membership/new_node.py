@@ -22,10 +22,11 @@ from node.home import SETTINGS, Home, Settings, create_home, dialable, open_home
 from node.i18n import _
 from node.interfaces import machine_hosts
 from node.lost_store import renew
-from node.render import say
+from node.render import note, say
 from node.session import Session
 from node.session.files import write_key
 from node.session.misuse import misuse
+from node.session.prompt import agreed, can_ask
 from node.submit import commit_bundle
 from protocol.card import Card, encode_card_file
 from protocol.charter import decode_charter_file, verify_charter
@@ -69,6 +70,19 @@ def refuse_home(session: Session, *, plan: NodePlan) -> None:
     for address in [*(plan.listen or ()), *plan.announce]:
         if not address.startswith("/"):
             raise UsageError("{address} is no address; one looks like /ip4/192.0.2.7/tcp/4090", address=repr(address))
+
+
+def confirm_own_node(session: Session) -> None:
+    """Warn an account that makes a node of its own beside the machine's: it has probably forgotten sudo.
+
+    Raises UsageError where the person does not want that.
+    """
+    if session.new_home_path == session.home_path:
+        return
+    text = _("Without sudo this makes a node for your account alone, in {path}, which does not start with the machine.")
+    note(text.format(path=session.new_home_path))
+    if can_ask() and not session.yes and not agreed(_("Do you want that?"), default=False):
+        raise UsageError("nothing was made; type the command again with sudo")
 
 
 def listen_addresses(plan: NodePlan) -> tuple[str, ...]:

@@ -18,6 +18,7 @@ from node.commands.membership.certify import certify_own_node
 from node.commands.membership.new_node import (
     NodePlan,
     add_node_options,
+    confirm_own_node,
     council_in,
     new_home,
     own_key,
@@ -29,6 +30,7 @@ from node.commands.membership.visit import Visit
 from node.home import Home
 from node.i18n import _
 from node.render import note, print_json, say
+from node.service import is_service_home, passphrase_lines, systemctl_line
 from node.session import Session
 from node.session.file_input import handed
 from node.session.prompt import agreed, can_ask, choose, line, needed
@@ -55,6 +57,7 @@ def declare(parser: Parser) -> None:
 def setup(session: Session, *, invitation: list[str], plan: NodePlan) -> int:
     """`setup`: asks for missing options. Exit 1 if it is the wrong network, or the host refuses."""
     refuse_home(session, plan=plan)
+    confirm_own_node(session)
     words: list[str] = invitation
     if len(words) > 1:
         return _by_code(session, Visit(words), plan=plan)
@@ -91,7 +94,7 @@ def _by_code(session: Session, visit: Visit, *, plan: NodePlan) -> int:
         print_json({"home": str(home.path), "key": own_key(home), "card": str(home.card_path), "state": answer.state})
     elif answer.state == "done":
         say(_("{agency} has certified it. Run it:").format(agency=plan.agency))
-        say(f"  {run_command(session)}")
+        say_how_to_run(session, plan)
     elif answer.state == "refused" and session.key_option is None:
         note(_("the other side said no; the node in {path} is not certified").format(path=home.path))
     else:
@@ -195,11 +198,22 @@ def _say_what_to_send(session: Session, file: bytes, *, plan: NodePlan) -> None:
     say()
     say(to_text(file))
     say(_("and run the node here; it is let in as soon as that is done:"))
-    say(f"  {run_command(session)}")
+    say_how_to_run(session, plan)
+
+
+def say_how_to_run(session: Session, plan: NodePlan) -> None:
+    """Print the commands that start the new node, below a sentence that announces them."""
+    needs_passphrase = is_service_home(session.home_path) and not plan.no_passphrase
+    for text in (*(passphrase_lines() if needs_passphrase else ()), run_command(session)):
+        say(f"  {text}")
+    if needs_passphrase:
+        say(_("The first command asks for the node's passphrase, and hands it to systemd."))
 
 
 def run_command(session: Session) -> str:
     """The command that starts the new node."""
+    if is_service_home(session.home_path):
+        return systemctl_line("enable --now")
     return f"hamkor --home {session.home_path} run" if session.home_option else "hamkor run"
 
 

@@ -14,6 +14,7 @@ from node.clock import wall_ms
 from node.home import SETTINGS
 from node.i18n import _
 from node.render import bold, hanging, height, red, room, say, say_lines, when
+from node.service import start_command
 from node.session import Session
 from node.session.leftovers import drop_leftovers
 from node.session.officer_files import officer_of, own_file, read_own, write_own
@@ -57,7 +58,7 @@ def here(session: Session) -> int:
         lines += hanging("", f"{sentence(answer)}: {next(troubles(answer), ('', ''))[1]}", 2, red)
         lines.append("  hamkor status")
     elif not answer["running"] or not answer["certified"]:
-        lines += hanging("", sentence(answer), 2, red)
+        lines += hanging("", sentence(answer, start_command(session.home_path)), 2, red)
     elif others and not linked:
         lines += hanging("", _("NO LINK: new alerts and answers do not reach you"), 2, red)
     lines += hanging("", unsent, 2, red) if unsent else []

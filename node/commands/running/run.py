@@ -3,17 +3,19 @@
 import sys
 from functools import partial
 
-from keys.errors import HamkorError, LocalError
+from keys.errors import HamkorError, LocalError, PassphraseError, UsageError
 from keys.keyfile import load_key_file
 from keys.signing import SigningKey
 from keys.translatable import told
 from node.cli.arguments import Parser, add_signing, runs
 from node.commands.membership.new_node import NO_PASSPHRASE_COST
 from node.home import Home
-from node.i18n import _
+from node.i18n import _, spoken
 from node.render import note
 from node.requests.write_check import is_read_only, why_closed
+from node.service import is_service_home, is_supervised, passphrase_file, passphrase_lines, systemctl_line, tell_systemd
 from node.session import Session
+from node.session.passphrase import read_passphrase
 
 
 def declare(parser: Parser) -> None:
@@ -23,8 +25,18 @@ def declare(parser: Parser) -> None:
 
 
 def run(session: Session) -> int:
-    """`run`."""
+    """`run`. Where systemd has started it, `systemctl status` shows why it failed."""
+    try:
+        return _run(session)
+    except HamkorError as error:
+        tell_systemd(spoken(error.told))
+        raise
+
+
+def _run(session: Session) -> int:
     home = session.home
+    if session.found_machine_home and is_service_home(home.path) and not is_supervised():
+        raise UsageError("systemd runs this machine's node; start it with: {command}", command=systemctl_line("start"))
     home.charter()
     if is_read_only(home.path):
         raise LocalError(why_closed(home.path))
@@ -54,8 +66,18 @@ def _unlock_node(session: Session, home: Home) -> tuple[SigningKey, bytes]:
 
     if session.passphrase_fd is None and read_cost(home.key_path) == NO_PASSPHRASE_COST:
         return load_key_file(home.key_path, b"")[0], b""
-    secret = session.passphrase(told("the node in {path}", path=home.path))
-    signer, owner = load_key_file(home.key_path, secret)
+    if session.passphrase_fd is None and (passphrase_file() or (is_supervised() and is_service_home(home.path))):
+        secret = _passphrase_from_systemd()
+        try:
+            signer, owner = load_key_file(home.key_path, secret)
+        except PassphraseError:
+            raise PassphraseError(
+                "the passphrase that systemd has does not open the node's key; hand it the right one: {command}",
+                command=" ".join(passphrase_lines()),
+            ) from None
+    else:
+        secret = session.passphrase(told("the node in {path}", path=home.path))
+        signer, owner = load_key_file(home.key_path, secret)
     if owner.rank != "node":
         raise KeyFileError(
             "{key_path} holds the key of {rank} {name}, not of a node",
@@ -64,6 +86,16 @@ def _unlock_node(session: Session, home: Home) -> tuple[SigningKey, bytes]:
             name=owner.name,
         )
     return signer, secret
+
+
+def _passphrase_from_systemd() -> bytes:
+    path = passphrase_file()
+    if path is None:
+        raise UsageError(
+            "the node's key has a passphrase; hand it to systemd: {command}", command=" ".join(passphrase_lines())
+        )
+    with path.open("rb", buffering=0) as file:
+        return read_passphrase(file.fileno())
 
 
 def _only_error(group: BaseExceptionGroup[BaseException]) -> BaseException:

@@ -11,6 +11,7 @@ from node.errors import not_understood
 from node.i18n import _
 from node.render import print_json, room, say, wrapped
 from node.requests.status_facts import always_fails, lines, needs_somebody, passes_check
+from node.service import start_command
 from node.session import Session
 from protocol.codec import Value
 
@@ -40,7 +41,7 @@ def status(session: Session, *, verbose: bool, check: bool = False) -> int:
     needed = needs_somebody(answer)
     rows = [*(troubles(answer) if needed or verbose else lines(answer, "trouble"))]
     rows += [*notes(answer), *(details(answer) if verbose else ())]
-    for part in wrapped(sentence(answer) + (":" if needed else ""), room()):
+    for part in wrapped(sentence(answer, start_command(session.home_path)) + (":" if needed else ""), room()):
         say(part)
     width = max((len(label) + 2 for label, _text in rows), default=0)
     for label, text in rows:
@@ -49,8 +50,8 @@ def status(session: Session, *, verbose: bool, check: bool = False) -> int:
     return int(fails)
 
 
-def sentence(answer: Mapping[str, Value]) -> str:
-    """How the node is, in one line."""
+def sentence(answer: Mapping[str, Value], start: str = "hamkor run") -> str:
+    """How the node is, in one line. start: the command that would start it."""
     me: Any = answer.get("node")
     if not (isinstance(me, dict) and me.get("name")):
         if any(row.get("part") == "store" for row in _parts(answer)):
@@ -60,7 +61,7 @@ def sentence(answer: Mapping[str, Value]) -> str:
     if needs_somebody(answer):
         return _("{node} NEEDS YOU").format(node=name)
     if not answer["running"]:
-        return _("{node} is stopped, and hears nothing new; start it with: hamkor run").format(node=name)
+        return _("{node} is stopped, and hears nothing new; start it with: {command}").format(node=name, command=start)
     if answer.get("offline"):
         return _("{node} is offline until: hamkor online").format(node=name)
     linked, others = links(answer)

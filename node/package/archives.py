@@ -1,0 +1,80 @@
+"""The folder as a .tar.gz, and with its service as a .deb. SOURCE_DATE_EPOCH makes both reproducible."""
+
+import os
+import subprocess
+import tarfile
+from gzip import GzipFile
+from hashlib import md5
+from pathlib import Path
+from shutil import copyfile, copytree
+from tempfile import TemporaryDirectory
+from typing import Final
+
+from keys.files import written_file
+from node.package.folder import GLIBC_MINOR, PYTHONS
+
+DEBIAN_MACHINES: Final = {"x86_64": "amd64", "aarch64": "arm64"}
+_DEBIAN: Final = Path(__file__).with_name("debian")
+_SCRIPTS: Final = ("postinst", "prerm", "postrm")
+
+
+def write_tar(folder: Path, out: Path, version: str, machine: str) -> Path:
+    """Write the .tar.gz into `out`. It unpacks to a folder named by its version, so never over another's files."""
+    path, fixed_s = out / f"hamkor-{version}-linux-{machine}.tar.gz", os.environ.get("SOURCE_DATE_EPOCH")
+
+    def neutral(member: tarfile.TarInfo) -> tarfile.TarInfo:
+        member.uid, member.gid, member.uname, member.gname = 0, 0, "root", "root"
+        member.mtime = int(fixed_s or member.mtime)
+        return member
+
+    with (
+        written_file(path, mode=0o644) as file,
+        GzipFile("", "wb", 6, file, mtime=0) as packed,
+        tarfile.open(fileobj=packed, mode="w") as archive,
+    ):
+        archive.add(folder, f"hamkor-{version}", filter=neutral)
+    return path
+
+
+def write_deb(folder: Path, out: Path, version: str, machine: str) -> Path:
+    """Write the .deb into `out`."""
+    path = out / f"hamkor_{version}_{DEBIAN_MACHINES[machine]}.deb"
+    with TemporaryDirectory(dir=folder.parent) as scratch:
+        root = Path(scratch)
+        copytree(folder, root / "opt/hamkor", copy_function=os.link)
+        _put(_DEBIAN / "hamkor.service", root / "usr/lib/systemd/system/hamkor.service")
+        _put(folder / "LICENSE", root / "usr/share/doc/hamkor/copyright")
+        files = sorted(file for file in root.rglob("*") if file.is_file())
+        (root / "usr/bin").mkdir()
+        (root / "usr/bin/hamkor").symlink_to("/opt/hamkor/hamkor")
+        for name in (*_SCRIPTS, "triggers"):
+            _put(_DEBIAN / name, root / "DEBIAN" / name, 0o755 if name in _SCRIPTS else 0o644)
+        size_kib = sum(-(-file.stat().st_size // 1024) for file in files)
+        (root / "DEBIAN/control").write_text(control(version, machine, size_kib), "utf-8")
+        (root / "DEBIAN/md5sums").write_text("".join(_sum_line(file, root) for file in files), "utf-8")
+        for one in (root, *filter(Path.is_dir, root.rglob("*"))):
+            one.chmod(0o755)
+        for name in ("control", "md5sums"):
+            (root / "DEBIAN" / name).chmod(0o644)
+        subprocess.run(["dpkg-deb", "--root-owner-group", "--build", root, path], check=True, stdout=subprocess.DEVNULL)
+    return path
+
+
+def control(version: str, machine: str, size_kib: int) -> str:
+    """The control file of the .deb."""
+    major, minor = PYTHONS[-1].split(".")
+    return (_DEBIAN / "control").read_text("utf-8").format(
+        version=version, machine=DEBIAN_MACHINES[machine], size_kib=size_kib, glibc=f"2.{GLIBC_MINOR}",
+        python_first=PYTHONS[0], python_beyond=f"{major}.{int(minor) + 1}",
+    )  # fmt: skip
+
+
+def _put(source: Path, target: Path, mode: int = 0o644) -> None:
+    target.parent.mkdir(parents=True, exist_ok=True)
+    copyfile(source, target)
+    target.chmod(mode)
+
+
+def _sum_line(file: Path, root: Path) -> str:
+    """By these `dpkg --verify` finds a damaged file."""
+    return f"{md5(file.read_bytes(), usedforsecurity=False).hexdigest()}  {file.relative_to(root)}\n"

@@ -1,0 +1,94 @@
+"""The folder that runs wherever it lies: the command `hamkor`, and in `lib/` the program with all that it imports.
+
+It serves several versions of Python, so that one package outlives an upgrade of Debian. Their compiled modules carry
+the version in their names and lie side by side; all other files are the same for each.
+"""
+
+import subprocess
+import sys
+from collections.abc import Sequence
+from pathlib import Path
+from shutil import copyfile, copytree, ignore_patterns, rmtree
+from tempfile import TemporaryDirectory
+from typing import Final
+
+PYTHONS: Final = ("3.11", "3.12", "3.13")  # of Debian 12, Ubuntu 24.04 and Debian 13; the oldest first
+GLIBC_MINOR: Final = 28  # no wheel may need a newer glibc than 2.28
+_LOCK: Final = "requirements-run.lock"
+_FLOORS: Final = ("keys", "protocol", "ledger", "node", "sim")
+_PLAIN_SOURCES: Final = "python-baseconv,varint"  # have no wheels, and nothing to compile
+_UNUSED: Final = (  # what wheels bring along and nothing imports
+    "bin", "docs", "examples", "interop", "newsfragments", "stubs", "*-stubs", "Crypto/SelfTest", "*/tests",
+    "zstandard/_cffi.*",
+)  # fmt: skip
+
+
+class PackageError(Exception):
+    """The package cannot be built."""
+
+
+def make_folder(source: Path, folder: Path, machine: str) -> None:
+    """Make the folder from the repository `source`, for a processor such as x86_64. Raises PackageError."""
+    lib = folder / "lib"
+    with TemporaryDirectory(prefix="hamkor-package-") as scratch:
+        for python in PYTHONS:
+            _install(Path(scratch, python), _locked(source, python, machine))
+            merge(Path(scratch, python), lib)
+        _install(Path(scratch, "own"), [str(_clean_copy(source, Path(scratch, "source")))])
+        merge(Path(scratch, "own"), lib)
+    for origin in lib.glob("hamkor-*.dist-info/direct_url.json"):  # names a folder of this build
+        origin.unlink()
+    for record in lib.glob("*.dist-info/RECORD"):  # lists the files for one Python only
+        record.unlink()
+    command = Path(__file__).with_name("hamkor").read_text("utf-8")
+    (folder / "hamkor").write_text(command.replace("@PYTHONS@", " ".join(PYTHONS)), "utf-8")
+    for name in ("LICENSE", "CHANGELOG.md"):
+        copyfile(source / name, folder / name)
+    for path in (folder, *folder.rglob("*")):
+        path.chmod(0o755 if path.is_dir() or path == folder / "hamkor" else 0o644)
+
+
+def _locked(source: Path, python: str, machine: str) -> list[str]:
+    """What makes pip take the locked packages for another Python and processor than its own."""
+    systems = [*(f"manylinux_2_{minor}" for minor in range(GLIBC_MINOR, 4, -1)), "manylinux2014"]
+    return [
+        f"--python-version={python}", *(f"--platform={system}_{machine}" for system in systems),
+        "--only-binary=:all:", f"--no-binary={_PLAIN_SOURCES}", "--require-hashes", "-r", str(source / _LOCK),
+    ]  # fmt: skip
+
+
+def _clean_copy(source: Path, copy: Path) -> Path:
+    """The sources alone: in the repository setuptools would add what an earlier build left in `build/`."""
+    for name in _FLOORS:
+        copytree(source / name, copy / name, ignore=ignore_patterns("__pycache__"))
+    for name in ("pyproject.toml", "README.md", "LICENSE"):
+        copyfile(source / name, copy / name)
+    return copy
+
+
+def _install(target: Path, wanted: Sequence[str]) -> None:
+    pip = [str(Path(sys.executable).with_name("pip")), "install", "--quiet", "--disable-pip-version-check"]
+    options = ["--no-deps", "--no-build-isolation", "--no-compile", "--target", str(target)]
+    if subprocess.run([*pip, *options, *wanted], check=False).returncode:
+        raise PackageError("pip has failed, and says above why")
+    for path in [path for pattern in _UNUSED for path in target.glob(pattern)]:
+        if path.is_dir():
+            rmtree(path)
+        else:
+            path.unlink(missing_ok=True)
+
+
+def merge(installed: Path, lib: Path) -> None:
+    """Move the files for one more Python into `lib`. Raises PackageError where two Pythons need one name.
+
+    Of a module for Python's stable interface (abi3) the first stays: it serves all later versions.
+    """
+    for file in sorted(path for path in installed.rglob("*") if path.is_file()):
+        name = file.relative_to(installed)
+        if not (lib / name).exists():
+            (lib / name).parent.mkdir(parents=True, exist_ok=True)
+            file.rename(lib / name)
+        elif name.parts[0].endswith(".dist-info") or name.name.endswith(".abi3.so"):
+            continue
+        elif file.read_bytes() != (lib / name).read_bytes():
+            raise PackageError(f"{name} differs between two versions of Python, so one folder cannot serve both")
