@@ -9,7 +9,7 @@ its hash.
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import Final
+from typing import Final, cast
 
 from keys.errors import FormatError
 from keys.signing import SIGNATURE_BYTES, PublicKey, Signature
@@ -21,6 +21,7 @@ from protocol.limits import (
     BODY_BYTES_MAX,
     CODE_CHARS_MAX,
     CONSULTED_MAX,
+    ITEMS_MAX,
     PROOF_HASHES_MAX,
     REASON_BYTES_MAX,
     SEQ_MAX,
@@ -101,7 +102,9 @@ class Consultation:
 
 def encode_record(record_type: str, fields: Mapping[str, object]) -> bytes:
     """The body of a `record` entry. Raises FormatError on a wrong type name or a value with no encoding."""
-    return written({"fields": fields, "type": record_type}, parse_record)
+    value = cast("Value", {"fields": fields, "type": record_type})
+    # a short body can break no bound that only decoding checks
+    return written(value, lambda raw: record_of(value) if len(raw) <= ITEMS_MAX else parse_record(raw))
 
 
 def encode_step(record: EntryId, step: str, fields: Mapping[str, object]) -> bytes:

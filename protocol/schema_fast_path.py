@@ -7,11 +7,13 @@ The library also explains the fault, but takes 0.1 s to load.
 import re
 from collections.abc import Callable, Mapping
 from datetime import datetime
+from sys import maxsize
 from typing import Any, Final, TypeAlias
 
 Fits: TypeAlias = Callable[[Any], object]  # true: it does
 
 _KINDS: Final = {"string": str, "integer": int, "boolean": bool, "array": list, "object": dict}
+_OF_TEXT: Final = frozenset({"type", "minLength", "maxLength", "pattern"})
 _TOLD: Final = frozenset({  # words that ask nothing of a value
     "$schema", "$id", "title", "description", "examples", "words", "steps", "happened", "ends", "review_months",
 })  # fmt: skip
@@ -31,6 +33,8 @@ def fits(schema: Mapping[str, Any]) -> Fits:
     """A test that is true only for what fits the schema, in which no `$ref` is left."""
     words = {word: rule for word, rule in schema.items() if word not in _TOLD}
     tests: list[Fits] = []
+    if words.get("type") == "string" and words.keys() <= _OF_TEXT:
+        return _text(words.get("minLength", 0), words.get("maxLength", maxsize), words.get("pattern"))
     if "type" in words:
         kind = _KINDS.get(str(words.pop("type")))
         tests.append(lambda value: type(value) is kind)
@@ -44,6 +48,14 @@ def fits(schema: Mapping[str, Any]) -> Fits:
         tests.append(lambda value: type(value) is str and value in allowed)
     tests += map(fits, words.pop("allOf", ()))
     return _nothing if words else _all(tests)
+
+
+def _text(least: int, most: int, pattern: str | None) -> Fits:
+    """The test for most values, in one call."""
+    if pattern is None:
+        return lambda value: type(value) is str and least <= len(value) <= most
+    search = re.compile(pattern).search
+    return lambda value: type(value) is str and least <= len(value) <= most and search(value)
 
 
 def _nothing(_value: object) -> bool:

@@ -114,6 +114,7 @@ class SearchSuite:
         assert (index.count_came(came, office.scc.public), index.count_came(came, office.mia.public)) == (1, 0)
         assert [entry for _at, entry, _record in index.came_for(-1, office.scc.public, 9)] == [office.proposed]
         assert index.imported_as(["row7", "row8"]).keys() == {"row7"}
+        assert index.imported_as([*(f"no{at}" for at in range(120)), "row7"]).keys() == {"row7"}
         assert [one.record for one in index.naming("a.csv")] == [office.same]
 
     def test_holds_records_as_steps_left_them(self, index: IndexWriter, office: Office) -> None:

@@ -4,6 +4,7 @@ A peer that supports `pieces` gets smaller pieces on a slower link, and none whi
 """
 
 from collections.abc import Callable
+from itertools import islice
 from typing import Final, Protocol, TypeAlias
 
 import trio
@@ -16,7 +17,8 @@ from node.files import SERVE_QUEUE_BYTES_MAX, FileStore
 from protocol.limits import CHUNK_BYTES_MAX
 from protocol.message import Chunk, Piece, encode_message
 
-_OWED_MAX: Final = 64  # chunks that one peer may ask for before it has taken them; it needs 4
+_OWED_MAX: Final = 64  # chunks that one peer may ask for before it has taken them; it needs 4, or 16
+_TOGETHER: Final = 4  # chunks that are read in one go for a peer that asks for more than so many
 _TURN_MS: Final = 5  # until a peer may have taken what waits for it
 Pieces: TypeAlias = Callable[[PublicKey], Room | None]
 
@@ -66,8 +68,12 @@ class ChunkServer:
         while True:
             asked, wait_ms = self._asked.next, -1
             for peer in list(self._owed):
-                room = self._pieces(peer) or self._whole(peer)
-                if room.size_bytes:
+                pieces = self._pieces(peer)
+                room = pieces or self._whole(peer)
+                if pieces is not None and room.size_bytes >= CHUNK_BYTES_MAX and (several := self._several(peer)):
+                    await self._serve_whole(peer, several)
+                    wait_ms = 0
+                elif room.size_bytes:
                     await self._serve(peer, room.size_bytes)
                     wait_ms = 0
                 else:
@@ -80,6 +86,21 @@ class ChunkServer:
 
     def _whole(self, peer: PublicKey) -> Room:
         return Room(CHUNK_BYTES_MAX if self._links.queued_bytes(peer) < SERVE_QUEUE_BYTES_MAX else 0, _TURN_MS)
+
+    def _several(self, peer: PublicKey) -> list[bytes]:
+        """The next chunks of a peer whose link is fast, as it shows by asking for many whole ones; else none."""
+        owed = self._owed.get(peer, {})
+        return [*islice(owed, _TOGETHER)] if len(owed) > _TOGETHER and not any(owed.values()) else []
+
+    async def _serve_whole(self, peer: PublicKey, hashes: list[bytes]) -> None:
+        contents = await trio.to_thread.run_sync(lambda: [*map(self._store.read, hashes)])
+        for known, content in zip(hashes, contents, strict=True):
+            owed = self._owed.get(peer, {})
+            if owed.get(known) != 0:
+                return  # the link was lost meanwhile
+            del owed[known]
+            if not self._links.send(peer, encode_message(Chunk(known, content))) or not owed:
+                del self._owed[peer]
 
     async def _serve(self, peer: PublicKey, size_bytes: int) -> None:
         """Send a peer the next piece that it asked for, or say that the chunk is not here."""

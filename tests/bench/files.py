@@ -1,6 +1,7 @@
 """Attached files: how fast one comes beside the bare stream, and what that takes of memory, small and large."""
 
 import time
+from functools import partial
 from pathlib import Path
 from random import Random
 
@@ -8,8 +9,9 @@ from node.files import FileStore
 from protocol.limits import CHUNK_BYTES_MAX, FILE_BYTES_MAX
 from tests.bench.local import Bench
 from tests.bench.pair import WAIT_S, number
-from tests.bench.pump import stream_rate
+from tests.bench.pump import stream_cost
 from tests.bench.table import Row, median
+from tests.bench.wire import processor_s
 from tests.cluster import Cluster, Node, until
 
 _SMALL_BYTES = FILE_BYTES_MAX // 8
@@ -21,6 +23,7 @@ def files(bench: Bench) -> None:
     cluster = Cluster.found(bench.folder / "files", nodes=1 + _MANY)
     source, target, *_ = cluster.nodes
     rates, streams, wires, peaks = [], [], [], {_SMALL_BYTES: 0.0, FILE_BYTES_MAX: 0.0}
+    costs, bare_costs = [], []
     try:
         cluster.start([source, target])
         idle = _start_peak(target)
@@ -29,11 +32,15 @@ def files(bench: Bench) -> None:
                 listed = _attach(source, bench.folder / "file", size, at)
                 before = number(target, "bytes_received")
                 _start_peak(target)
+                spent_s = _spent_s(source, target)
                 seconds = _fetch([target], listed)
                 peaks[size] = max(peaks[size], _peak(target) - idle)
+            costs.append(_spent_s(source, target) - spent_s)
             rates.append(FILE_BYTES_MAX / seconds)
             wires.append((number(target, "bytes_received") - before) / FILE_BYTES_MAX)
-            streams.append(stream_rate(FILE_BYTES_MAX, CHUNK_BYTES_MAX))
+            stream, bare_s = stream_cost(FILE_BYTES_MAX, CHUNK_BYTES_MAX)
+            streams.append(stream)
+            bare_costs.append(bare_s)
         cluster.start(cluster.nodes[2:])
         listed = _attach(source, bench.folder / "file", FILE_BYTES_MAX, bench.rounds)
         held = _start_peak(source)
@@ -44,7 +51,12 @@ def files(bench: Bench) -> None:
     rate, stream, mib = median(rates), median(streams), 2**20
     bench.table.add(Row(
         "files", f"fetch a file of {FILE_BYTES_MAX // mib} MiB, durable", rate / 1e6, "MB/s", stream / 1e6,
-        "bare stream", note=f"{median(wires):.3f} bytes received for each of the file",
+        "bare stream", goal="80 % of the stream", met=rate >= 0.8 * stream,
+        note=f"{median(wires):.3f} bytes received for each of the file",
+    ))  # fmt: skip
+    bench.table.add(Row(
+        "files", "  processor time of both nodes", 1000 * median(costs), "ms", 1000 * median(bare_costs), "bare stream",
+        note="each node also hashes the file, and one writes it",
     ))  # fmt: skip
     small, large = (peaks[size] / mib for size in peaks)
     bench.table.add(Row(
@@ -70,8 +82,14 @@ def _fetch(nodes: list[Node], listed: bytes) -> float:
         node.ask("fetch", chunks=listed)
     for node in nodes:
         store = FileStore(node.home.files_path)
-        until(lambda store=store: store.is_whole(listed), WAIT_S, "the file", poll_s=0.02)
+        while missing := store.missing(listed):  # not all of them at each look: that would take from the nodes
+            for known in missing:
+                until(partial(store.has, known), WAIT_S, "the file", poll_s=0.004)
     return time.perf_counter() - start
+
+
+def _spent_s(*nodes: Node) -> float:
+    return sum(processor_s(node.process.pid) for node in nodes if node.process is not None)
 
 
 def _start_peak(node: Node) -> int:

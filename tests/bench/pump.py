@@ -26,14 +26,19 @@ _SETTLE_S = 1.0  # after the last message of a flood
 
 def stream_rate(size_bytes: int, message_bytes: int) -> float:
     """Bytes per second through our own transport between two processes, in messages of that size, nothing else done."""
+    return stream_cost(size_bytes, message_bytes)[0]
+
+
+def stream_cost(size_bytes: int, message_bytes: int) -> tuple[float, float]:
+    """That rate, and the seconds of processor time at both ends."""
     taker = subprocess.Popen([sys.executable, "-m", "tests.bench.pump", "take"], stdout=subprocess.PIPE, text=True)
     assert taker.stdout is not None
     try:
         address = taker.stdout.readline().strip()
         command = [sys.executable, "-m", "tests.bench.pump", "give", address, str(size_bytes), str(message_bytes)]
-        subprocess.run(command, check=True)
-        seconds, taken = json.loads(taker.stdout.readline())
-        return float(taken / seconds)
+        giving_s = float(subprocess.run(command, check=True, stdout=subprocess.PIPE).stdout)
+        seconds, taken, taking_s = json.loads(taker.stdout.readline())
+        return taken / seconds, giving_s + taking_s
     finally:
         taker.kill()
         taker.wait()
@@ -47,17 +52,17 @@ async def _take() -> None:
         seed=seeded("taker").seed, listen=["/ip4/127.0.0.1/tcp/0"], allowed=lambda _: True
     ) as transport:
         _print(transport.addresses[0])
-        start = end = 0.0
+        start = end = spent = 0.0
         taken = 0
         async for event in transport.events:
             match event:
                 case Up():
-                    start = time.perf_counter()
+                    start, spent = time.perf_counter(), time.process_time()
                 case Got():
                     taken, end = taken + len(event.message), time.perf_counter()
                 case Down():
                     break
-        _print(json.dumps([end - start, taken]))
+        _print(json.dumps([end - start, taken, time.process_time() - spent]))
 
 
 async def _give(address: str, size_bytes: int, message_bytes: int) -> None:
@@ -68,12 +73,14 @@ async def _give(address: str, size_bytes: int, message_bytes: int) -> None:
         await transport.dial(address)
         event = await transport.events.receive()
         assert isinstance(event, Up)
+        spent = time.process_time()
         for _ in range(max(1, size_bytes // message_bytes)):
             while transport.queued_bytes(event.peer) > _QUEUE_BYTES:
                 await trio.sleep(0.001)
             assert transport.send(event.peer, message)
         while transport.queued_bytes(event.peer):
             await trio.sleep(0.001)
+        _print(str(time.process_time() - spent))
 
 
 # -- a flood over bare TCP ------------------------------------------------------------------------

@@ -50,9 +50,13 @@ def table_rows(size: int) -> Iterator[list[str]]:
         yield [
             f"{rng.randint(1, 28):02}.{rng.randint(1, 12):02}.2025 {rng.randrange(24):02}:{rng.randrange(60):02}",
             rng.choice(_REGIONS), rng.choice(_PLACES), *rng.choice(_DRUGS), f"{rng.randint(1, 9999)},{at % 9 + 1}",
-            rng.choice(("г", "кг")), plate(at), f"{rng.choice(_NAMES)} {at}",
+            rng.choice(("г", "кг")), _spaced(plate(at)), f"{rng.choice(_NAMES)} {at}",
             " ".join([*rng.sample(_WORDS, 7), str(at)]),
         ]  # fmt: skip
+
+
+def _spaced(key: str) -> str:
+    return f"{key[:2]} {key[2]} {key[3:6]} {key[6:]}"
 
 
 def tables(bench: Bench) -> None:

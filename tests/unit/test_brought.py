@@ -2,6 +2,7 @@
 
 import codecs
 import json
+from hashlib import sha256
 from pathlib import Path
 
 import pytest
@@ -318,3 +319,20 @@ def test_a_table_that_is_too_long_is_refused_before_anything_is_made_of_it(
         importing.check_rows(sheet_of(tmp_path / "t.csv", "t.csv"))
     (tmp_path / "t.csv").write_text(ROWS, "utf-8")
     importing.check_rows(sheet_of(tmp_path / "t.csv", "t.csv"))
+
+
+def test_rows_keep_the_ids_that_both_releases_gave_them(tmp_path: Path) -> None:
+    row = '14.03.2026 22:40:00;"Бу\\х""ара"; опий ;250,50\n'
+    found = table(tmp_path, HEAD + row + row, name='т"1.csv')
+    rows = list(Table(found.sheet, found.map, "seizure", by_0_1=True))
+    cells = sha256('\x1f2026-03-14 22:40\x1fБу\\х"ара\x1f опий \x1f250.5'.encode()).hexdigest()[:32]
+    fields = {
+        "seized_at": "14.03.2026 22:40:00", "region": 'Бу\\х"ара', "items[0].substance": "опий",
+        "items[0].form": "powder", "items[0].amount": "250,50", "items[0].unit": "g",
+    }  # fmt: skip
+    former = json.dumps(["seizure", fields], ensure_ascii=False, sort_keys=True)
+    assert [(one.known_as, one.before) for one in rows] == [
+        (json.dumps(["row", 'т"1.csv', cells, nth], ensure_ascii=False),
+         sha256(f"{former}\n{nth}".encode()).hexdigest()[:32])
+        for nth in (1, 2)
+    ]  # fmt: skip

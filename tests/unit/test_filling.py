@@ -2,10 +2,12 @@
 
 import pytest
 
-from keys.errors import UsageError
+from keys.errors import FormatError, UsageError
 from keys.keyfile import KeyOwner
 from keys.signing import SigningKey
-from node.commands.records.fit_to_type import fill_record, keep_words
+from node.commands.records.fit_to_type import fill_record, keep_words, record_filler
+from protocol.body import encode_record, parse_record
+from protocol.limits import ITEMS_MAX
 from protocol.schema import record_problems, resolve, type_names, type_schema
 
 NOW = 1_797_600_000_000  # 2026-12-18 18:20 in Uzbekistan
@@ -134,3 +136,21 @@ def test_form_or_unit_that_is_not_known_is_asked_about_and_its_word_kept():
     assert filled["items_as_written"] == [{"form": "ампула", "unit": "kanistra"}]
     refused = record_problems("seizure", fill_record("seizure", given, OWNER, NOW, nobody))
     assert [problem.values["value"] for problem in refused] == ['"ампула"', '"kanistra"']
+
+
+def test_a_record_among_many_is_filled_as_it_would_be_alone() -> None:
+    """What "pieces" are, and so what 1,200 is, depends on the row."""
+    said = ("tablet", "шт", "1,200", 1), ("plant", "шт", "7", 3), ("kukun", "кг", "2,5", 2)
+    items = [[ITEM | {"form": form, "unit": unit, "amount": amount}] * count for form, unit, amount, count in said]
+    rows = [{"seized_at": "14.03.2026", "region": "Бухара", "items": one} for one in (*items, *items)]
+    fill = record_filler("seizure", OWNER, NOW, nobody, typed=False)
+    filled = [*map(fill, rows)]
+    assert filled == [fill_record("seizure", row, OWNER, NOW, nobody, typed=False) for row in rows]
+    assert [one["items"][-1]["unit"] for one in filled] == ["tablet", "plant", "kg"] * 2
+
+
+def test_a_record_with_too_long_a_list_is_not_encoded() -> None:
+    assert parse_record(encode_record("case", {"tags": [0] * ITEMS_MAX})).type == "case"
+    for type_name, count in (("case", ITEMS_MAX + 1), ("", 1)):
+        with pytest.raises(FormatError):
+            encode_record(type_name, {"tags": [0] * count})

@@ -22,6 +22,7 @@ _EMPTY: Final = frozenset((
     "yo'q", "yo`q", "yoʻq", "yo’q", "yoq", "йўқ", "неизвестно", "не известно", "неизвестен", "не установлен",
     "не установлены", "не установлено", "noma’lum", "noma'lum", "noma‘lum", "nomalum", "aniqlanmagan", "номаълум",
 ))  # fmt: skip
+_EMPTY_CHARS_MAX: Final = max(map(len, _EMPTY))
 _SPACES: Final = re.compile(r"[ '’\u00a0\u202f\u2009]")
 _PLAIN: Final = re.compile(r"-?\d+(\.\d+)?")
 _WRITTEN: Final = {
@@ -39,12 +40,12 @@ _COUNTED: Final = re.compile(r"[1-9]\d{4}([.,]\d+)?")  # from 1900 on, or from 1
 def cleaned(text: str) -> str:
     """A cell without surrounding spaces, and without the apostrophe that protects it from being a formula."""
     text = text.replace("\u00a0", " ").strip(" \t\r\n\ufeff\u200b")
-    return unguarded(text)
+    return unguarded(text) if "'" in text or "=" in text else text
 
 
 def is_empty(text: str) -> bool:
     """Whether a cell says that there is nothing, or that nothing is known."""
-    return not text or text.casefold() in _EMPTY
+    return not text or (len(text) <= _EMPTY_CHARS_MAX and text.casefold() in _EMPTY)
 
 
 def number_in(text: str, mark: str) -> str | None:

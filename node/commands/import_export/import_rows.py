@@ -13,6 +13,7 @@ import tempfile
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
+from functools import cache, partial
 from hashlib import sha256
 from itertools import islice
 from pathlib import Path
@@ -28,10 +29,10 @@ from node.commands.access.plain_text_rules import never_plain
 from node.commands.import_export.cells import guarded, unguarded, workbook_rows
 from node.commands.import_export.export_table import ROWS_MAX
 from node.commands.import_export.sheet import Sheet
-from node.commands.import_export.table_rows import FROM, WHY, Brought
+from node.commands.import_export.table_rows import FROM, WHY, Brought, quoted
 from node.commands.import_export.write_workbook import text_into
 from node.commands.records.already_known import LOOKED_UP_MAX, tell_known
-from node.commands.records.fit_to_type import fill_record
+from node.commands.records.fit_to_type import record_filler
 from node.commands.records.same_seizure import TwinCheck
 from node.field_lines import lines_of
 from node.i18n import _, spoken
@@ -165,8 +166,10 @@ class _Taking:
         self._options = options
         self._session, self._name, self._counts = session, name, counts
         self._key_path, self._owner = session.key
-        self._now_ms = wall_ms()
+        filler = partial(record_filler, owner=self._owner, now_ms=wall_ms(), choose=self._choose, typed=False)
+        self._filler = cache(filler)  # by type
         self._said = session.memory.choices
+        self._own_row = f'["row", {quoted(name)},'  # how the ids of this file's rows begin
         self._begun = False
         self._twins = TwinCheck(session, ask=not options.dry_run)
         self._look_up = LOOKED_UP_MAX
@@ -179,8 +182,8 @@ class _Taking:
         type_name = one.type or self._options.type or ""
         import_id = _import_id(self._owner, type_name, one)
         try:
-            filled = fill_record(type_name, one.fields, self._owner, self._now_ms, self._choose, typed=False)
-            filled |= {"import_id": import_id, "import_file": _file_of(one) or self._name}
+            filled = self._filler(type_name)(one.fields)
+            filled |= {"import_id": import_id, "import_file": self._file_of(one)}
             if tlp := never_plain(filled):
                 return _("TLP {tlp} is not written in plain: write it with hamkor add").format(tlp=tlp)
             if problems := record_problems(type_name, filled):
@@ -194,6 +197,16 @@ class _Taking:
             for name, text in _preview(filled):
                 note(f"    {name}: {text}")
         return _Ready(tuple(filter(None, (import_id, one.before, one.record))), draft, filled)
+
+    def _file_of(self, one: Brought) -> str:
+        """This file, or the one that a row stood in when it was refused."""
+        if one.known_as.startswith(self._own_row):
+            return self._name
+        try:
+            said = json.loads(one.known_as or "0")
+        except ValueError:  # somebody changed it
+            return self._name
+        return (str(said[1]) if isinstance(said, list) and len(said) == 4 else "") or self._name
 
     def _choose(self, question: str, options: Sequence[str]) -> int:
         """Ask the user, and reuse the answer whenever the same question comes again."""
@@ -234,17 +247,8 @@ def _preview(fields: dict[str, Value]) -> list[tuple[str, str]]:
 
 
 def _import_id(owner: KeyOwner, type_name: str, one: Brought) -> str:
-    said = json.dumps([owner.agency, type_name, one.record or one.known_as], ensure_ascii=False)
+    said = f"[{quoted(owner.agency)}, {quoted(type_name)}, {quoted(one.record or one.known_as)}]"
     return sha256(said.encode("utf-8", "replace")).hexdigest()[:32]
-
-
-def _file_of(one: Brought) -> str:
-    """The file that a row stood in when it was refused."""
-    try:
-        said = json.loads(one.known_as or "0")
-    except ValueError:  # somebody changed it
-        return ""
-    return str(said[1]) if isinstance(said, list) and len(said) == 4 else ""
 
 
 def write_all(session: Session, kind: str, drafts: list[Draft]) -> list[EntryId]:

@@ -50,7 +50,7 @@ class Sheet:
     def rows(self) -> Iterator[Row]:
         """All non-empty rows; each call reads from the start. Raises UsageError, LocalError."""
         found = starmap(Row, rows_of(self.path, self.sheet)) if self.sheet else _lines(self)
-        rows = (row for row in found if row.problem or any(cell.strip() for cell in row.cells))
+        rows = (row for row in found if row.problem or any(map(str.strip, row.cells)))
         if not self.two_headers:
             return rows
         upper, lower, both = (row.cells for row in self.two_headers)  # they may come again on each page

@@ -4,13 +4,15 @@ The table is read twice: first for where its header is and how each column is wr
 be larger than the memory.
 """
 
-import json
 import re
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Hashable, Iterator
 from dataclasses import dataclass, field
+from functools import cache
 from hashlib import sha256
 from itertools import islice
+from json.encoder import encode_basestring
+from operator import add, eq
 from typing import Final
 
 from keys.errors import UsageError
@@ -33,6 +35,7 @@ _DOTTED: Final = re.compile(r"^(\d\d)\.(\d\d)\.(\d{4})(?!\d)")  # 01.02.2026 for
 _SECONDS: Final = re.compile(r"(?<=\d:\d\d):00$")
 _ZEROS: Final = re.compile(r"(?:\.0+|(\.\d*[1-9])0+)$")  # 250.0 and 0.50
 _NUMBERS: Final = ("amount", "decimal")
+quoted: Final = encode_basestring  # ids are JSON as `json.dumps(…, ensure_ascii=False)` writes it, which is slower
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,6 +64,7 @@ class _Taken:
     beside: str = ""  # the field that keeps the words for it
     words: bool = False  # a drug, for which "unknown" is a real value
     grams: "_Taken | None" = None  # where the rest of a weight in kilograms stands
+    is_copied: bool = False  # it is the text of one column, which the map does not change
 
 
 class _Repeats:
@@ -74,9 +78,9 @@ class _Repeats:
         self._again: set[int] = set()  # bits that several rows have
         self._count: Counter[bytes] = Counter()
 
-    def note(self, said: bytes) -> None:
+    def note(self, said: Hashable) -> None:
         """Take a row into account."""
-        at = int.from_bytes(said[:8]) % _BITS
+        at = hash(said) % _BITS
         if self._met[at >> 3] >> (at & 7) & 1:
             self._again.add(at)
         self._met[at >> 3] |= 1 << (at & 7)
@@ -85,19 +89,23 @@ class _Repeats:
         """Count from the first row again."""
         self._count.clear()
 
-    def nth(self, said: bytes) -> int:
-        """1 for the first such row, and so on."""
-        if int.from_bytes(said[:8]) % _BITS not in self._again:
+    def nth(self, said: Hashable, short: bytes) -> int:
+        """1 for the first such row, and so on. short: its SHA-256, which is kept in its place."""
+        if hash(said) % _BITS not in self._again:
             return 1
-        self._count[said] += 1
-        return self._count[said]
+        self._count[short] += 1
+        return self._count[short]
 
 
 def as_saved_again(cell: str) -> str:
     """Normalise a cell, so that a row is still recognised after a spreadsheet has saved it again."""
     if not cell[:1].isdigit():
         return cell
-    cell = _DOTTED.sub(r"\3-\2-\1", cell).replace(",", ".")
+    if cell[2:3] == "." and (day := _DOTTED.match(cell)):
+        cell = f"{day[3]}-{day[2]}-{day[1]}{cell[_DAY:]}"
+    cell = cell.replace(",", ".")
+    if not cell.endswith(("0", "0\n")):
+        return cell
     return _ZEROS.sub(r"\1", _SECONDS.sub("", cell) if ":" in cell else cell)
 
 
@@ -118,27 +126,28 @@ class Table:
         self._by_0_1 = by_0_1
         self.header, self.names = self._header()
         self._fields = [self._field_plan(source) for source in found.sources]
+        self._former = {f"{quoted(one.source.field)}: ": one for one in sorted(self._fields, key=_field_name)}
         self._read = [*self._fields, *(taken.grams for taken in self._fields if taken.grams)]
+        self._width = 1 + max((at for taken in self._fields for at in taken.places), default=0)
         self._key = self._place(found.option("key")) if found.option("key") else None
         self._group = self._place(found.option("group")) if found.option("group") else None
         self._from = self._column_index(FROM)
         self._repeats, self._repeats_then = _Repeats(), _Repeats()
         self.rows, self.total = 0, 0  # total: the line of one that adds up the others, left out
         self._blank = {at for at, name in enumerate(self.names) if not name.strip()}
+        columns = [(taken.places[0], taken.column) for taken in self._read if taken.column is not None]
         last: Row | None = None
         for row in self._below():
             self.rows += 1
             last = row
             if self._blank:
                 self._blank = {at for at in self._blank if not self._cell(row, at)}
-            self._repeats.note(self._row_hash(row))
+            self._repeats.note(self._row_text(row))
             if by_0_1:
-                self._repeats_then.note(sha256(self._former_id(row).encode()).digest())
-            for taken in self._read:
-                if taken.column is not None:
-                    text = cleaned(row.cells[taken.places[0]]) if taken.places[0] < len(row.cells) else ""
-                    if not is_empty(text):
-                        taken.column.see(text)
+                self._repeats_then.note(self._former_texts(row))
+            for at, column in columns:
+                if not is_empty(text := self._cell(row, at)):
+                    column.see(text)
         if last is not None and is_total(last.cells, len(self.names)):
             self.total, self.rows = last.line, self.rows - 1
 
@@ -215,13 +224,14 @@ class Table:
         beside = head + AS_WRITTEN if len(places) == 1 and coding else ""
         beside = beside + mark + rest if beside in type_schema(self.type)["properties"] else ""
         grams = self._field_plan(FieldSource(source.field, (source.grams,))) if source.grams else None
-        return _Taken(source, places, column, many, coded, beside, full.get("words") == "substance", grams)
+        is_copied = len(places) == 1 and not source.values and not source.default
+        return _Taken(source, places, column, many, coded, beside, full.get("words") == "substance", grams, is_copied)
 
     def _below(self) -> Iterator[Row]:
         """The rows under the header; a header that comes again on a new page is left out."""
         names = [same_name(name) for name in self.names]
         for row in self.sheet.rows():
-            again = any(same_name(cell) == names[0] for cell in row.cells[:1]) and [*map(same_name, row.cells)] == names
+            again = len(row.cells) == len(names) and all(map(eq, map(same_name, row.cells), names))
             if row.line > self.header and not (self.header and again):
                 yield row
 
@@ -258,7 +268,7 @@ class Table:
             return Brought(row.line, row.cells, problem=message.format(key=self._cell(row, self._key or 0)))
         if row.problem:
             return Brought(row.line, row.cells, problem=row.problem, known_as=known_as)
-        if any(cell.strip() for cell in row.cells[len(self.names) :]):
+        if any(map(str.strip, row.cells[len(self.names) :])):
             message = _(
                 "it has {count} cells and the header {columns}; put a text with a separator in it in quotation marks"
             )
@@ -287,50 +297,66 @@ class Table:
 
     def _value(self, taken: _Taken, row: Row) -> Value:
         """A row's value for a field; empty if it has none."""
-        texts = [self._cell(row, at) for at in taken.places]
         source = taken.source
-        given = [text if text in source.values or not _says_nothing(text, taken) else "" for text in texts]
-        text = source.of(given)
-        if taken.column is not None and text and any(given):
+        if taken.is_copied:
+            text, is_given = self._cell(row, taken.places[0]), True
+            if _says_nothing(text, taken):
+                return ""
+        else:
+            texts = [self._cell(row, at) for at in taken.places]
+            given = [text if text in source.values or not _says_nothing(text, taken) else "" for text in texts]
+            text, is_given = source.of(given), any(given)
+        if taken.column is not None and text and is_given:
             return taken.column.read(text)
         if taken.many and text:
-            marks = source.split or (",;" if taken.coded else ";")
-            parts = re.split(f"[{re.escape(marks)}\n]", text)
-            return [part.strip() for part in parts if part.strip() and not is_empty(part.strip())]
+            parts = _splitter(source.split or (",;" if taken.coded else ";")).split(text)
+            return [part for part in map(str.strip, parts) if not is_empty(part)]
         return text
 
-    def _row_hash(self, row: Row) -> bytes:
-        """The hash that identifies a row in its file: of its key, or else of all its cells."""
+    def _row_text(self, row: Row) -> bytes:
+        """What identifies a row in its file: its key, or else all its cells."""
         key = self._cell(row, self._key) if self._key is not None else ""
         said = key or "\x1f".join(["", *map(as_saved_again, row.cells)])
-        return sha256(said.encode("utf-8", "replace")).digest()
+        return said.encode("utf-8", "replace")
 
     def _known_as(self, row: Row) -> str:
         """The id by which a later import recognises this row's record; "" if an earlier row has the same key."""
         if self._from is not None and (named := self._cell(row, self._from)):
             return named  # it was refused before, and is mended now
-        said = self._row_hash(row)
-        nth = self._repeats.nth(said)
+        text = self._row_text(row)
+        said = sha256(text).digest()
+        nth = self._repeats.nth(text, said)
         if self._key is not None and (key := self._cell(row, self._key)):
             name = same_name(self.names[self._key]) if self._key < len(self.names) else ""
-            return json.dumps(["key", name, key], ensure_ascii=False) if nth == 1 else ""
-        return json.dumps(["row", self.sheet.name, said.hex()[:32], nth], ensure_ascii=False)
+            return f'["key", {quoted(name)}, {quoted(key)}]' if nth == 1 else ""
+        return f'["row", {quoted(self.sheet.name)}, "{said.hex()[:32]}", {nth}]'
 
-    def _former_id(self, row: Row) -> str:
-        """The row's import id in version 0.1: the type, and the texts of the mapped fields."""
-        cells = {
-            taken.source.field: taken.source.of([
-                row.cells[at].strip() if at < len(row.cells) else "" for at in taken.places
-            ]) for taken in self._fields
-        }  # fmt: skip
-        return json.dumps([self.type, cells], ensure_ascii=False, sort_keys=True)
+    def _former_texts(self, row: Row) -> tuple[str, ...]:
+        """What identified a row in version 0.1: the texts of the mapped fields, in the order of their names."""
+        cells = [*map(str.strip, row.cells), *[""] * (self._width - len(row.cells))]
+        return tuple([
+            cells[taken.places[0]] if taken.is_copied else taken.source.of([cells[at] for at in taken.places])
+            for taken in self._former.values()
+        ])  # fmt: skip
 
     def _then(self, row: Row) -> str:
         """The import id that 0.1 gave to this row with this map."""
         if not self._by_0_1:
             return ""
-        said = self._former_id(row)
-        return sha256(f"{said}\n{self._repeats_then.nth(sha256(said.encode()).digest())}".encode()).hexdigest()[:32]
+        texts = self._former_texts(row)
+        fields = ", ".join(map(add, self._former, map(quoted, texts)))
+        said = sha256(f"[{quoted(self.type)}, {{{fields}}}]\n".encode())
+        said.update(b"%d" % self._repeats_then.nth(texts, said.digest()))
+        return said.hexdigest()[:32]
+
+
+def _field_name(taken: _Taken) -> str:
+    return taken.source.field
+
+
+@cache
+def _splitter(marks: str) -> re.Pattern[str]:
+    return re.compile(f"[{re.escape(marks)}\n]")
 
 
 def _kilograms(kilograms: Value, grams: Value) -> str:

@@ -203,7 +203,10 @@ def _put(here: Value, parts: tuple[str | int, ...], value: Value, name: str) -> 
 
 def put_field(fields: dict[str, Value], name: str, value: Value) -> None:
     """Set the field of a dotted name. Raises UsageError where another field contradicts it."""
-    _set(fields, name, value)
+    if name.isidentifier() and name not in fields:
+        fields[name] = value
+    else:
+        _set(fields, name, value)
 
 
 def _assignments(words: list[str]) -> Iterator[tuple[str, Value]]:

@@ -9,13 +9,13 @@ import re
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from datetime import datetime
-from functools import cache
+from functools import cache, partial
 from itertools import zip_longest
 from typing import Any, Final
 
 from keys.keyfile import KeyOwner
 from ledger.records.field_values import decimal
-from ledger.search.folding import fold
+from ledger.search.folding import Remembered, fold
 from ledger.search.gazetteer import country_of, region_of
 from ledger.search.moments import Tense
 from ledger.search.selectors import phone_written
@@ -55,6 +55,7 @@ _BY_NAME: Final[Mapping[str, Callable[[str], str | None]]] = {
 _READ: Final = frozenset({*_BY_NAME, "plate", "date"})  # kinds of text that are brought to one form
 _SHAPED: Final = frozenset({"format", "words", "enum", "pattern"})  # without these a text of another kind stays
 _LINES: Final = re.compile(r"[;\n]")
+_TEXTS_MAX: Final = 1000  # different ones that are remembered for one field
 _YES: Final = {"yes": True, "true": True, "no": False, "false": False}
 
 
@@ -63,13 +64,25 @@ def fill_record(
     typed: bool = True,
 ) -> dict[str, Value]:  # fmt: skip
     """The fields of a new record, fitted and completed. Raises UsageError on an unknown type, and as `fit` does."""
-    filled = fit(type_schema(type_name), fields, now_ms, choose, typed=typed)
-    if type_name == "seizure":
-        filled.setdefault("counting_agency", owner.agency)
+    return record_filler(type_name, owner, now_ms, choose, typed=typed)(fields)
+
+
+def record_filler(
+    type_name: str, owner: KeyOwner, now_ms: int, choose: Choose, *, typed: bool
+) -> Callable[[Mapping[str, Value]], dict[str, Value]]:
+    """`fill_record` for many records. A text that comes again in a field is mostly not read, or asked about, again."""
+    fitter = _Fitter(type_schema(type_name), _Fitting(now_ms, choose, typed), "")
     own = _OWN_UNIT.get(type_name)
-    if own is not None and owner.unit:
-        filled.setdefault(own, owner.unit)
-    return derive(type_name, filled)
+
+    def fill(fields: Mapping[str, Value]) -> dict[str, Value]:
+        filled = fitter.fit(fields)
+        if type_name == "seizure":
+            filled.setdefault("counting_agency", owner.agency)
+        if own is not None and owner.unit:
+            filled.setdefault(own, owner.unit)
+        return derive(type_name, filled)
+
+    return fill
 
 
 def derive(type_name: str, fields: dict[str, Value]) -> dict[str, Value]:
@@ -108,19 +121,28 @@ def fit(
     typed: False for a file, of which nobody knows the day or the language: there «вчера» is no date.
     within: the field of which these are parts.
     """
-    properties = schema.get("properties", {})
-    fitted = _Fitting(now_ms, choose, typed).object(schema, fields, within)
-    for name in fields:
-        beside, value = name + AS_WRITTEN, fitted[name]
-        if beside not in properties:
-            continue
-        if resolve(properties[name]).get("format") == "date-time":
-            if isinstance(value, str) and _WHOLE_DAY.fullmatch(value):  # it began then; that no hour is known stays
-                fitted[name] = datetime.fromisoformat(value).replace(tzinfo=ZONE).isoformat()
-                fitted.setdefault(beside, str(fields[name]).strip())
-        elif words := _words(_as_list(properties[name], fields[name]), value):
-            fitted[beside] = _with_given(words, fields.get(beside))
-    return fitted
+    return _Fitter(schema, _Fitting(now_ms, choose, typed), within).fit(fields)
+
+
+class _Fitter:
+    """`fit` for any number of objects of one schema."""
+
+    def __init__(self, schema: Schema, fitting: "_Fitting", within: str) -> None:
+        self._plan = _Plan(fitting, schema, within)
+        properties: Mapping[str, Schema] = schema.get("properties", {})
+        self._worded = {name: resolve(one) for name, one in properties.items() if name + AS_WRITTEN in properties}
+
+    def fit(self, fields: Mapping[str, Value]) -> dict[str, Value]:
+        fitted = self._plan.object(fields)
+        for name in filter(self._worded.__contains__, fields):
+            beside, value, schema = name + AS_WRITTEN, fitted[name], self._worded[name]
+            if schema.get("format") == "date-time":
+                if isinstance(value, str) and _WHOLE_DAY.fullmatch(value):  # it began then; that no hour is known stays
+                    fitted[name] = datetime.fromisoformat(value).replace(tzinfo=ZONE).isoformat()
+                    fitted.setdefault(beside, str(fields[name]).strip())
+            elif words := _words(_as_list(schema, fields[name]), value):
+                fitted[beside] = _with_given(words, fields.get(beside))
+        return fitted
 
 
 def _as_list(schema: Schema, value: Value) -> Value:
@@ -138,7 +160,7 @@ def _as_list(schema: Schema, value: Value) -> Value:
 def _words(given: Value, fitted: Value) -> Value:
     """The original words that codes replaced, in the same shape; None if they were the codes themselves."""
     if isinstance(given, str) and isinstance(fitted, str):
-        return None if fold(given.strip().replace("_", " ")) == fold(fitted.replace("_", " ")) else given.strip()
+        return None if _as_compared(given.strip()) == _as_compared(fitted) else given.strip()
     if isinstance(given, list) and isinstance(fitted, list):
         each: list[Value] = [_words(one, code) or {} for one, code in zip(given, fitted, strict=True)]
         return each if any(each) else None
@@ -147,6 +169,9 @@ def _words(given: Value, fitted: Value) -> Value:
     if isinstance(given, dict) and isinstance(fitted, dict):
         return {name: word for name in _CODED if name in given and (word := _words(given[name], fitted[name]))}
     return None
+
+
+_as_compared: Final = Remembered[str, str](lambda word: fold(word.replace("_", " ")), _TEXTS_MAX).__getitem__
 
 
 def _with_given(words: Value, given: Value) -> Value:
@@ -183,68 +208,98 @@ def _kept(was: Value, now: Value, words: Value) -> dict[str, Value]:
     return {name: word for name, word in words.items() if name in same}
 
 
-@dataclass(frozen=True, slots=True)
-class _Fitting:
-    """The context for fitting a value at any depth."""
+class _Plan:
+    """How the value at one place of a record is fitted. The schema is looked at once, however many values come."""
 
-    now_ms: int
-    choose: Choose
-    typed: bool
+    def __init__(self, fitting: "_Fitting", schema: Schema, where: str) -> None:
+        self._fitting, self._where = fitting, where
+        self._schema = full = resolve(schema)
+        self._kind, reference = full.get("type"), _reference(schema)
+        self._is_free_text = self._kind == "string" and _SHAPED.isdisjoint(full) and reference not in _READ
+        self._texts = Remembered(partial(fitting.text, full, reference, where=where), _TEXTS_MAX)
+        self._parts: dict[str, _Plan] = {}  # of an object
+        self._amounts: set[str] = set()  # which of them are numbers
+        self._has_unit = full.get("properties", {}).get("unit", {}).get("words") == "unit"
+        self._units: dict[tuple[str, str], str] = {}  # by the word and the form
+        self._items: list[_Plan] = []  # of a list, by place
 
-    def object(self, schema: Schema, fields: Mapping[str, Value], where: str) -> dict[str, Value]:
-        properties, others = schema.get("properties", {}), schema.get("additionalProperties")
-        rest: Schema = others if isinstance(others, Mapping) else {}
-        fitted = {
-            name: self.value(properties.get(name, rest), value, f"{where}.{name}".lstrip("."))
-            for name, value in fields.items()
-        }
+    def value(self, value: Value) -> Value:
+        kind = self._kind
+        if kind == "string" and isinstance(value, str):
+            return value.strip() if self._is_free_text else self._texts[value.strip()]
+        if kind == "array":
+            return self._list(value if isinstance(value, list) else _as_list(self._schema, value))
+        if kind == "object" and isinstance(value, dict):
+            return self.object(value)
+        if kind == "integer" and isinstance(value, str) and value.strip().isdigit():
+            return int(value)
+        if kind == "boolean" and isinstance(value, str):
+            return _YES.get(value.casefold(), value)
+        if kind == "string" and type(value) is int:
+            value = str(value)
+        return self._texts[value.strip()] if isinstance(value, str) else value
+
+    def object(self, fields: Mapping[str, Value]) -> dict[str, Value]:
+        parts = self._parts
+        fitted = {name: (parts.get(name) or self._part(name)).value(value) for name, value in fields.items()}
         unit = fitted.get("unit")
-        if isinstance(unit, str) and properties.get("unit", {}).get("words") == "unit":
-            ask = self.about(f"{where}.unit")
-            fitted["unit"] = unit = unit_written(unit, str(fitted.get("form", "")), ask) or unit
-        for name, value in list(fitted.items()):  # after the unit, which says whether there are thousandths
-            kind = _reference(properties.get(name, rest))
-            if kind in ("amount", "decimal") and isinstance(value, str) and not _CANONICAL.fullmatch(value):
-                ask = self.about(f"{where}.{name}".lstrip("."))
+        if self._has_unit and isinstance(unit, str):
+            fitted["unit"] = unit = self._unit(unit, str(fitted.get("form", "")))
+        for name in [name for name in fitted if name in self._amounts] if self._amounts else ():
+            value = fitted[name]  # after the unit, which says whether there are thousandths
+            if isinstance(value, str) and not _CANONICAL.fullmatch(value):
+                ask = self._fitting.about(f"{self._where}.{name}".lstrip("."))
                 wanted = "g" if name.endswith("_g") else str(unit or "") if name == "amount" else ""
-                number, named = amount_written(value, wanted, ask, typed=self.typed) or (value, wanted)
+                number, named = amount_written(value, wanted, ask, typed=self._fitting.typed) or (value, wanted)
                 if named == wanted:
                     fitted[name] = number
                 elif name == "amount":
                     fitted |= {name: number, "unit": named}
         return fitted
 
+    def _part(self, name: str) -> "_Plan":
+        others = self._schema.get("additionalProperties")
+        schema: Schema = self._schema.get("properties", {}).get(name, others if isinstance(others, Mapping) else {})
+        if _reference(schema) in ("amount", "decimal"):
+            self._amounts.add(name)
+        plan = _Plan(self._fitting, schema, f"{self._where}.{name}".lstrip("."))
+        if len(self._parts) < _TEXTS_MAX:  # a file may bring new names in each row
+            self._parts[name] = plan
+        return plan
+
+    def _unit(self, word: str, form: str) -> str:
+        if (word, form) not in self._units:
+            if len(self._units) == _TEXTS_MAX:
+                self._units.clear()
+            self._units[word, form] = unit_written(word, form, self._fitting.about(f"{self._where}.unit")) or word
+        return self._units[word, form]
+
+    def _list(self, value: Value) -> Value:
+        if not isinstance(value, list):
+            return value
+        for at in range(len(self._items), len(value)):
+            self._items.append(_Plan(self._fitting, self._schema.get("items", {}), f"{self._where}[{at}]"))
+        return list(map(_Plan.item, self._items, value))
+
+    def item(self, value: Value) -> Value:
+        """Fit one list item. For an object, the user may give just its one required part, or a whole phrase."""
+        needed: list[str] = self._schema.get("required", []) if isinstance(value, str) else []
+        if "substance" in needed:
+            return item_of(str(value), self._fitting.about(self._where), typed=self._fitting.typed)
+        return self.value({needed[0]: value} if len(needed) == 1 else value)
+
+
+@dataclass(frozen=True, slots=True)
+class _Fitting:
+    """The context for fitting a text at any depth."""
+
+    now_ms: int
+    choose: Choose
+    typed: bool
+
     def about(self, where: str) -> Choose:
         """Asks with the field's name before the question."""
         return lambda question, options: self.choose(f"{where}: {question}", options)
-
-    def value(self, schema: Schema, value: Value, where: str) -> Value:
-        full = resolve(schema)
-        if isinstance(value, str) and full.get("type") == "string":
-            if _SHAPED.isdisjoint(full) and _reference(schema) not in _READ:
-                return value.strip()
-            return self.text(full, _reference(schema), value.strip(), where)
-        if full.get("type") == "array":
-            items, value = full.get("items", {}), _as_list(full, value)
-            if isinstance(value, list):
-                return [self.one(items, item, f"{where}[{at}]") for at, item in enumerate(value)]
-            return value
-        if full.get("type") == "object" and isinstance(value, dict):
-            return self.object(full, value, where)
-        if full.get("type") == "integer" and isinstance(value, str) and value.strip().isdigit():
-            return int(value)
-        if full.get("type") == "boolean" and isinstance(value, str):
-            return _YES.get(value.casefold(), value)
-        if full.get("type") == "string" and type(value) is int:
-            value = str(value)
-        return self.text(full, _reference(schema), value.strip(), where) if isinstance(value, str) else value
-
-    def one(self, schema: Schema, value: Value, where: str) -> Value:
-        """Fit one list item. For an object, the user may give just its one required part, or a whole phrase."""
-        needed: list[str] = resolve(schema).get("required", [])
-        if isinstance(value, str) and "substance" in needed:
-            return item_of(value, self.about(where), typed=self.typed)
-        return self.value(schema, {needed[0]: value} if isinstance(value, str) and len(needed) == 1 else value, where)
 
     def text(self, schema: Schema, reference: str, text: str, where: str) -> str:
         if schema.get("format") == "date-time":

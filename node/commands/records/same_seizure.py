@@ -10,6 +10,7 @@ from typing import Any, Final, cast
 
 from keys.errors import HamkorError
 from keys.keyfile import KeyOwner
+from ledger.records.field_values import time_ms
 from ledger.search.index_rows import doc_row, seizure_plates
 from ledger.search.likeness import OTHER_EVENT, SAME_EVENT, SeizureFacts, SeizurePool, added_amounts, day_number
 from node.commands.access.plain_text_rules import Readers, is_sealed
@@ -23,6 +24,7 @@ from node.values import page_lines, value_text
 from protocol.body import encode_record
 from protocol.codec import Value
 from protocol.frame import Draft
+from protocol.schema import happened
 
 _DAYS_AT_ONCE: Final = 31
 _HELD_MAX: Final = 100_000  # reports of others, about 100 MB
@@ -114,16 +116,16 @@ class TwinCheck:
 
     def _twins(self, records: Sequence[Mapping[str, Value]]) -> dict[int, dict[str, Any]]:
         """The twin of each record that has one, by its place in `records`."""
-        reports = {
-            at: self._facts(fields) for at, fields in enumerate(records)
+        days = {
+            at: day_number(time_ms(happened(fields)) or 0) for at, fields in enumerate(records)
             if "seized_at" in fields and len(_links(fields)) < _LINKS_MAX
             and not is_sealed(fields, readers=self._readers)  # even its day is no business of this node
         }  # fmt: skip
-        self._fetch({day_number(report.at_ms) + step for report in reports.values() for step in (-1, 0, 1)})
+        self._fetch({day + step for day in set(days.values()) for step in (-1, 0, 1)})
         ids: dict[int, Value] = {}
-        for at, report in reports.items() if self._held else ():
+        for at in days if self._held else ():
             linked = {bytes.fromhex(link["to"]) for link in _links(records[at])}
-            if twin := self._pool.take_twin(report, linked):
+            if twin := self._pool.take_twin(self._facts(records[at]), linked):
                 ids[at] = twin.record
         briefs: list[Any] = []
         for start in range(0, len(ids), LIMIT_MAX):
