@@ -9,5 +9,5 @@ Pure functions of the entries held, in whatever order they came:
     standings(clerk.papers)                                    # `standing.py`: what people are shown
 
 Begin with `clerk.py`. Below it, `matching.py` recognises targets in questions. `forms.py` reads what an officer types,
-and `turns.py` lets the nodes of one desk write as one.
+`turns.py` lets the nodes of one desk write as one, and `companions.py` finds what is erased together.
 """

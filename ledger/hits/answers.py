@@ -4,7 +4,6 @@ Whether and when a reply is written, and its size, never depend on a hit. A hit 
 the next round, which is written in any case.
 """
 
-from collections import defaultdict
 from collections.abc import Iterator
 from typing import Final
 
@@ -90,7 +89,7 @@ class Answerer:
                 is_partly = any(self._papers.stood_with(target, body) for target in lacking[body.key])
                 progress = Progress.PARTLY if is_partly else Progress.DONE
                 if progress > before:
-                    proofs = b"".join(self._proofs(question)[: len(body.items)])
+                    proofs = b"".join(self._proofs(question, now_ms)[: len(body.items)])
                     rows.append(DeskReply(question.id, progress, proofs.ljust(PROOF_BYTES * len(body.items), b"\x00")))
                     items += len(body.items)
             if len(rows) >= ROWS_AT_ONCE or items >= _POINTS_AT_ONCE:
@@ -125,8 +124,8 @@ class Answerer:
             or any(circle in one.readers for one in self._matcher.asked[target.id])
         ]  # fmt: skip
 
-    def _proofs(self, question: DeskQuestion) -> list[bytes]:
-        return sorted({one.proof for one in self._matcher.matches(question) if not one.holder.is_silent})
+    def _proofs(self, question: DeskQuestion, now_ms: int) -> list[bytes]:
+        return sorted({one.proof for one in self._matcher.calls(question, now_ms)})
 
     # -- code names -----------------------------------------------------------------------------------
 
@@ -163,11 +162,11 @@ class Answerer:
         kept = sum(one.from_ms < start_ms < papers.until_ms(one) + LINGER_MS for one in targets)
         if not kept:
             return
-        late: dict[EntryId, set[bytes]] = defaultdict(set)
-        for match in self._matcher.all_matches(now_ms):
-            said = self._said(match.question.id)
-            if match.question.agency == agency and said.progress >= Progress.PARTLY and not match.holder.is_silent:
-                late[match.question.id] |= {match.proof} - said.proofs
+        matched = {one.question.id for one in self._matcher.all_matches(now_ms) if one.question.agency == agency}
+        late = {
+            known: set(self._proofs(papers.questions[known], now_ms)) - self._said(known).proofs
+            for known in matched if self._said(known).progress >= Progress.PARTLY
+        }  # fmt: skip
         rows = [
             DeskReply(known, Progress.NONE, b"".join(sorted(proofs)[at : at + _LATE_PROOFS]))
             for known, proofs in sorted(late.items()) for at in range(0, len(proofs), _LATE_PROOFS)

@@ -4,7 +4,7 @@
     2. else questions about the targets that may be asked
     3. else answers (`answers.py`), and what units are to hear (`reports.py`)
 
-The caller seals and signs what is due, hands the entries back through `papers.take`, and asks again. AskedAs changes
+The caller seals and signs what is due, hands the entries back through `papers.take`, and asks again. Asking changes
 nothing: what was due stays due until an entry says it.
 """
 

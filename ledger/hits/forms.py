@@ -9,6 +9,8 @@ give them another version and ask for both. `tests/unit/test_hit_forms.py` fails
 """
 
 import re
+from collections.abc import Mapping
+from contextlib import suppress
 from itertools import product
 from typing import Final
 from unicodedata import normalize
@@ -16,13 +18,16 @@ from unicodedata import normalize
 from keys.errors import UsageError
 from ledger.records.lookalikes import compact_number
 from ledger.search.folding import fold, words_of
-from ledger.search.selectors import phone_written, plain_gaps
+from ledger.search.selectors import phone_written, phones, plain_gaps, plates
 from ledger.search.sounds import sounds
+from protocol.codec import Value
 from protocol.hit import Selector
 from protocol.limits import NAME_BYTES_MAX
 
 _YEAR: Final = re.compile(r"(?<!\d)(?:19|20)\d\d(?!\d)")
 _NUMBER: Final = re.compile(r"(?=.*\d)[0-9A-Z]{4,24}")
+_SPOILT: Final = re.compile(r"^\(?\+|\d[.,]\d+[Ee]\+?\d+$|^\d+[.,]0+$")  # half a phone; a number by a spreadsheet
+_FIELDS: Final = ("plate", "vehicles", "vin", "msisdn", "phones", "imei", "imsi")
 _NAME_LETTERS_MAX: Final = 40
 
 
@@ -47,8 +52,30 @@ def _forms(text: str) -> list[str]:
     if len(years) == 1 and len(names) > 1 and max(map(len, names)) > 3:  # AB 1985 AH is a plate
         pairs = product(*(sounds(name)[:2] for name in names[:2]))  # the father's name comes third
         return list(dict.fromkeys(f"person {min(pair)} {max(pair)} {years[0]}" for pair in pairs))
-    if (phone := phone_written(text)) is not None:
+    if (phone := phone_written(text)) is not None and not text.endswith((".0", ",0")):
         return [f"phone {phone}"]
-    has_words = any(len(name) > 4 for name in names)  # half a person, or a number with its description
     number = compact_number(text)
-    return [f"number {number}"] if _NUMBER.fullmatch(number) and not has_words and text[0] != "+" else []
+    has_more = any(len(name) > 4 for name in names) or {*plates(text), *phones(text)} - {number}  # "01A777BC DAF"
+    return [f"number {number}"] if _NUMBER.fullmatch(number) and not has_more and not _SPOILT.search(text) else []
+
+
+def named_in(type_name: str, fields: Mapping[str, Value]) -> list[Selector]:
+    """The selectors in a record's own fields for them. Its free text may name a source; witnesses are no targets."""
+    if type_name == "person" and fields.get("role") in ("witness", "victim"):
+        return []
+    texts = [text for name in _FIELDS for text in _texts(fields.get(name))]
+    texts += _texts(fields.get("number")) if type_name == "document" else []
+    people = [*_texts(fields.get("names")), *_texts(fields.get("aliases"))]
+    texts += [f"{name} {born[:4]}" for born in _texts(fields.get("date_of_birth")) for name in people]
+    found: dict[tuple[str, ...], Selector] = {}
+    for text in (*texts, *_texts(fields.get("persons"))):
+        with suppress(UsageError):  # such as a name without a year: the writer is told what was taken
+            selector = read_selector(text)
+            found.setdefault(selector.forms, selector)
+    return list(found.values())
+
+
+def _texts(value: Value) -> list[str]:
+    values = value if isinstance(value, list) else [value]
+    items = (one.get("name") if isinstance(one, dict) else one for one in values)
+    return [item for item in items if isinstance(item, str)]

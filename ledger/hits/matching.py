@@ -1,8 +1,8 @@
 """Recognises a desk's kept targets in questions (SPEC.md 20.4, rule 2).
 
 Another desk's code names come from its answers to this desk's blinds. Each is hashed once for each salt of that desk,
-and once more whenever that salt has new questions: 10,000 kept forms cost a question 10 ms. The agency's own targets
-are compared in plain. The work is done in steps, so that a node which starts with a long history stays responsive.
+and once more whenever that salt has new questions: 10,000 kept forms cost a question 10,000 hashes. The agency's own
+targets are compared in plain. The work is done in steps, so that a node with a long history stays responsive.
 """
 
 from collections import defaultdict, deque
@@ -18,6 +18,7 @@ from protocol.limits import ASKER_NAME_BYTES_MAX
 from protocol.question import item_tagger, open_box, proof_of_hit
 
 LINGER_MS: Final = 30 * 86_400_000  # after its end, rounds still tell what has come late about a question
+_NOTICE_MS: Final = 2 * 86_400_000  # before that, askers are told no more: the holder's round must still come
 _STEP: Final = 100_000  # hashes in one step: 0.1 s
 _UNBLIND: Final = 200  # hashes that one unblinding is worth
 
@@ -96,6 +97,13 @@ class Matcher:
         for question in map(self.papers.questions.__getitem__, self._matches):
             if now_ms < question.body.until_ms + LINGER_MS:
                 yield from self.matches(question)
+
+    def calls(self, question: DeskQuestion, now_ms: int) -> Iterator[Match]:
+        """The matches of which the asker is told: not silent, nor so old that the holder's unit would never hear."""
+        for match in self.matches(question):
+            end_ms = min(question.body.until_ms, self.papers.until_ms(match.holder))
+            if not match.holder.is_silent and now_ms < end_ms + LINGER_MS - _NOTICE_MS:
+                yield match
 
     def unnamed(self, agency: str, key: bytes) -> list[OwnTarget]:
         """The kept targets whose code names under that key have not come."""

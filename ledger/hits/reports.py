@@ -25,6 +25,7 @@ class Reporter:
         self._cursor = self._linked = 0
         self._stirred: set[EntryId] = set()  # targets of which there may be something to tell at once
         self._proofs: dict[EntryId, dict[bytes, int]] = {}  # by own question: the masks by their proofs
+        self.gather_ms = GATHER_MS
         self.gathered_ms = 0
 
     def due(self, waiting: Iterable[OwnTarget], now_ms: int) -> Iterator[Letter]:
@@ -36,10 +37,10 @@ class Reporter:
             if agency not in papers.told(target).progress and len(responses[target.readers]) < ROWS_AT_ONCE:
                 responses[target.readers].append(_response(target, agency, Progress.WAITS))
         for target, further in self._further(now_ms):
-            if len(responses[target.readers]) < ROWS_AT_ONCE:
+            if len(responses[target.readers]) + len(askings[target.readers]) < ROWS_AT_ONCE:
                 asked = {one.id for one in self._matcher.asked[target.id]} - papers.told(target).questions
                 askings[target.readers] += [AskedAs(target.id, known) for known in sorted(asked)]
-                responses[target.readers] += [self._first_row(target, *one) for one in further.items()]
+                responses[target.readers] += [self._first_row(target, *one, now_ms) for one in further.items()]
         prompt = [where for where in sorted(responses) if responses[where] or askings[where]]
         yield from (Letter(where, HeardBody(tuple(askings[where]), tuple(responses[where]))) for where in prompt)
         if not prompt:
@@ -51,7 +52,7 @@ class Reporter:
         found = {agency: max(papers.replies[one.id, agency].progress for one in questions) for agency in papers.desks}
         return {agency: far for agency, far in (found | {papers.agency: Progress.DONE}).items() if far}
 
-    def hits(self, target: OwnTarget) -> dict[tuple[str, bytes], int]:
+    def hits(self, target: OwnTarget, now_ms: int) -> dict[tuple[str, bytes], int]:
         """By agency and words, the selectors of a target for which it says "call us". A wrong proof says nothing."""
         papers, found = self._papers, dict[tuple[str, bytes], int]()
         for question in () if target.is_silent else self._matcher.asked.get(target.id, ()):
@@ -63,7 +64,7 @@ class Reporter:
                         masks = target.masks.items()
                         self._proofs[question.id] = {proof_of_hit(key.code_name(x), tag): mask for x, mask in masks}
                     add_mask(found, (agency, key.words(tag)), self._proofs[question.id].get(proof, 0))
-            for holder in {one.holder.id for one in self._matcher.matches(question) if not one.holder.is_silent}:
+            for holder in {one.holder.id for one in self._matcher.calls(question, now_ms)}:
                 for form in target.masks.keys() & papers.targets[holder].masks.keys():
                     add_mask(found, (papers.agency, key.words(tag)), target.masks[form])
         return found
@@ -85,10 +86,10 @@ class Reporter:
         for target in map(papers.targets.__getitem__, sorted(self._stirred)):
             progress, told, questions = self.progress(target), papers.told(target), self._matcher.asked[target.id]
             further = {agency: far for agency, far in progress.items() if far > told.progress.get(agency, 0)}
-            end_ms = min(one.time_ms for one in questions) + GATHER_MS
+            end_ms = min(one.time_ms for one in questions) + self.gather_ms
             if not further and all(one.id in told.questions for one in questions):
                 self._stirred.remove(target.id)
-            elif len(progress) < len(papers.desks) and end_ms - GATHER_MS <= now_ms < end_ms:
+            elif len(progress) < len(papers.desks) and end_ms - self.gather_ms <= now_ms < end_ms:
                 self.gathered_ms = min(self.gathered_ms or end_ms, end_ms)
             else:
                 yield target, further
@@ -100,9 +101,9 @@ class Reporter:
         questions += [row.question for _, _, body in log if isinstance(body, AnswerBody) for row in body.replies]
         self._stirred.update(matcher.target_of[known].id for known in questions if known in matcher.target_of)
 
-    def _first_row(self, target: OwnTarget, agency: str, progress: Progress) -> Response:
+    def _first_row(self, target: OwnTarget, agency: str, progress: Progress, now_ms: int) -> Response:
         """One row, whatever was hit. Only a target that was asked under two keys has hits with other words left."""
-        hits = [(words, mask) for (code, words), mask in self.hits(target).items() if code == agency]
+        hits = [(words, mask) for (code, words), mask in self.hits(target, now_ms).items() if code == agency]
         return _response(target, agency, progress, *min(hits, default=(bytes(WORDS_BYTES), 0)))
 
     def _rounds(self, now_ms: int) -> Iterator[Letter]:
@@ -118,7 +119,7 @@ class Reporter:
             rows: list[Response | Inquiry] = [
                 _response(target, agency, Progress.NONE, words, mask)
                 for target in sorted(units[where], key=lambda one: one.id)
-                for (agency, words), mask in sorted(self.hits(target).items())
+                for (agency, words), mask in sorted(self.hits(target, now_ms).items())
                 if mask & ~papers.told(target).hits.get((agency, words), 0)
             ]
             rows += [one for one in inquiries if papers.targets[one.target].readers == where and self._is_news(one)]

@@ -69,6 +69,7 @@ def session_of(args: Namespace) -> "Session":
         json=bool(given.get("json")),
         yes=bool(given.get("yes")),
         clock_is_right=bool(given.get("clock_is_right")),
+        hit=given.get("hit") or "",
         past=given.get("past"),
         memory=given.setdefault("memory", SessionMemory(unlocked=given.setdefault("unlocked", {}))),
     )

@@ -43,7 +43,7 @@ from node.requests.sealed_index import Opened
 from protocol.acts import Cutoff
 from protocol.charter import Charter
 from protocol.codec import Value
-from protocol.compartment import Definition, Space, parse_readers
+from protocol.compartment import Definition, Space, is_for_hits, parse_readers
 from protocol.entry import Entry, EntryId, NetworkId, open_header, signed_bytes
 from protocol.limits import ITEMS_MAX, SEQ_MAX
 from protocol.sealed_keys import Known
@@ -145,14 +145,19 @@ class Mine:
         return self.opened.desk
 
 
-def fetch(home: Home, node: Node, only: Sequence[int] | None = None) -> Sealed:
+def fetch(home: Home, node: Node, only: Sequence[int] | None = None, *, with_hits: bool = False) -> Sealed:
     """Fetch sealed entries, readers and keys. Cost: 100 us an entry or act, mostly for signatures.
 
     only: the arrival numbers of the `sealed` entries to fetch; None: all.
+    with_hits: also those about hits, of which desks write hundreds a day.
     """
     charter_file, charter = home.charter_file(), home.charter()
     named: list[Entry] = []
-    given = list(_rows(node, only, named))
+    given, but = [], list[Space]()
+    for row in _rows(node, only, named, but=but):
+        if row[2].kind == "readers" and only is None and not with_hits:
+            but += _hit_spaces(row[2], charter.network_id)
+        given += [row] if row[2].kind != "sealed" or row[2].space not in but else []
     who = fetch_people(charter, node)  # after the rows, so that every act before a named place is among them
     return _with_rows(Sealed(charter_file, charter, hold(charter.network_id, who), ()), given, named)
 
@@ -210,16 +215,22 @@ def team_words(sealed: Sealed, node: Node, key: PublicKey) -> dict[str, list[Tea
     """The definitions of joint teams by this key's agency, by unit, with their signatures verified."""
     who = sealed.held.people
     match node.ask("teams"):
-        case {"signed": list() as rows}:
-            found = [_entry(row) for row in rows if isinstance(row, list)]
+        case {"signed": rows}:
+            counting = counting_entries(sealed, rows)
         case _:
             raise not_understood()
-    counting = [
-        entry for entry in found
-        if _is_signed(entry, sealed.charter.network_id)
-        and (standing := who.authority.of(entry.key)) is not None and standing.counts(entry.seq)
-    ]  # fmt: skip
     return {unit: said for (agency, unit), said in words(who, counting).items() if agency == who.agency(key)}
+
+
+def counting_entries(sealed: Sealed, rows: Value) -> list[Entry]:
+    """Those of a node's rows of header, signature and body that their authors signed, and that count."""
+    if not isinstance(rows, list):
+        raise not_understood()
+    return [
+        entry for entry in (_entry(row) for row in rows if isinstance(row, list))
+        if _is_signed(entry, sealed.charter.network_id)
+        and (standing := sealed.held.people.authority.of(entry.key)) is not None and standing.counts(entry.seq)
+    ]  # fmt: skip
 
 
 def _acts(node: Node) -> tuple[list[Entry], dict[PublicKey, int]]:
@@ -238,11 +249,12 @@ def _acts(node: Node) -> tuple[list[Entry], dict[PublicKey, int]]:
 
 
 def _rows(
-    node: Node, only: Sequence[int] | None, named: list[Entry], start: int = 0
+    node: Node, only: Sequence[int] | None, named: list[Entry], start: int = 0, but: Sequence[Space] = ()
 ) -> Iterator[tuple[int, bool, Entry]]:
     """Yield (arrival, whether the node disputes it, entry) for every entry about compartments from `start` on.
 
     named: receives the entries at the places that makers of keys name. A released node sends none.
+    but: compartments whose `sealed` entries need not be sent; the caller may add to it on the way.
     """
     wanted = sorted(only or ())
     cursor: Value = start
@@ -250,7 +262,7 @@ def _rows(
         rest = wanted[bisect_left(wanted, cursor) :]
         until = rest[ITEMS_MAX - 1] if len(rest) > ITEMS_MAX else SEQ_MAX  # the others fit into no one request
         asked: dict[str, Value] = {} if only is None else {"only": [*rest[:ITEMS_MAX]]}
-        match node.ask("sealed", cursor=cursor, **asked):
+        match node.ask("sealed", cursor=cursor, but=[*but], **asked):
             case {"rows": list() as rows, "cursor": None | int() as cursor, **more}:
                 if isinstance(places := more.get("places"), list):
                     named += [_entry(row) for row in places if isinstance(row, list)]
@@ -286,6 +298,15 @@ def _as_row(item: Arrived) -> Kept:
 def _is_signed(entry: Entry, network_id: NetworkId) -> bool:
     """Whether its author signed this very entry. One that only later entries of its log vouch for says nothing here."""
     return verify(entry.key, signed_bytes(network_id, entry.header), entry.signature)
+
+
+def _hit_spaces(entry: Entry, network_id: NetworkId) -> list[Space]:
+    """The compartment for hits that a `readers` entry defines, if it does."""
+    try:
+        said = parse_readers(entry.plain or b"")
+    except FormatError:
+        return []
+    return [said.space(network_id)] if isinstance(said, Definition) and is_for_hits(said) else []
 
 
 def _says(entry: Entry, definition: Definition) -> bool:

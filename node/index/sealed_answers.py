@@ -17,6 +17,7 @@ from ledger.search.index import Index
 from node.clock import now
 from node.errors import error_value, not_understood
 from node.requests.framing import framed, message
+from node.requests.hit_desk import HitDesk
 from node.requests.sealed_reader import SealedReader
 from protocol.codec import Value
 from protocol.compartment import Space
@@ -34,6 +35,7 @@ class Answering:
         self.more = False
         seed = self._read().get("key")
         self._reader = SealedReader(SigningKey.from_seed(seed if isinstance(seed, bytes) else b""), search)
+        self._hits = HitDesk(self._reader)
 
     def fileno(self) -> int:
         """For `select`."""
@@ -75,6 +77,11 @@ class Answering:
             case {"op": "help"}:
                 drafts, again_ms = self._reader.help(now().mono_ns // 1_000_000, system_entropy)
                 return {"drafts": [[one.kind, one.space, one.body] for one in drafts], "again_ms": again_ms}
+            case {"op": "desk"}:
+                drafts, again_ms = self._hits.work(now().wall_ms, now().mono_ns // 1_000_000, system_entropy)
+                return {"drafts": [[one.kind, one.space, one.body] for one in drafts], "again_ms": again_ms}
+            case {"op": "hits", "request": dict() as request}:
+                return self._hits.answer(request, now().wall_ms)
             case {
                 "op": "seal", "space": bytes() as space, "kind": str() as kind, "body": bytes() as body,
                 "refs": list() as refs,

@@ -94,15 +94,28 @@ def _erasure_state(ledger: Ledger, entry: Entry) -> tuple[str, frozenset[str], l
 
 
 def _named_with(ledger: Ledger, entry: Entry, erasures: Iterable[EntryId]) -> Iterator[Value]:
-    """Other entries of the compartment that the same erasures closed. Nobody can open them to find their record."""
+    """Other entries that the same erasures closed with it. Nobody can open them to find their record.
+
+    These are those of its compartment. An order that names a desk's question is about one record or target alone, so
+    all of it belongs together; a question is known by a compartment of which the order names only nodes' entries.
+    """
     if entry.space is None:
         return
-    found = [ledger.entry(known) for known in erasures]
-    named = {known for one in found if one is not None for known in _entries_of(one)} - {entry.id}
-    for known in sorted(named):
-        other = ledger.entry(known)
-        if other is not None and (other.kind, other.space, other.body) == ("sealed", entry.space, None):
-            yield {"id": known.hex(), "agency": author_view(ledger.authority, other.key)["agency"]}
+    rows: dict[EntryId, Value] = {}
+    for erasure in filter(None, map(ledger.entry, erasures)):
+        named = [one for one in map(ledger.entry, _entries_of(erasure)) if one is not None and one.kind == "sealed"]
+        by_people = {one.space for one in named if _rank(ledger, one) != "node"}
+        is_hit = any(one.space not in by_people for one in named) and entry.space in by_people
+        for other in named:
+            if other.id != entry.id and other.body is None and (is_hit or other.space == entry.space):
+                row = {"id": other.id.hex(), "agency": author_view(ledger.authority, other.key)["agency"]}
+                rows[other.id] = row | ({"hit": True} if other.space != entry.space else {})
+    yield from (rows[known] for known in sorted(rows))
+
+
+def _rank(ledger: Ledger, entry: Entry) -> str:
+    standing = ledger.authority.of(entry.key)
+    return "" if standing is None else standing.rank
 
 
 def _entries_of(erasure: Entry) -> tuple[EntryId, ...]:

@@ -2,6 +2,7 @@
 
 from keys.signing import PublicKey
 from ledger.authority import Standing
+from ledger.compartments.teams import entries
 from ledger.entries.causal_past import read
 from ledger.entries.versions import lacking
 from ledger.records.view import author_view, standing_view
@@ -53,6 +54,11 @@ def agencies(sources: Sources, _: Request) -> Value:
 def teams(sources: Sources, _: Request) -> Value:
     """The joint teams."""
     return teams_view(sources.ledger)
+
+
+def desks(sources: Sources, _: Request) -> Value:
+    """Header, signature and body of each entry by which an agency names its desk."""
+    return [[entry.header, entry.signature, entry.body] for entry in entries(sources.ledger, "desk")]
 
 
 def units(sources: Sources, _: Request) -> Value:

@@ -15,6 +15,7 @@ from typing import cast
 from keys.signing import PublicKey
 from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Arrived
+from ledger.hits.companions import companions
 from ledger.records.document import Document
 from ledger.records.view import author_view, document_view, entry_view, short_id
 from ledger.search.index import HISTORY_MAX, Hit, Index
@@ -184,11 +185,7 @@ class Opened:
                 views = marked_views(self.desk, (entry for entry in entries if entry is not None))
                 return {str(view["id"]): view for view in views}
             case {"op": "steps", "record": str() as record}:
-                found = map(self.ledger.opened, self._index.steps_of(bytes.fromhex(record), HISTORY_MAX))
-                return [
-                    {"id": entry.id.hex(), "agency": author_view(self.ledger.authority, entry.key)["agency"]}
-                    for entry in found if entry is not None
-                ]  # fmt: skip
+                return self._steps(EntryId(bytes.fromhex(record)))
             case {"op": "about", "record": str() as record}:
                 return self._about(EntryId(bytes.fromhex(record)))
             case {"op": "show" | "history", "prefix": str() as known} if not self.ledger.opened(bytes.fromhex(known)):
@@ -201,6 +198,16 @@ class Opened:
                 }
             case _:
                 return self.desk.look_up(question)
+
+    def _steps(self, record: EntryId) -> Value:
+        """What is erased with a record: its steps, and its targets with their questions. With a target, these."""
+        found = filter(None, map(self.ledger.opened, self._index.steps_of(record, HISTORY_MAX)))
+        hit = companions(self.ledger.authority, self.records.items.values(), record)
+        return [
+            {"id": known.hex(), "agency": author_view(self.ledger.authority, key)["agency"]}
+            | ({"hit": True} if known in hit else {})
+            for known, key in ({entry.id: entry.key for entry in found} | hit).items()
+        ]
 
     def _is_withdrawn(self, record: EntryId) -> bool:
         return self.records.is_withdrawn(self.ledger.authority, record)

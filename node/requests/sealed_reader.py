@@ -14,7 +14,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from itertools import chain, islice
-from typing import Final
+from typing import Final, NamedTuple
 
 from keys.entropy import Entropy, system_entropy
 from keys.errors import DamagedError, FormatError, LocalError
@@ -40,7 +40,7 @@ from node.requests.reader_names import DefiningEntry, access_view, handed_to, sp
 from node.requests.sealed_index import Opened
 from node.requests.sealed_rows import first_forks, stretches
 from protocol.codec import Value
-from protocol.compartment import Definition, Space, parse_readers
+from protocol.compartment import Definition, Space, is_for_hits, parse_readers
 from protocol.compartment import definition as definition_of
 from protocol.entry import EntryId
 from protocol.sealed_body import contents
@@ -50,6 +50,16 @@ _PAGE: Final = 1000  # entries looked at in one go
 _OPENED_AT_ONCE: Final = 500  # 50 ms
 _WRITER_MS: Final = 10_000  # for the writer of a step to hand it on, before the first node does
 _EPOCH: Final = slice(1, 17)  # of a sealed body: the name of its key
+
+
+class Reach(NamedTuple):
+    """What a reader has. closed: arrivals by compartment and epoch. is_whole: nothing indexed is left to open."""
+
+    held: Catalogue
+    ring: Ring
+    opened: Opened
+    closed: Mapping[tuple[Space, bytes], Mapping[EntryId, int]]
+    is_whole: bool
 
 
 class SealedReader:
@@ -198,8 +208,12 @@ class SealedReader:
 
     @property
     def unread(self) -> int:
-        """How many sealed entries are here that this key does not open."""
-        return self._sealed - (len(self._opened.records.items) if self._opened is not None else 0)
+        """How many sealed entries are here that this key does not open, but for those about hits."""
+        hits = sum(len(arrivals) for (space, _), arrivals in self._closed.items() if self._is_for_hits(space))
+        return self._sealed - hits - (len(self._opened.records.items) if self._opened is not None else 0)
+
+    def _is_for_hits(self, space: Space) -> bool:
+        return self._held is not None and is_for_hits(self._held.definitions.get(space))
 
     def answer(self, question: Mapping[str, Value] | None) -> dict[str, Value]:
         """The input for `joined`: the answer to a question, if any, and the number of unreadable entries.
@@ -216,6 +230,12 @@ class SealedReader:
         if question.get("op") == "find" and self._held is not None:
             result["awaited"] = awaited_view(self._holders, self._shut_to(self._me), self._me)
         return result | {"answer": self._opened.answer(question)}
+
+    def reach(self) -> Reach:
+        """What is open and what is not, for the desk (`hit_desk.py`)."""
+        courier = self._courier
+        is_whole = self._tried is self._held and not self._due and not self._search.sealed(self._cursor, 1)
+        return Reach(courier.held, self._ring, courier.opened, self._closed, is_whole)
 
     def _access(self, known: EntryId) -> Value:
         """Who reads a sealed entry, and who keeps it."""
@@ -247,7 +267,8 @@ class SealedReader:
         """The arrivals of entries that are not open here and that a key may open, by compartment and epoch."""
         if self._held is None or not self._closed:
             return
-        mine, handed = spaces_for(self._held, key, {space for space, _ in self._closed}), handed_to(self._held, key)
+        spaces = {space for space, _ in self._closed if not self._is_for_hits(space)}  # `hit_desk.py` names the others
+        mine, handed = spaces_for(self._held, key, spaces), handed_to(self._held, key)
         for (space, epoch), arrivals in self._closed.items():
             yield space, epoch, arrivals if space in mine else {one: arrivals[one] for one in arrivals.keys() & handed}
 
@@ -360,7 +381,8 @@ class SealedReader:
         """For the agency of a node: what only one of its people can open, and which of its changes of lists crossed."""
         holders = self._holders
         agency = holders.held.people.agency(node)
-        closed = (Envelope(known, *key) for key, arrivals in self._closed.items() for known in arrivals)
+        records = (item for item in self._closed.items() if not self._is_for_hits(item[0][0]))
+        closed = (Envelope(known, *key) for key, arrivals in records for known in arrivals)
         return {
             "sole_readers": sole_readers_view(holders, closed, agency),
             "crossed_lists": crossings_view(holders.held, agency),

@@ -76,6 +76,7 @@ class Session:
     json: bool = False
     yes: bool = False
     clock_is_right: bool = False
+    hit: str = ""  # the mode in which a sealed record's targets are kept; "auto": only at a terminal
     past: Home | None = None  # under `as-of`: the copy that stands in for the home
     used_home: Path | None = None  # when the command ends, the person hears if nothing can be written there
     memory: SessionMemory = field(default_factory=SessionMemory)

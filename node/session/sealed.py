@@ -58,13 +58,13 @@ def open_mine(session: Session, sealed: Sealed, only: EntryId | None = None) -> 
             message = _("sealed entries for {name}: {count}; to read them, give the passphrase with --passphrase-fd N")
             note(message.format(name=owner.name, count=len(here)))
             return None
-        if only is None and not _unlock_if_wanted(session, path, owner.name):
+        if only is None and not unlock_if_wanted(session, path, owner.name):
             return None
     close_to_others()  # from here on this process has plain text of it
     return sealed.open(session.signer(path)[0])
 
 
-def _unlock_if_wanted(session: Session, path: Path, name: str) -> bool:
+def unlock_if_wanted(session: Session, path: Path, name: str) -> bool:
     """Open the key for a list. Without it, also after wrong passphrases, the person still gets what is in plain."""
 
     def prompt() -> bytes:

@@ -143,7 +143,7 @@ def questions(marked: Marked) -> dict[str, list[dict[str, Value]]]:
         "checkpoints": [{}], "checkpoint": [{"name": "node-1"}], "receipts": [{**one, "all": True} for one in each],
         "who": [{"name": "officer"}], "forks": [{}], "status": [{}], "acts": [{}], "sealed": [{}],
         "prepare": [{"key": key}], "signed": [], "cannot": [{"can": "sealed", "keys": [key]}],
-        "teams": [{}], "units": [{}], "same": [{}, {"records": ids}], "erasure": each, "void": [],
+        "desks": [{}], "teams": [{}], "units": [{}], "same": [{}, {"records": ids}], "erasure": each, "void": [],
         "agencies": [{}], "seizure_facts": [{"days": [*range(20_000, 21_000)]}], "seizure_briefs": [{"records": ids}],
         "seizure_questions": [{"agency": agency, "alike": True} for agency in ("mia", "scc")],
         "gone": [{"ids": ids}], "review": [{"agency": "*"}],
@@ -205,7 +205,7 @@ MAKING = {  # commands that make or check files of keys, acts and charters: no r
     "agency new", "agency card", "charter draft", "charter sign", "charter merge", "charter show", "charter verify",
     "certify", "unit", "council propose admit", "council propose remove", "council propose rekey",
     "council propose threshold", "council approve", "council show", "revoke", "rekey", "init", "join", "officer new",
-    "officer card", "text", "found", "demo", "exercise", "sim", "setup", "team", "unlock", "lock", "help",
+    "officer card", "text", "found", "demo", "exercise", "sim", "setup", "team", "unlock", "lock", "help", "desk",
 }  # fmt: skip
 # `watch` is tried in test_consultations.py, `page` in test_page.py
 AT_A_RUNNING_NODE = {"run", "peers", "offline", "online", "unlink", "watch", "page"}
@@ -258,6 +258,7 @@ def ways(marked: Marked, folder: Path) -> dict[str, list[tuple[object, ...]]]:
         "fix": [(case, "narrative+=x"), (case,)], "news": [(), ("--since=30d", "--json")],
         "handover": [(), ("--since=30d",)], "completion": [("words", "--", "show", "")],
         "tell": [(case, "--to=unit-1", "--yes")], "readers": [(), ("--unread",)],
+        "hit": [("01A777BC", "--why=x")], "hits": [(), (WORD,)],
         "erase": [(case, "--reason=x")], "erased": [(case,)], "review due": [("--all",)],
         "review keep": [(case, "--reason=x")], "review erase": [(case, "--reason=x")],
         "review terms": [(), ("person", "--months=1")],

@@ -34,7 +34,7 @@ hamkor() {{
     *" import "*" --yes "*) {python} -m node.cli "$@" --passphrase-fd 9 9<<<'secret' ;;
     *" types "* | *" list "*) {python} -m node.cli "$@" ;;
     *" sign "* | *" certify "* | *" unit "* | *" team "* | *" add "* | *" amend "* | *" fix "* | *" comment "* \
-      | *" tell "* | *" readers "* \
+      | *" tell "* | *" readers "* | *" desk "* | " hit "* | " hits "* \
       | *" tag "* | *" send "* | *" import"* | *" rfi new "* | *" revoke "* | *" propose "* | *" approve "* \
       | " find "* | " show "* | *" prove "* | *" audit "*" --key "*)
       {python} -m node.cli "$@" --passphrase-fd 9 9<<<'secret' ;;

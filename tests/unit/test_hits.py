@@ -170,6 +170,25 @@ def test_targets_that_never_stood_together_do_not_meet() -> None:
     assert (askers(desks, "scc-a", kept), len(calls(desks, "mia-b", still))) == ([], 1)
 
 
+@pytest.mark.parametrize(("days_back", "mode", "told"), [(27, "once", 1), (40, "once", 0), (90, KEEP, 0)])
+def test_a_question_that_is_dated_back_gets_no_hit_of_which_the_holder_would_not_hear(
+    days_back: int, mode: str, told: int
+) -> None:
+    desks = Desks(agencies=["mia", "scc"])
+    kept = {officer: desks.ask(officer, TRUCK, mode=KEEP) for officer in ("scc-a", "mia-b")}
+    desks.settle()
+    desks.now_ms += 30 * DAY_MS
+    for officer, known in kept.items() if mode == KEEP else ():
+        desks.write(officer, desks.readers(officer), OrderBody(drop=(known,)))
+    desks.settle(70 * DAY_MS)
+    asked = desks.ask("mia-a", TRUCK, mode=mode)
+    desks.papers[-1] = desks.papers[-1]._replace(time_ms=desks.now_ms - days_back * DAY_MS)
+    desks.settle()
+    desks.settle(DAY_MS)
+    assert len(calls(desks, "mia-a", asked)) == 2 * told
+    assert not told or all("mia-a" in askers(desks, officer, known) for officer, known in kept.items())
+
+
 def test_two_units_of_one_agency_meet_and_one_unit_does_not_meet_itself() -> None:
     desks = Desks()
     kept = desks.ask("mia-a", "Каримов Олим 1985", mode=KEEP)
@@ -324,6 +343,23 @@ def test_what_a_round_has_no_room_for_is_counted_and_comes_with_the_next() -> No
     assert (len(askers(desks, "scc-a", kept)), desks.clerks["scc"].papers.overflow[desks.readers("scc-a")][1]) == (5, 2)
     desks.settle(DAY_MS)
     assert len(askers(desks, "scc-a", kept)) == 7
+
+
+def test_what_does_not_fit_in_one_entry_comes_in_several(monkeypatch: pytest.MonkeyPatch) -> None:
+    for module in ("answers", "reports"):
+        monkeypatch.setattr(f"ledger.hits.{module}.ROWS_AT_ONCE", 3)
+    desks = Desks(agencies=["mia"])
+    ids = [desks.ask("mia-a", text, mode=KEEP) for text in plates(0, 8)]
+    desks.settle()
+    desks.set_up(["mia", "scc"])
+    desks.settle(10_000, off=["scc"])  # eight new questions, and no response
+    desks.settle()
+    bodies = [parse_hit(paper.kind, paper.body) for paper in desks.papers]
+    assert max(len(body.questions) for body in bodies if isinstance(body, HeardBody)) == 3
+    assert max(len(body.replies) for body in bodies if isinstance(body, AnswerBody)) == 3
+    assert {(len(one.questions), one.progress["scc"]) for one in (desks.standing("mia-a", known) for known in ids)} == {
+        (2, Progress.DONE)
+    }
 
 
 def test_of_two_nodes_the_last_writer_writes_and_the_other_takes_over() -> None:

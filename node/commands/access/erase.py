@@ -74,24 +74,7 @@ def _erase_these(
         if not undo:
             say(_("ground: {ground}; for another, give --ground").format(ground=spoken(GROUNDS_TOLD[ground])))
         note(_("copies saved elsewhere are not erased: pages, tables, bundles, backups"))
-    steps = [step for row in rows for step in row.get("sealed_steps") or ()]
-    mine = [step["id"] for step in steps if step["agency"] == owner.agency]
-    theirs = sorted({step["agency"] or "–" for step in steps} - {owner.agency})
-    if mine and not session.json:
-        names = ", ".join(known[:7] for known in mine)
-        say(_("your agency's sealed steps are erased with it: {names}").format(names=names))
-    if theirs:
-        message = _("sealed steps by others stay until they erase them: {agencies}")
-        note(message.format(agencies=", ".join(theirs)))
-    known = _sign(
-        session,
-        path,
-        [*(bytes.fromhex(row["id"]) for row in rows), *map(bytes.fromhex, mine)],
-        rows,
-        undo=undo,
-        ground=ground,
-        reason=reason,
-    )
+    known = _sign(session, path, _orders(session, owner, rows), rows, undo=undo, ground=ground, reason=reason)
     if known is None:
         return 1
     after = erasure_rows(session, ids)
@@ -101,6 +84,30 @@ def _erase_these(
     for row in after:
         say_row(f"{row['short']}  {STATES[row['state']]()}")
     return 0
+
+
+def _orders(session: Session, owner: KeyOwner, rows: Sequence[dict[str, Any]]) -> list[list[bytes]]:
+    """The ids to name, by order: these texts, and what of the agency's goes with them, which is said."""
+    steps = [step for row in rows for step in row.get("sealed_steps") or ()]
+    mine = [step for step in steps if step["agency"] == owner.agency]
+    theirs = sorted({step["agency"] or "–" for step in steps} - {owner.agency})
+    for is_hit, text in (
+        (False, _("your agency's sealed steps are erased with it: {names}")),
+        (True, _("its targets and the desk's questions are erased with it: {names}")),
+    ):
+        names = ", ".join(step["id"][:7] for step in mine if step.get("hit", False) == is_hit)
+        if names and not session.json:
+            say(text.format(names=names))
+    if theirs:
+        message = _("sealed steps by others stay until they erase them: {agencies}")
+        note(message.format(agencies=", ".join(theirs)))
+    orders = [
+        [bytes.fromhex(one["id"]) for one in (row, *(row.get("sealed_steps") or ())) if one is row or one in mine]
+        for row in rows
+    ]
+    if not any(step.get("hit") for step in mine):  # else one for each: by that the second key knows what goes together
+        orders = [[known for order in orders for known in order]]
+    return orders
 
 
 def _erase_void(
@@ -118,7 +125,7 @@ def _erase_void(
         raise UsageError(whose.format(name=author["name"] or author["key"][:12], agency=agencies))
     if not session.json:
         say(_("void, by {who}: {kinds}").format(who=who_of(texts), kinds=kinds))
-    known = _sign(session, path, texts["ids"], (), undo=undo, ground=ground, reason=reason)
+    known = _sign(session, path, [texts["ids"]], (), undo=undo, ground=ground, reason=reason)
     if known is None:
         return 1
     after = _void(session, owner, void=void)
@@ -136,7 +143,7 @@ def _void(session: Session, owner: KeyOwner, *, void: str | None) -> dict[str, A
 def _sign(
     session: Session,
     path: Path,
-    ids: Iterable[bytes],
+    orders: Iterable[Iterable[bytes]],
     rows: Sequence[dict[str, Any]],
     *,
     reason: str,
@@ -144,8 +151,8 @@ def _sign(
     undo: bool,
 ) -> EntryId | None:
     """Sign the erasure of these texts. Returns the last entry's id, or None if the user did not confirm."""
-    texts = sorted({EntryId(known) for known in ids})
-    parts = [texts[at : at + ERASED_AT_ONCE_MAX] for at in range(0, len(texts), ERASED_AT_ONCE_MAX)]
+    each = [sorted(set(map(EntryId, ids))) for ids in orders]
+    parts = [texts[at : at + ERASED_AT_ONCE_MAX] for texts in each for at in range(0, len(texts), ERASED_AT_ONCE_MAX)]
     basis = None if undo else ground
     with misuse():
         encode_erasure(Erasure(tuple(parts[0]), basis, reason))  # refuses a bad reason before anything is asked

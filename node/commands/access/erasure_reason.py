@@ -54,7 +54,7 @@ def _bodies(session: Session, signer: SigningKey, rows: Sequence[Mapping[str, An
     bodies: dict[str, list[bytes]] = {}
     if sealed := [EntryId(bytes.fromhex(row["id"])) for row in rows if row["kind"] == "sealed"]:
         with session.node() as node:
-            records = fetch(session.home, node).open(signer).opened.records
+            records = fetch(session.home, node, with_hits=True).open(signer).opened.records
         for known in records.items.keys() & sealed:
             bodies[known.hex()] = [item.entry.body or b"" for item in records.thread(known) or [records.items[known]]]
     try:

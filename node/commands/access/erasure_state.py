@@ -1,5 +1,6 @@
 """Whether a text is here, closed or erased: what `erase` and `erased` both show."""
 
+from contextlib import suppress
 from typing import Any, cast
 
 from keys.errors import UsageError
@@ -10,6 +11,7 @@ from node.session import Session
 from node.session.leftovers import drop_leftovers
 from node.session.misuse import digits
 from protocol.codec import Value
+from protocol.entry import EntryId
 
 STATES = {
     "kept": lambda: _("is here"),
@@ -35,9 +37,14 @@ def _with_sealed_steps(session: Session, node: Node, prefix: str, key: bytes | N
     row = node.ask("erasure", prefix=prefix, key=key)
     if key is None or not isinstance(row, dict) or row["kind"] != "sealed":
         return row
-    from node.session.sealed import with_mine  # imported late: most erased texts are plain
+    from node.commands.hits.asking import own_companions  # imported late: most erased texts are plain
+    from node.session.sealed import with_mine
 
-    return with_mine(session, node, request, row)
+    facts = cast("dict[str, Any]", with_mine(session, node, request, row))
+    with suppress(UsageError):  # the node still runs the program before an upgrade
+        more = own_companions(session, node, EntryId(bytes.fromhex(facts["id"])))
+        facts["sealed_steps"] += [one for one in more if one not in facts["sealed_steps"]]
+    return facts
 
 
 def tell_old_nodes(row: dict[str, Any]) -> None:

@@ -23,6 +23,17 @@ def add_readers(parser: ArgumentParser) -> None:
     )  # fmt: skip
 
 
+def add_hit(parser: ArgumentParser) -> None:
+    """The options that say whether the other agencies are asked about what a sealed record names."""
+    choice = parser.add_mutually_exclusive_group()
+    for flag, mode, text in (
+        ("--hit", "keep", _("with --to: keep its plates, phones and persons as targets; at a terminal the default")),
+        ("--silent", "mute", _("the same, but who asks about them is told nothing")),
+        ("--no-hit", "", _("do not ask other agencies about them")),
+    ):
+        choice.add_argument(flag, dest="hit", action="store_const", const=mode, default="auto", help=text)
+
+
 def never_plain(fields: Mapping[str, Value]) -> str:
     """The record's TLP level if that forbids writing it in plain; else ""."""
     handling = fields.get("handling")

@@ -14,6 +14,7 @@ from node.client import Node
 from node.client.sealed_access import Sealed, fetch
 from node.commands.access.plain_text_rules import Readers, never_plain
 from node.commands.access.typed_readers import Directory, directory_of
+from node.commands.hits.keep_named import keep_named
 from node.i18n import _
 from node.render import note
 from node.requests.reader_names import list_text, reader_text
@@ -58,6 +59,9 @@ def write_sealed(
             known = seal(session, node, sealed.open(signer), found, [records[number][1] for number in numbers])
             ids |= dict(zip(numbers, known, strict=True))
             sealed = fetch(session.home, node) if len(groups) > 1 else sealed  # with the keys that were just made
+        if session.hit:
+            written = [(ids[at], where, records[at][0]) for where, numbers in groups.items() for at in numbers]
+            keep_named(session, node, type_name, written)
     return [ids[number] for number in range(len(records))]
 
 

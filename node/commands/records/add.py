@@ -10,7 +10,7 @@ from keys.errors import FormatError, UsageError
 from keys.keyfile import KeyOwner
 from node.cli.arguments import Parser, add_fields_from, list_of, runs
 from node.clock import wall_ms
-from node.commands.access.plain_text_rules import Readers, add_readers, is_sealed, refuse_editor
+from node.commands.access.plain_text_rules import Readers, add_hit, add_readers, is_sealed, refuse_editor
 from node.commands.records.fields import edited_fields, given_fields
 from node.commands.records.fit_to_type import fill_record
 from node.commands.records.record_ids import whole_ids
@@ -41,6 +41,7 @@ def declare(parser: Parser) -> None:
         text=_("name=text, a.b=text, a[0]=text, a[]=text (one more item), a:=JSON; - reads JSON"),
     )  # fmt: skip
     add_readers(parser)
+    add_hit(parser)
     parser.add_argument("--yes", action="store_true", help=_("do not ask whether these are the right readers"))
     add_fields_from(parser)
     parser.add_argument("--edit", action="store_true", help=_("write the fields in $EDITOR"))

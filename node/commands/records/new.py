@@ -9,7 +9,7 @@ from keys.errors import HamkorError, KeyFileError
 from keys.keyfile import KeyOwner
 from node.cli.arguments import Parser, add_key, list_of, runs
 from node.clock import wall_ms
-from node.commands.access.plain_text_rules import Readers, add_readers, is_sealed
+from node.commands.access.plain_text_rules import Readers, add_hit, add_readers, is_sealed
 from node.commands.records.fields import parse_fields
 from node.commands.records.fit_to_type import fill_record
 from node.commands.records.forms import Answers, Question, photo_of, questions_of, told
@@ -41,6 +41,7 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--photo", action="append", default=[], type=Path, metavar="FILE", help=_("attach it"))
     parser.add_argument("--yes", action="store_true", help=_("sign without asking whether it is right"))
     add_readers(parser)
+    add_hit(parser)
     add_key(parser)
 
 

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from node.cli.arguments import Parser, add_key, list_of, runs
-from node.commands.access.plain_text_rules import add_readers
+from node.commands.access.plain_text_rules import add_hit, add_readers
 from node.commands.records.new import new
 from node.i18n import _
 
@@ -23,4 +23,5 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--photo", action="append", default=[], type=Path, metavar="FILE", help=_("attach it"))
     parser.add_argument("--yes", action="store_true", help=_("sign without asking whether it is right"))
     add_readers(parser)
+    add_hit(parser)
     add_key(parser)

@@ -107,6 +107,8 @@ def write_records(
         records = TwinCheck(session, readers=readers).linked(records)
     sealed = [is_sealed(fields, readers=readers) for fields, _draft in records]
     if not any(sealed):
+        if session.hit not in ("", "auto"):
+            raise UsageError(_("--hit and --silent go with --to: what is in plain, every agency finds by itself"))
         return session.write("record", [draft for _fields, draft in records])
     from node.commands.access.seal import write_sealed  # not above: few commands seal
 

@@ -29,6 +29,7 @@ def here(session: Session) -> int:
     if not _may_be_home(session.home_path):
         return _nowhere(session)
     from node.client.delivery import unsent_sentence
+    from node.commands.hits.hit_news import hit_news
     from node.commands.running.status import links, sentence, troubles
     from node.commands.teamwork.news_lines import beside, first_lines
     from node.requests.status_facts import needs_somebody
@@ -46,6 +47,7 @@ def here(session: Session) -> int:
             found: Gathered | None = gathered(session, node, answer)
         except UsageError:
             found = None  # a node still running an older version has no news
+        hits = hit_news(session, node)
     me = answer["node"]
     name = str(me["name"]) if isinstance(me, dict) and me["name"] else _("node without a name")
     who = officer[1].name if officer else _("no key yet: hamkor help writing")
@@ -62,6 +64,7 @@ def here(session: Session) -> int:
     elif others and not linked:
         lines += hanging("", _("NO LINK: new alerts and answers do not reach you"), 2, red)
     lines += hanging("", unsent, 2, red) if unsent else []
+    lines += [red(beside(f"{_('hits')}: {len(hits)}", "hamkor news", 0))] if hits else []
     due = answer.get("review_due")
     review = [beside(f"{_('to review')}: {due}", "hamkor review", 0)] if due else []
     lines += first_lines(found, min(height(), _LINES_MAX) - len(lines) - len(review)) if found is not None else []

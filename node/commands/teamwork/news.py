@@ -8,6 +8,8 @@ from ledger.search.moments import span
 from node.access_text import crossing_text, list_change_text
 from node.cli.arguments import Parser, add_passphrase, add_why, runs
 from node.client import Node
+from node.commands.hits.hit_lines import target_lines
+from node.commands.hits.hit_news import hit_news, mark_seen
 from node.commands.teamwork.news_lines import closed_sentence, other_blocks, pressing_sections, say_sections
 from node.i18n import _
 from node.render import alarm, height, note, print_json, say, when
@@ -36,12 +38,13 @@ def news(session: Session, *, since: str | None, limit: int) -> int:
         drop_leftovers(session, node)
         inbox = gathered(session, node, status, since=since)
         changes = _list_changes(session, node, status)
+        hits = hit_news(session, node, since_ms=start_of(since, inbox.now_ms) if since else None)
     if session.json:
-        print_json(inbox.answer)
-        return 0 if inbox.answer["rows"] else 1
+        print_json(inbox.answer | ({"hits": [*hits]} if hits else {}))
+        return 0 if inbox.answer["rows"] or hits else 1
     rows = [*inbox.questions, *inbox.answers, *inbox.mine, *(row for _name, row in inbox.watched), *inbox.others]
     alerted = any(row.get("new") or row.get("steps") for row in inbox.alerts)
-    came = bool(rows or changes or inbox.happens or inbox.lost or alerted)
+    came = bool(rows or changes or inbox.happens or inbox.lost or alerted or hits)
     began_ms = start_of(since, inbox.now_ms) if since else inbox.since_ms
     if came:
         say(_("since {time}:").format(time=when(began_ms)) if began_ms else _("all so far:"))
@@ -51,7 +54,10 @@ def news(session: Session, *, since: str | None, limit: int) -> int:
         alarm(line)
     others = list(other_blocks([row for row in inbox.others if not row.get("sealed")], inbox.now_ms))
     shown = others[: max(0, limit)]
-    say_sections([*pressing_sections(inbox), *([(_("others"), shown)] if shown else [])], height() - 2)
+    first = [(_("hits"), [target_lines(row, inbox.now_ms) for row in hits])] if hits else []
+    say_sections([*first, *pressing_sections(inbox), *([(_("others"), shown)] if shown else [])], height() - 2)
+    if hits and not since:
+        mark_seen(session, hits)
     tell_cut(len(shown), len(others))
     if inbox.unlisted:
         note(_("and {count} more: {command}").format(count=inbox.unlisted, command="hamkor find"))

@@ -1,0 +1,98 @@
+"""How targets look on a terminal: in `hit`, `hits` and `news`."""
+
+from collections.abc import Mapping, Sequence
+from typing import Any, Final
+
+from node.i18n import _
+from node.render import bold, hanging, moment, red, when
+
+_Row = Mapping[str, Any]
+_LISTED_MAX: Final = 3
+_ORDER: Final = ("none", "waits", "partly", "done")
+
+
+def listed(texts: Sequence[str]) -> str:
+    """A few texts, and how many more there are."""
+    more = len(texts) - _LISTED_MAX
+    return ", ".join(texts[:_LISTED_MAX]) + (" " + _("and {count} more").format(count=more) if more > 0 else "")
+
+
+def answer_lines(
+    rows: Sequence[_Row], now_ms: int, heard: Mapping[str, int] | None = None, *, indent: int = 2, briefly: bool = False
+) -> list[str]:
+    """What each agency says of these targets, calls first.
+
+    heard: when the desks that are not linked were last. briefly: nothing of those that say nothing.
+    """
+    calls, others, is_silent = list[str](), list[str](), rows[0]["mode"] == "silent"
+    is_single = sum(len(row["selectors"]) for row in rows) == 1
+    is_asked = any(answer["own"] and answer["progress"] == "done" for row in rows for answer in row["answers"])
+    width = max(len(answer["agency"]) for answer in rows[0]["answers"])
+    for answers in zip(*(row["answers"] for row in rows), strict=True):
+        first, progress = answers[0], min((one["progress"] for one in answers), key=_ORDER.index)
+        start = " " * indent + f"{first['agency']:<{width}}  "
+        found = [call for answer in answers for call in answer["calls"]]
+        for call in found:
+            text = _("call its desk, {phone}, and say: {words}").format(phone=first["phone"], words=call["words"])
+            about = "" if is_single else ", ".join(call["selectors"]) + ": "
+            calls += hanging(start, about + text, len(start), bold)
+        is_quiet = progress == "done" and (found or briefly or first["own"] or is_silent)
+        if not is_quiet and (is_asked or first["own"]):
+            text = _state(progress, own=first["own"], silent=is_silent)
+            if progress == "waits" and rows[0]["until_ms"] <= now_ms:
+                text = _("it waited until it ended, and was not compared")
+            elif progress == "none" and (heard_ms := (heard or {}).get(first["agency"])):
+                text += "; " + _("last heard {time}").format(time=moment(heard_ms, now_ms))
+            others += hanging(start, text, len(start))
+    return calls + others
+
+
+def target_lines(row: _Row, now_ms: int) -> list[str]:
+    """A target, what was answered, and who has asked about it."""
+    day = when(row["until_ms"])[:10]
+    if row["mode"] == "once":
+        state = _("asked {time}").format(time=moment(row["time_ms"], now_ms))
+    elif row["until_ms"] <= now_ms:
+        state = _("kept no longer, since {day}").format(day=day)
+    else:
+        state = (_("silent until {day}") if row["mode"] == "silent" else _("kept until {day}")).format(day=day)
+    why = f"«{row['why']}»" if row["why"] else _("record {id}").format(id=(row["record"] or "")[:7])
+    head = f"{listed(row['selectors'])} — {state}; {row['author']['name']}, {why}"
+    lines = [*hanging(f"  {row['id'][:7]}  ", head, 11), *answer_lines([row], now_ms, indent=6, briefly=True)]
+    for asker in row["askers"]:
+        lines += hanging(" " * 6, _asker_text(row, asker, now_ms), 8, red)
+    is_clear = row["mode"] == "once" and all(one["progress"] == "done" and not one["calls"] for one in row["answers"])
+    return lines + hanging(" " * 6, _("all have answered; nobody says: call us"), 6) if is_clear else lines
+
+
+def waiting_lines(group: _Row) -> list[str]:
+    """Something that waits for a second person at the desk."""
+    if not group["name"]:
+        text = _("asks beyond a day's measure: {count} more").format(count=group["count"])
+        return hanging(f"  {group['agency']}  ", text, 6)
+    if group["silent"]:
+        text = _("{name} wants to keep in silence: {what}")
+    else:
+        text = _("{name} asks beyond a day's measure: {count} more, such as {what}")
+    text = text.format(name=group["name"], count=group["count"], what=", ".join(group["selectors"]))
+    return hanging(f"  {group['ids'][0].hex()[:7]}  ", text + (f"; «{group['why']}»" if group["why"] else ""), 11)
+
+
+def _state(progress: str, *, own: bool, silent: bool) -> str:
+    if progress == "none":
+        return _("your own desk has not taken it yet") if own else _("has not answered")
+    if progress == "waits" and own:
+        reason = _("silent") if silent else _("beyond a day's measure")
+        return _("{reason}: waits for a second person at your desk (hamkor hits --agree)").format(reason=reason)
+    if progress == "waits":
+        return _("beyond your agency's measure for today: waits for a person at that desk")
+    return _("has not compared all yet") if progress == "partly" else _("says nothing")
+
+
+def _asker_text(row: _Row, asker: _Row, now_ms: int) -> str:
+    who = ", ".join(filter(None, (asker["agency"], asker["name"], asker["unit"], asker["phone"])))
+    why = f"«{asker['why']}»" if asker["why"] else _("has a sealed record on it")
+    about = "" if len(row["selectors"]) == 1 else ", ".join(asker["selectors"]) + ": "
+    says = _("was told nothing") if row["mode"] == "silent" else _("will say {words}").format(words=asker["words"])
+    keeps = f" ({_('keeps it too')})" if asker["keeps"] and asker["why"] else ""
+    return f"{moment(asker['time_ms'], now_ms)}  {about}{who}: {why}{keeps}; {says}"
