@@ -5,6 +5,7 @@ from contextlib import suppress
 from shutil import rmtree
 
 from keys.errors import StorageError
+from ledger.entries.eraser import is_erased
 from ledger.entries.ledger import Ledger
 from node.files import FileStore
 from node.home import Home
@@ -19,7 +20,9 @@ def scrub(home: Home, ledger: Ledger, files_go: Callable[[set[bytes]], object] =
 
     def drop(gone: set[bytes], kept: set[bytes]) -> None:
         files_go(gone)
-        FileStore(home.files_path).drop(gone, kept)
+        store = FileStore(home.files_path)
+        store.drop(gone, kept)
+        store.forget_steps([file for file in gone if not store.is_pinned(file)])  # no offer outlasts a plain erasure
         drop_copies(home)
 
     return ledger.scrub(drop)
@@ -29,9 +32,18 @@ def drop_sealed_files(home: Home, ledger: Ledger, files: Sequence[bytes]) -> Non
     """Delete the files of these lists, which steps attached that were sealed and are erased. Cost: 1 us an entry."""
     if files:
         store = FileStore(home.files_path)
-        for list_hash in files:
+        kept = store.steps().keys() - set(erased_files(store, ledger))
+        gone = set(files) - kept
+        for list_hash in gone:
             store.unpin(list_hash)
-        store.drop(files, ledger.attached())
+        store.drop(gone, ledger.attached() | kept)
+        store.forget_steps(gone)
+
+
+def erased_files(store: FileStore, ledger: Ledger) -> list[bytes]:
+    """The sealed files whose noted steps are all erased. Raises StorageError."""
+    with ledger.storage.read() as view:
+        return [file for file, steps in store.steps().items() if all(is_erased(view, step) for step in steps)]
 
 
 def drop_copies(home: Home) -> None:

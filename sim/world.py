@@ -25,6 +25,7 @@ from node.engine.events import (
     Committed,
     Disconnect,
     Event,
+    KeepAsked,
     Notify,
     Received,
     Reply,
@@ -120,7 +121,7 @@ class World(Stage):
                         self.liar.hung_up(machine, output.reason)
                     else:
                         self.links.drop(machine, output.peer, output.reason)
-                case Notify() | ChunkAsked() | ChunkBrought():
+                case Notify() | ChunkAsked() | ChunkBrought() | KeepAsked():
                     continue
         if self.steps % SIZE_EVERY == 0:
             self.size_max = max(self.size_max, machine.engine.size())

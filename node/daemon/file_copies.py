@@ -30,16 +30,20 @@ _LOOK_GAP_S: Final = 1.0  # between looks at what was attached
 
 
 class FileCopies:
-    """peers: the linked nodes that can send a part of a chunk. send: queues a message; False where there is no link."""
+    """peers: the linked nodes that can send a part of a chunk. send: queues a message; False where there is no link.
+
+    offer: called with a peer and a file before that peer is asked for it.
+    """
 
     def __init__(
         self, store: FileStore, peers: Callable[[], Collection[PublicKey]], send: Callable[[PublicKey, bytes], bool],
-        rng: Random,
+        rng: Random, offer: Callable[[PublicKey, bytes], object] = lambda _peer, _file: None,
     ) -> None:  # fmt: skip
         self._store = store
         self._peers = peers
         self._send = send
         self._rng = rng
+        self._offer = offer
         self.only_here: set[bytes] = set()  # hashes of lists
         self._changed = Bell()  # there is a new file
         self._asked: tuple[PublicKey, bytes] | None = None
@@ -55,13 +59,16 @@ class FileCopies:
                 after, authority = -1, ledger.authority
             with suppress(StorageError):  # `status` tells of the index; its next step brings another look
                 cursor = projection.cursor()
-                files = await trio.to_thread.run_sync(self._without_holder, ledger, projection, after)
-                if not self.only_here.issuperset(files):
-                    self.only_here.update(files)
-                    self._changed.ring()
+                self.add(await trio.to_thread.run_sync(self._without_holder, ledger, projection, after))
                 after = cursor - 1
             await trio.sleep(_LOOK_GAP_S)
             await more.wait()
+
+    def add(self, files: Collection[bytes]) -> None:
+        """These files are whole here, and have no holder."""
+        if not self.only_here.issuperset(files):
+            self.only_here.update(files)
+            self._changed.ring()
 
     def _without_holder(self, ledger: Ledger, projection: Projection, after: int) -> list[bytes]:
         holders = {file: self._store.holder(file) for file, _size in projection.attached(ledger, after)}
@@ -99,6 +106,7 @@ class FileCopies:
                 self.only_here.discard(file)
                 continue
             for peer in peers:
+                self._offer(peer, file)
                 if await self._has_all(peer, sizes):
                     self._note(file, peer)
                     peers.sort(key=peer.__ne__)  # who has one file is asked first for the next

@@ -1,12 +1,14 @@
 """Looks at this node's own health, and has the engine tell linked nodes when it changes (SPEC.md 6)."""
 
+from contextlib import suppress
 from typing import Final
 
 import trio
 
+from keys.errors import HamkorError
 from node.clock import wall_ms
 from node.daemon.driver import Driver
-from node.engine.events import TroublesChanged
+from node.engine.events import Submitted, TroublesChanged
 from node.requests.clock_doubts import is_off
 from node.requests.clocks import clock_view
 from node.requests.health import why_silent
@@ -22,6 +24,9 @@ async def watch_health(driver: Driver) -> None:
     noted_s, arrival = trio.current_time(), driver.ledger.arrival()
     said: object = None
     while True:
+        if driver.ledger.room is not None and driver.ledger.room.full:
+            with suppress(HamkorError):  # `status` tells of a commit that fails
+                await driver.ask(lambda request: Submitted(request, ()))  # only a commit measures the room again
         driver.feed(TroublesChanged(own_troubles(driver)))
         before, said = said, {key: peer.runs for key, peer in driver.engine.peers.items()}
         if said != before:

@@ -46,7 +46,7 @@ class LiveStatus:
 
     def files_only_here(self) -> Value:
         """How many attached files no other node is known to have."""
-        return len(self.driver.traffic.copies.only_here)
+        return len(self.driver.traffic.copies.only_here | self.driver.sealed_copies.copies.only_here)
 
     def disagreements(self) -> Value:
         """See the function of this name."""

@@ -70,6 +70,8 @@ class Answering:
             case {"op": "files_gone", "texts": list() as texts}:
                 gone = self._reader.files_gone(ErasedText(*text) for text in texts if isinstance(text, list))
                 return {"files": None if gone is None else [*gone]}
+            case {"op": "files"}:
+                return {"files": self._reader.files()}
             case {"op": "receipts"}:
                 return {"due": [*self._reader.receipts_due()]}
             case {"op": "status"}:

@@ -315,6 +315,13 @@ class SealedReader:
         """The records for this node's unit that were opened since this was asked last, and have no receipt by it."""
         return self._opened.receipts_due() if self._opened is not None else []
 
+    def files(self) -> list[Value] | None:
+        """[list, step] for each opened step that attaches a file; None: not all is open yet."""
+        if self._opened is None or self._due or self._search.sealed(self._cursor, 1):
+            return None
+        steps = (item.entry for item in self._opened.records.items.values() if item.entry.kind == "step")
+        return [[file, step.id] for step in steps if len(file := file_of(step.body or b"") or b"") == 32]
+
     def files_gone(self, texts: Iterable[ErasedText]) -> list[bytes] | None:
         """The lists of files that only these sealed texts attached, which are erased; None: it is not known yet."""
         ledger = self._opened.ledger.beside if self._opened is not None else None

@@ -2,6 +2,7 @@
 
 import json
 import os
+import shutil
 import signal
 import socket
 import time
@@ -13,13 +14,16 @@ from typing import Any
 import pytest
 
 from keys.errors import BusyError, HomeInUseError
+from keys.mark import Mark
 from ledger.entries.ledger import load
+from ledger.search.projection import Projection
 from node.cli import main
 from node.commands.running import status as status_command
-from node.home import socket_address
+from node.home import Home, socket_address
 from node.requests.silent_nodes import cut_off_ms, load_heard, save_heard
 from protocol.version import RELEASED, THIS
 from tests.cluster import Cluster, Node, seizure, until
+from tests.live.test_disks import small  # noqa: F401
 from tests.live.test_released import bundle, certified
 from tests.released import released_program, released_store
 
@@ -105,6 +109,15 @@ def test_check_fails_for_a_node_that_is_stopped_cut_off_or_hangs(
         assert typed(node, "status", "--check")[0] == HomeInUseError.exit_code
 
 
+def test_check_of_a_stopped_node_builds_no_index(three: Cluster, typed: Typed, monkeypatch: pytest.MonkeyPatch) -> None:
+    node = three.nodes[0]
+    three.fill(node, 20)
+    monkeypatch.setattr("node.client.direct._BRIEF_LAG_MAX", 10)
+    assert typed(node, "status", "--check", "-v")[0] == 1
+    assert Projection(node.home.search_path).cursor() == 0
+    assert json.loads(typed(node, "status", "--json")[1])["records"] == 20
+
+
 def test_peers_shows_what_each_node_lacks_and_what_is_wrong_with_it(three: Cluster, typed: Typed) -> None:
     node, ahead, away = three.nodes
     ahead.before = three_hours_ahead
@@ -134,6 +147,22 @@ def test_peers_shows_what_each_node_lacks_and_what_is_wrong_with_it(three: Clust
     assert seen(node, away)["lacks"] == {"entries": 2, "since_ms": 3}
     assert "node-2, when last heard: its key cannot sign" in typed(node, "peers")[1]
     assert not seen(node, away)["refused"]
+
+
+def test_full_disk_is_told_until_there_is_room_though_nobody_writes(three: Cluster, small: Path) -> None:  # noqa: F811
+    node, full, _ = three.nodes
+    full.home = Home(shutil.copytree(full.home.path, small / "home", ignore=lambda *_: ["store"]), full.home.settings)
+    full.home.mark_path.unlink()
+    Mark.open(full.home.mark_path, full.key.public).adopt(0, None)
+    three.start([node, full])
+    until(lambda: seen(node, full)["troubles"] == [] and seen(node, full)["lacks"]["entries"] == 0, 30, "it is well")
+    with pytest.raises(OSError, match="No space"):
+        (small / "fill").write_bytes(bytes(shutil.disk_usage(small).total))
+    three.write(node, three.officers[0], [seizure(1)])
+    until(lambda: bool(full.status()["crowded"]) and "disk" in seen(node, full)["troubles"], 30, "it tells")
+    assert seen(node, full)["lacks"]["entries"] == 1
+    (small / "fill").unlink()
+    until(lambda: full.status()["records"] == 1 and seen(node, full)["troubles"] == [], 30, "it has room again")
 
 
 def test_node_that_went_back_to_the_first_release_is_shown_so(three: Cluster, tmp_path_factory) -> None:

@@ -21,6 +21,7 @@ from protocol.message import (
     Have,
     Hello,
     Ids,
+    Keep,
     Message,
     Piece,
     Ping,
@@ -82,6 +83,7 @@ MESSAGES: st.SearchStrategy[Message] = st.one_of(
     st.builds(Fork, SIGNED, SIGNED),
     st.builds(Get, HASHES),
     st.builds(Chunk, HASHES, st.none() | st.binary(max_size=400)),
+    st.builds(Keep, HASHES, HASHES),
     st.builds(Ping, COUNTS),
     st.builds(Pong, COUNTS),
     st.tuples(HASHES, st.integers(0, 99), st.binary(min_size=1, max_size=99), st.integers(0, 99)).map(
@@ -164,7 +166,7 @@ def test_a_damaged_message_is_refused_or_says_something_else(message: Message, d
 
 
 def test_every_message_is_tried_here() -> None:
-    assert len(Message.__args__) == 17
+    assert len(Message.__args__) == 18
 
 
 def test_sizes_are_met_exactly() -> None:

@@ -4,11 +4,12 @@ import mimetypes
 from pathlib import Path
 
 from keys.entropy import system_entropy
-from keys.errors import UsageError
+from keys.errors import LocalError, UsageError
 from node.cli.arguments import Parser, add_id, add_key, runs
 from node.commands.records.attachments import open_chunks
 from node.commands.records.write import step_draft, target_of, tell_ids, write_steps
-from node.i18n import _
+from node.i18n import _, spoken
+from node.render import note
 from node.session import Session
 from protocol.codec import Value
 from protocol.entry import EntryId
@@ -42,4 +43,12 @@ def attach_file(session: Session, prefix: str, path: Path, name: str) -> list[En
         "media": mimetypes.guess_type(name)[0] or "application/octet-stream",
         **({"key": key.hex()} if key is not None else {}),
     }  # fmt: skip
-    return write_steps(session, target, [step_draft(target, "attach", fields)])
+    ids = write_steps(session, target, [step_draft(target, "attach", fields)])
+    if key is not None:
+        try:
+            with open_chunks(session.home) as store:
+                store.note_step(list_hash, ids[0])
+        except LocalError as error:  # the step is written: whoever tried again would attach the file twice
+            text = _("the file is attached, but no other node may get a copy: {why}")
+            note(text.format(why=spoken(error.told)))
+    return ids

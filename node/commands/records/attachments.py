@@ -33,6 +33,9 @@ class _AtNode(FileStore):
     def pin(self, list_hash: bytes) -> None:
         self._node.ask("chunk", chunk=list_hash, pin=True)
 
+    def note_step(self, list_hash: bytes, step: bytes) -> None:
+        self._node.ask("chunk", chunk=list_hash, step=step)
+
 
 @contextmanager
 def open_chunks(home: Home) -> Iterator[FileStore]:

@@ -65,8 +65,9 @@ def _traffic_table(listed: Sequence[Row]) -> None:
 
 
 def _program(peer: Row) -> str:
-    """Its version; nothing for a node that may never have run."""
-    return str(peer.get("program") or "").removeprefix("hamkor ") if peer["heard_ms"] or peer.get("has_run") else ""
+    """Its version; nothing for a node that is revoked, or may never have run."""
+    is_known = (peer["heard_ms"] or peer.get("has_run")) and not peer.get("ended")
+    return str(peer.get("program") or "").removeprefix("hamkor ") if is_known else ""
 
 
 def _link_word(peer: Row) -> str:

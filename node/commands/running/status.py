@@ -15,7 +15,7 @@ from node.service import start_command
 from node.session import Session
 from protocol.codec import Value
 
-_ANSWER_S: Final = 9.0  # with the command's own start, a node that hangs is reported within ten seconds
+_ANSWER_S: Final = 8.0  # with the command's own start, a node that hangs is reported within ten seconds
 
 
 def declare(parser: Parser) -> None:
@@ -27,11 +27,12 @@ def declare(parser: Parser) -> None:
 
 def status(session: Session, *, verbose: bool, check: bool = False) -> int:
     """`status`: exit 1 when nodes disagree, or a part of this one does not work. check: whenever somebody is needed."""
+    strict = check or session.found_machine_home
     with open_node(session.home, _ANSWER_S) as node:
-        answer = node.ask("status", settle=True)
+        answer = node.ask("status", settle=True, brief=strict)
     if not isinstance(answer, dict):
         raise not_understood()
-    fails = not passes_check(answer) if check or session.found_machine_home else always_fails(answer)
+    fails = not passes_check(answer) if strict else always_fails(answer)
     open_key = opened_view(opened())
     if session.json:
         print_json(answer | {"unlocked": open_key or None, "well": passes_check(answer)})
