@@ -33,6 +33,8 @@ its own small rules for the rest. The checks, in the order in which they are mad
 16. `sealed`, `boxes`, `given`   with a reader's key: what is sealed opens, and its keys are for readers alone
                    (`ledger/audit/decryption.py`). Without one `ledger/audit/sealed_inventory.py` counts it, and says
                    for whom it is
+17. `hit`          with a key of an agency's desk: its questions are those of its targets, and it hid no hit
+                   (`ledger/audit/hit_checks.py`). Without one `ledger/audit/desk_traffic.py` counts the questions
 
 `ledger/audit/authority.py` derives standing and cutoffs from the authentic acts; what
 counts of each log and the ledger root follow (SPEC.md 4.4.4). Notes are not faults: bodies that were erased or

@@ -6,7 +6,7 @@ Cost: 100 us for each box, 30 us for each body; the logs with sealed entries are
 """
 
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 
 from keys.errors import FormatError
 from keys.sealing import SealingPair, Secret, carry, seal_secret, sealing_public
@@ -18,7 +18,7 @@ from ledger.audit.sealed_inventory import Given, SealedInventory
 from protocol.compartment import Space
 from protocol.entry import EntryId
 from protocol.grant import handed_keys
-from protocol.sealed_body import body_key, context_of, epoch_of, is_key_of, open_content
+from protocol.sealed_body import Content, body_key, context_of, epoch_of, is_key_of, open_content
 from protocol.sealed_keys import EPOCH_BYTES, Keys, circle_pair, epoch_name, proof_of
 
 
@@ -114,8 +114,10 @@ class Opener:
 
     # -- bodies -------------------------------------------------------------------------------------------------------
 
-    def check_bodies(self, rows: Iterable[Hidden], findings: Findings) -> Counter[Space]:
-        """Open every sealed entry that counts; how many open in each compartment."""
+    def check_bodies(
+        self, rows: Iterable[Hidden], findings: Findings, take: Callable[[Hidden, Content], None] | None = None
+    ) -> Counter[Space]:  # fmt: skip
+        """Open every sealed entry that counts, and show it to `take`; how many open in each compartment."""
         opened, handed = Counter[Space](), self._handed(findings)
         for row in rows:
             fact, space = row.fact, Space(row.fact.space or b"")
@@ -135,13 +137,15 @@ class Opener:
             if not keys:
                 continue
             try:
-                open_content(fact.body, keys[0], context)
+                content = open_content(fact.body, keys[0], context)
             except FormatError as error:
                 found = told("it names a key that opens here, and does not open ({error})", error=error)
                 means = told("no reader can read it, or not all would read the same")
                 _fault(findings, "sealed", row, found, told("a text for its readers"), means)
             else:
                 opened[space] += 1
+                if take is not None:
+                    take(row, content)
         return opened
 
     def _handed(self, findings: Findings) -> dict[EntryId, list[tuple[Hidden, bytes]]]:

@@ -13,6 +13,7 @@ from itertools import groupby
 from typing import Any, Final, NamedTuple
 
 from node.i18n import _, language, noted, spoken
+from node.pages.audit_desks import hit_sections
 from node.render import safe, say, when
 
 KINDS: Final = {  # in the order in which they should worry the reader
@@ -33,6 +34,7 @@ KINDS: Final = {  # in the order in which they should worry the reader
     "format": noted("entry unreadable"),
     "given": noted("sealed key given to outsiders"),
     "foreign": noted("sealed under an outsider's key"),
+    "hit": noted("a desk's question or answer"),
     "late": noted("sealed for a key that had ended"),
     "boxes": noted("sealed key that does not open"),
     "sealed": noted("sealed text that does not open"),
@@ -88,11 +90,10 @@ def print_audit(found: Mapping[str, Any], network: str) -> None:
                 say("  " + spoken(part.report["damaged"]))
                 say()
                 continue
-            rows = _compartment_lines(part.report)
-            for line in rows[:_LISTED]:
-                say(f"    {safe(line)}")
-            if len(rows) > _LISTED:
-                say("    " + _("and {count} more: --json and --html list them").format(count=len(rows) - _LISTED))
+            _print_some(_compartment_lines(part.report))
+            for title, rows in hit_sections(part.report):
+                say(f"  {title}:")
+                _print_some(rows)
         elif part.report["faults"] or part.report["notes"]:
             say(_("Side by side:"))
         for title, items, count in _findings(part.report):
@@ -107,6 +108,13 @@ def print_audit(found: Mapping[str, Any], network: str) -> None:
         say()
     if "sources" in found:
         say(f"{_('all together')}: {_verdict(found)}")
+
+
+def _print_some(rows: Sequence[str]) -> None:
+    for line in rows[:_LISTED]:
+        say(f"    {safe(line)}")
+    if len(rows) > _LISTED:
+        say("    " + _("and {count} more: --json and --html list them").format(count=len(rows) - _LISTED))
 
 
 def audit_csv(found: Mapping[str, Any]) -> bytes:
@@ -274,6 +282,8 @@ def _section(part: _Part, network: str) -> str:
         rows.append(f"<dl>{facts}</dl>")
         sealed = "".join(f"<li>{_text(line)}</li>" for line in _compartment_lines(part.report))
         rows.append(f"<ul>{sealed}</ul>" if sealed else "")
+        for title, lines in hit_sections(part.report):
+            rows.append(f"<h3>{_text(title)}</h3><ul>{''.join(f'<li>{_text(line)}</li>' for line in lines)}</ul>")
         if "damaged" in part.report:
             return "\n".join([*rows, f"<p>{_text(spoken(part.report['damaged']))}</p>", "</section>"])
     elif part.report["faults"] or part.report["notes"]:

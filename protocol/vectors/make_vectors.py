@@ -91,6 +91,7 @@ from protocol.vectors.edge_vectors import EDGES
 from protocol.vectors.erasure_vectors import erasures
 from protocol.vectors.event_vectors import events
 from protocol.vectors.file_vectors import heads, key_files, marks, sealed_files
+from protocol.vectors.hit_vectors import hits
 from protocol.vectors.link_vectors import links
 from protocol.vectors.proof_vectors import proofs
 from protocol.vectors.readers_vectors import readerships
@@ -856,7 +857,7 @@ FILES: Final[dict[str, Callable[[], tuple[str, list[Case], list[Case]]]]] = {
     "body": bodies, "bundle": bundles, "card": cards, "chain": chains, "charter": charters,
     "checkpoint": checkpoints, "codec": codec, "compartment": compartments, "document": documents,
     "entry": entries, "erasure": erasures, "event": events, "frame": frames,
-    "heads": heads, "keyfile": key_files, "ledger": all_ledgers,
+    "heads": heads, "hit": hits, "keyfile": key_files, "ledger": all_ledgers,
     "link": links, "mark": marks,
     "merkle": merkle, "message": messages, "proof": proofs, "readers": readerships, "reading": readings,
     "reconcile": reconcile, "sealed_file": sealed_files, "text": texts, "visit": visits, "workflow": workflows,

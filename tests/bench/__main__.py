@@ -17,6 +17,7 @@ from pathlib import Path
 from tests.bench import peers
 from tests.bench.files import files
 from tests.bench.growth import growth
+from tests.bench.hits import hits
 from tests.bench.local import Bench, admission, append, audit, commands, memory
 from tests.bench.network import gossip, idle, many, sync
 from tests.bench.page import page
@@ -27,7 +28,7 @@ from tests.bench.tables import tables
 ROWS: dict[str, Callable[[Bench], None]] = {
     "append": append, "admission": admission, "audit": audit, "sync": sync, "idle": idle, "many": many,
     "gossip": gossip, "files": files, "commands": commands, "memory": memory, "growth": growth,
-    "sealed": sealed, "elsewhere": elsewhere, "tables": tables, "page": page,
+    "sealed": sealed, "elsewhere": elsewhere, "tables": tables, "page": page, "hits": hits,
 }  # fmt: skip
 
 

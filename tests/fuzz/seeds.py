@@ -61,6 +61,8 @@ def seeds() -> dict[str, list[bytes]]:
     found["frame"] += [b"\x00" + raw for raw in deep]
     found["keyfile"], found["mark"] = _own_files()
     heads = [b"", KEY + (7).to_bytes(8, "big"), bytes(41)]
+    found["hit"] = [bytes.fromhex(case["hex"]) for case in _cases("hit") if case["is"] in ("body", "question")]
+    found["hit"].append(encode(["Tosheva", "imt-4", "102", "a stop", b"word"]))
     found["text"] = _hexes("text")
     found["heads"] = [pack_file("heads", {"heads": item, "network": make_vectors.NETWORK}) for item in heads]
     found["heads"].append(pack_file("heads", {"heads": b"", "network": ID}))

@@ -13,7 +13,7 @@ import os
 import tempfile
 from collections.abc import Callable, Coroutine
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cache
 from hashlib import sha256
 from io import BytesIO
@@ -44,9 +44,11 @@ from protocol.charter import decode_charter_file, encode_charter_file, verify_ch
 from protocol.codec import decode, encode, pack
 from protocol.compartment import encode_readers, parse_readers
 from protocol.container import unpack_file
+from protocol.desk import encode_desk, parse_desk
 from protocol.entry import EntryId, NetworkId, Place, entry_id, open_row, read_row, verify_entry
 from protocol.frame import decode_frame, encode_frame
 from protocol.grant import encode_grant, parse_grant
+from protocol.hit import CALLER_BYTES, HIT_KINDS, QuestionBody, encode_hit, parse_caller, parse_hit
 from protocol.invitation import decode_invitation, encode_invitation
 from protocol.limits import (
     BODY_BYTES_MAX,
@@ -61,6 +63,7 @@ from protocol.limits import (
     RANGES_MAX,
 )
 from protocol.message import Fork, Frame, Ranges, decode_message, encode_message, read_message
+from protocol.question import DeskKey, open_box
 from protocol.reconcile import Head, HeadIndex, reply
 from protocol.sealed_body import COMMITMENT, open_content, padded_size
 from protocol.sealed_keys import encode_keys, parse_keys
@@ -262,6 +265,25 @@ def check_charter(raw: bytes) -> None:
     verify_charter(signed)
 
 
+def check_hit(raw: bytes) -> None:
+    """The bodies of SPEC.md 20, and a box's text. A desk goes on to multiply a question's blinds and open its box."""
+    for kind in sorted(HIT_KINDS):
+        try:
+            body = parse_hit(kind, raw)
+        except FormatError:
+            continue
+        assert encode_hit(body) == raw
+        if isinstance(body, QuestionBody):
+            points = DeskKey(Secret(ID)).evaluate(replace(body, blinds=body.blinds[:2]))
+            assert len(points) == 32 * len(body.blinds[:2])
+            assert open_box(body, 0, ID) is None
+        return
+    with suppress(FormatError):
+        assert encode(list(parse_caller(decode(raw, size_max=CALLER_BYTES)))) == raw
+        return
+    assert encode_desk(parse_desk(raw)) == raw
+
+
 def check_card(raw: bytes) -> None:
     card = decode_card_file(raw)
     file = unpack_file(raw, "card", size_max=CARD_BYTES_MAX)
@@ -448,6 +470,7 @@ TARGETS: Final[dict[str, Target]] = {
     "act": Target(check_act, BODY_BYTES_MAX),
     "body": Target(check_body, BODY_BYTES_MAX),
     "compartment": Target(check_compartment, BODY_BYTES_MAX),
+    "hit": Target(check_hit, BODY_BYTES_MAX),
     "card": Target(check_card, CARD_BYTES_MAX + _LINE_BYTES),
     "invitation": Target(check_invitation, min(INVITATION_BYTES_MAX, _LARGE_BYTES_MAX)),
     "text": Target(check_text, _LARGE_BYTES_MAX),

@@ -11,6 +11,7 @@ import { isConsistent, logLeaf, node, rootFromPath, sha256, Tree, treeRoot } fro
 import { documentsOf, eventsOf, reviewOf, statedReview } from "./documents.mjs";
 import { isSigned, readFrame, readRow } from "./entries.mjs";
 import { textStates } from "./erased.mjs";
+import { readHitCase } from "./hits.mjs";
 import { auditBundle, readMessage, readMessages, unpack } from "./ledger.mjs";
 import { checkProof } from "./proof.mjs";
 import { Compartments } from "./readers.mjs";
@@ -251,6 +252,7 @@ function readers(charterFile, folder) {
     compartment: readCompartment,
     codec: (raw, one) => ("value" in one ? says(raw, one) : decode(raw)),
     entry: readEntry,
+    hit: readHitCase,
     erasure: (raw, one) => {
       const { closed, erased } = textStates(auditBundle(raw, charter, true));
       check(sorted([closed.sort(), erased.sort()]) === sorted([one.closed, one.erased]), "other texts go");

@@ -1,7 +1,7 @@
 """How targets look on a terminal: in `hit`, `hits` and `news`."""
 
 from collections.abc import Mapping, Sequence
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from node.i18n import _
 from node.render import bold, hanging, moment, red, when
@@ -9,6 +9,14 @@ from node.render import bold, hanging, moment, red, when
 _Row = Mapping[str, Any]
 _LISTED_MAX: Final = 3
 _ORDER: Final = ("none", "waits", "partly", "done")
+
+
+class AgencyAnswer(NamedTuple):
+    """One sentence on what an agency says. is_call: it says "call us"."""
+
+    agency: str
+    text: str
+    is_call: bool = False
 
 
 def listed(texts: Sequence[str]) -> str:
@@ -20,22 +28,31 @@ def listed(texts: Sequence[str]) -> str:
 def answer_lines(
     rows: Sequence[_Row], now_ms: int, heard: Mapping[str, int] | None = None, *, indent: int = 2, briefly: bool = False
 ) -> list[str]:
+    """`agency_answers` as lines."""
+    width, lines = max(len(answer["agency"]) for answer in rows[0]["answers"]), list[str]()
+    for agency, text, is_call in agency_answers(rows, now_ms, heard, briefly=briefly):
+        start = " " * indent + f"{agency:<{width}}  "
+        lines += hanging(start, text, len(start), bold) if is_call else hanging(start, text, len(start))
+    return lines
+
+
+def agency_answers(
+    rows: Sequence[_Row], now_ms: int, heard: Mapping[str, int] | None = None, *, briefly: bool = False
+) -> list[AgencyAnswer]:
     """What each agency says of these targets, calls first.
 
     heard: when the desks that are not linked were last. briefly: nothing of those that say nothing.
     """
-    calls, others, is_silent = list[str](), list[str](), rows[0]["mode"] == "silent"
+    calls, others, is_silent = list[AgencyAnswer](), list[AgencyAnswer](), rows[0]["mode"] == "silent"
     is_single = sum(len(row["selectors"]) for row in rows) == 1
     is_asked = any(answer["own"] and answer["progress"] == "done" for row in rows for answer in row["answers"])
-    width = max(len(answer["agency"]) for answer in rows[0]["answers"])
     for answers in zip(*(row["answers"] for row in rows), strict=True):
         first, progress = answers[0], min((one["progress"] for one in answers), key=_ORDER.index)
-        start = " " * indent + f"{first['agency']:<{width}}  "
         found = [call for answer in answers for call in answer["calls"]]
         for call in found:
             text = _("call its desk, {phone}, and say: {words}").format(phone=first["phone"], words=call["words"])
             about = "" if is_single else ", ".join(call["selectors"]) + ": "
-            calls += hanging(start, about + text, len(start), bold)
+            calls.append(AgencyAnswer(first["agency"], about + text, is_call=True))
         is_quiet = progress == "done" and (found or briefly or first["own"] or is_silent)
         if not is_quiet and (is_asked or first["own"]):
             text = _state(progress, own=first["own"], silent=is_silent)
@@ -43,7 +60,7 @@ def answer_lines(
                 text = _("it waited until it ended, and was not compared")
             elif progress == "none" and (heard_ms := (heard or {}).get(first["agency"])):
                 text += "; " + _("last heard {time}").format(time=moment(heard_ms, now_ms))
-            others += hanging(start, text, len(start))
+            others.append(AgencyAnswer(first["agency"], text))
     return calls + others
 
 

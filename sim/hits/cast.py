@@ -1,0 +1,70 @@
+"""The people and nodes of three agencies, and what a world must offer them."""
+
+from collections.abc import Collection, Mapping
+from typing import Final, NamedTuple, Protocol
+
+from keys.signing import PublicKey, SigningKey
+from ledger.compartments.people import People
+from ledger.hits.desks import AgencyDesk
+from ledger.hits.papers import Circles, Paper
+from protocol.acts import Certify
+from protocol.compartment import Grantee
+from protocol.entry import EntryId
+from protocol.hit import HitBody
+from sim.founding import key_of
+from sim.stage import Stage
+
+CODES: Final = ("mia", "scc", "sss")
+
+
+class Actor(NamedTuple):
+    """An officer or a node."""
+
+    agency: str
+    name: str
+    rank: str
+    unit: str
+
+    @property
+    def key(self) -> SigningKey:
+        """The same in every world."""
+        return key_of("hits", self.name)
+
+    @property
+    def certificate(self) -> Certify:
+        """The act that gives them standing."""
+        return Certify(self.key.public, self.rank, self.name, self.agency, self.unit, ())
+
+    def readers(self, root: PublicKey) -> Circles:
+        """For whom they seal a target: their desk and their unit."""
+        return tuple(sorted({Grantee(root, f"{self.agency}-desk"), Grantee(root, self.unit)}))
+
+
+def _actors(code: str, rank: str, *places: tuple[str, str]) -> tuple[Actor, ...]:
+    return tuple(Actor(code, f"{code} {name}", rank, f"{code}-{unit}") for name, unit in places)
+
+
+NODES: Final = {code: _actors(code, "node", *((f"node {n}", "desk") for n in range(4))) for code in CODES}
+OFFICERS: Final = {code: _actors(code, "officer", ("a", "a"), ("b", "b"), ("chief", "desk")) for code in CODES}
+DUTY: Final = {code: _actors(code, "officer", ("duty", "desk"))[0] for code in CODES}  # the second person
+
+
+class HitWorld(Protocol):
+    """Carries what people write to the desks, and lets the desks work."""
+
+    stage: Stage
+
+    def people(self) -> tuple[People, Mapping[str, AgencyDesk]]:
+        """Who is who, and the desks that have been set up."""
+
+    def write(self, author: Actor, body: HitBody) -> None:
+        """An officer seals something for their desk and their unit."""
+
+    def erase(self, agency: str, ids: Collection[EntryId]) -> None:
+        """Two keys of an agency erase these texts."""
+
+    def opened(self, reader: Actor) -> list[Paper]:
+        """The entries that somebody can read now."""
+
+    def known_at_desk(self, agency: str) -> frozenset[EntryId | str]:
+        """The entries, and the agencies' desks, of which every node of that desk knows for good."""

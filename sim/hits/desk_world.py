@@ -1,0 +1,321 @@
+"""Desks and opened entries, with no sealing and no engine: cheap enough for days, years and a thousand seeds.
+
+An entry leaves its writer's machine when that is linked, and reaches each reader's after a delay of its own, so in any
+order. Machines are cut off, crash between two entries, start with their entries shuffled, have clocks that are wrong by
+days, and are lost for good. One desk may be set up late. A season is a storm, a calm, and the verdict.
+"""
+
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, field
+from functools import cache, partial
+from random import Random
+from typing import Final, NamedTuple
+
+from ledger.authority import evaluate
+from ledger.authority.council import ActEntry
+from ledger.compartments.people import People, people
+from ledger.hits.clerk import Clerk
+from ledger.hits.desks import AgencyDesk, desk_at
+from ledger.hits.papers import Circles, Paper, Papers
+from ledger.hits.turns import DeskTurn
+from protocol.acts import Act, Revoke, encode_act
+from protocol.compartment import Grantee
+from protocol.desk import DeskBody
+from protocol.entry import EntryId
+from protocol.hit import HitBody, encode_hit, kind_of
+from sim.founding import START_WALL_MS, founding, key_of
+from sim.hits.cast import CODES, DUTY, NODES, OFFICERS, Actor
+from sim.hits.judge import DAY_MS, Measures
+from sim.hits.story import HitStory
+from sim.stage import MINUTE, MS, SECOND, Stage, Weather
+
+_HOUR: Final = 60 * MINUTE
+_DAY: Final = DAY_MS * MS
+_STEPS_MAX: Final = 100_000  # thirty times what a world needs
+_ROOTS: Final = {code: key_of("hits", code).public for code in CODES}
+
+
+class _Notice(NamedTuple):
+    """A plain entry: an agency has set up its desk, lost a node, or erased texts."""
+
+    desk: str = ""
+    lost: Actor | None = None
+    erased: frozenset[EntryId] = frozenset()
+
+
+@dataclass(eq=False)
+class _Host:
+    """A desk's node, or the machine of an agency's officers, which only sends."""
+
+    actor: Actor
+    skew_ms: int = 0
+    is_on: bool = True
+    is_linked: bool = True
+    is_lost: bool = False
+    outbox: list[Paper | _Notice] = field(default_factory=list)
+    inbox: list[Paper | _Notice] = field(default_factory=list)  # what waits for it to be on and linked
+    held: dict[EntryId, Paper] = field(default_factory=dict)
+    notices: set[_Notice] = field(default_factory=set)
+    clerk: Clerk | None = None
+    turn: DeskTurn | None = None
+    wakes_ns: int | None = None
+
+
+@cache
+def _people(lost: frozenset[Actor]) -> People:
+    """All that a lost node has sent goes on counting."""
+    acts: list[ActEntry] = []
+    for code in CODES:
+        said: list[Act] = [one.certificate for one in (*NODES[code], *OFFICERS[code], DUTY[code])]
+        said += [Revoke(one.key.public, 10**6, EntryId(bytes(32)), "lost") for one in lost if one.agency == code]
+        for seq, act in enumerate(said):
+            acts.append(ActEntry(EntryId(key_of(code, act).public), _ROOTS[code], seq, (), encode_act(act)))
+    return people(evaluate(founding("hits", ()).charter, acts), acts)
+
+
+class DeskWorld:
+    """One seed's world: see `HitWorld`."""
+
+    def __init__(self, seed: int, measures: Measures) -> None:
+        self.stage, self._measures = Stage(seed, Weather()), measures
+        rng = self._rng = Random(f"desk world {seed}")
+        self._skew_ms = rng.choice((0, 0, 3_600_000, 3 * DAY_MS))
+        self._delay_ns = rng.choice((20 * MS, SECOND, MINUTE, 6 * _HOUR))
+        self._round_ms = {code: rng.choice((DAY_MS, DAY_MS, DAY_MS // 2)) for code in CODES}
+        self._nodes = [_Host(node) for code in CODES for node in NODES[code][: rng.choice((1, 2, 2, 3))]]
+        self._posts = {code: _Host(DUTY[code]) for code in CODES}
+        self._sent: list[Paper | _Notice] = []
+        self._notices: set[_Notice] = set()
+        self._last_ms: dict[Actor, int] = {}  # dates never go back along a log
+        self._losing: set[str] = set()  # the desks that lose a node in this storm
+        late = rng.choice((*CODES, *[""] * 9))
+        for code in CODES:
+            if code == late:
+                self.stage.faults["late desk"] += 1
+                self.stage.at(rng.randrange(_DAY), partial(self._announce, code, _Notice(desk=code)))
+            else:
+                self._announce(code, _Notice(desk=code))
+
+    def play(self) -> list[str]:
+        """One season, or in a tenth of the worlds three, half a year apart. Returns the first violations."""
+        story, seasons = HitStory(self, self._measures), 3 if self._rng.randrange(10) == 0 else 1
+        for season in range(seasons):
+            if season:
+                self._sleep(self._rng.randint(168, 180) * _DAY)
+            self._storm(story, self._rng.randint(10, 26) // (2 if seasons > 1 else 1))
+            if found := self._calm(story):
+                return found
+        return []
+
+    # -- what the story sees --------------------------------------------------------------------------
+
+    def people(self) -> tuple[People, Mapping[str, AgencyDesk]]:
+        """Who is who, and the desks that have been set up."""
+        return self._people_by(self._notices)
+
+    def write(self, author: Actor, body: HitBody) -> None:
+        """An officer seals something for their desk and their unit."""
+        self._sign(self._posts[author.agency], author, author.readers(_ROOTS[author.agency]), body)
+
+    def erase(self, agency: str, ids: Collection[EntryId]) -> None:
+        """Two keys of an agency erase these texts."""
+        self._announce(agency, _Notice(erased=frozenset(ids)))
+
+    def opened(self, reader: Actor) -> list[Paper]:
+        """What has left its writer's machine, is not erased, and is for this reader."""
+        circle, erased = Grantee(_ROOTS[reader.agency], reader.unit), _erased(self._notices)
+        return [one for one in self._sent if isinstance(one, Paper) and circle in one.readers and one.id not in erased]
+
+    def known_at_desk(self, agency: str) -> frozenset[EntryId | str]:
+        """The entries, and the agencies' desks, of which every node of that desk knows for good."""
+        hosts = [one for one in self._nodes if one.actor.agency == agency]
+        if len(hosts) < len(NODES[agency]) and agency in self._losing:
+            return frozenset()  # a node that knows nothing may take a lost one's place
+        known = [frozenset[EntryId | str]((*one.held, *(said.desk for said in one.notices))) for one in hosts]
+        return known[0].intersection(*known)
+
+    # -- the weather ----------------------------------------------------------------------------------
+
+    def _storm(self, story: HitStory, deeds: int) -> None:
+        stage, rng = self.stage, self._rng
+        stage.calm, length_ns = False, rng.choice((1, 2, 3)) * _DAY
+        moments = [rng.randrange(length_ns) for _ in range(deeds)]
+        for host in (*self._nodes, *self._posts.values()):
+            host.skew_ms = rng.choice((0, rng.randint(-self._skew_ms, self._skew_ms)))
+            stage.faults["skew"] += host.skew_ms != 0
+        for _ in range(deeds):  # some at nearly one moment
+            stage.at(rng.choice(moments) + rng.randrange(3 * SECOND) + MINUTE, story.act)
+        for fault in rng.choices((self._cut, self._cut, self._crash), k=rng.choice((0, 4, 10))):
+            stage.at(rng.randrange(length_ns), partial(fault, rng.choice((MINUTE, 3 * _HOUR, 2 * _DAY))))
+        spare = {code for code in CODES if all(one.actor != NODES[code][-1] for one in self._nodes)}
+        self._losing = {code for code in sorted(spare) if rng.randrange(5) == 0}
+        for code in sorted(self._losing):
+            stage.at(rng.randrange(length_ns), partial(self._lose, code))
+        self._run(length_ns + 2 * MINUTE)
+
+    def _calm(self, story: HitStory) -> list[str]:
+        """All is mended. When the logs that ran ahead have had their rounds, all must have been told."""
+        self.stage.calm = True
+        self.stage.note("everything is mended")
+        for host in (*self._nodes, *self._posts.values()):
+            host.skew_ms = 0
+            self._mend(host)
+        self._run(self._delay_ns + _HOUR)
+        self._agree(story)
+        ahead_ms = max(self._last_ms.values()) - self._wall_ms()
+        self._run(max(0, ahead_ms) * MS + 3 * _DAY)
+        if found := story.verdict():
+            return found
+        wishes = story.probe()
+        self._agree(story)
+        found = story.verdict(wishes)
+        self._run(_DAY)
+        return found
+
+    def _agree(self, story: HitStory) -> None:
+        """A target may wait at its own desk, and then its question at the others."""
+        for _ in range(3):
+            self._run(10 * MINUTE)
+            if not sum(map(story.agree, CODES)):
+                return
+
+    def _sleep(self, length_ns: int) -> None:
+        self.stage.count("half year", "nobody does anything for half a year")
+        for host in self._nodes:
+            host.is_on, host.clerk = False, None
+        self._run(length_ns)
+        for host in self._nodes:
+            self._mend(host)
+
+    def _run(self, length_ns: int) -> None:
+        stage = self.stage
+        if stage.run(stage.now_ns + length_ns, lambda: stage.steps > _STEPS_MAX):
+            raise AssertionError("the desks never fall silent")
+
+    def _cut(self, length_ns: int) -> None:
+        for host in self._rng.sample([*self._nodes, *self._posts.values()], self._rng.choice((1, 1, 3))):
+            self.stage.count("cut", f"{host.actor.name} is cut off")
+            host.is_linked = False
+            self.stage.at(length_ns, partial(self._mend, host))
+
+    def _crash(self, length_ns: int, host: _Host | None = None) -> None:
+        host = host or self._rng.choice(self._nodes)
+        self.stage.count("crash", f"{host.actor.name} crashes")
+        host.is_on, host.clerk, host.turn, host.skew_ms = False, None, None, 0
+        self.stage.at(length_ns, partial(self._mend, host))
+
+    def _lose(self, agency: str) -> None:
+        """A node is gone with what it has not sent. The desk's spare one starts, and is sent everything."""
+        host, spare = self._rng.choice([one for one in self._nodes if one.actor.agency == agency]), NODES[agency][-1]
+        self.stage.count("lost node", f"{host.actor.name} is lost")
+        host.is_lost, host.is_on = True, False
+        self._nodes[self._nodes.index(host)] = fresh = _Host(spare, inbox=[*self._sent])
+        self._announce(agency, _Notice(lost=host.actor))
+        self._mend(fresh)
+
+    def _mend(self, host: _Host) -> None:
+        if not host.is_lost:
+            host.is_on = host.is_linked = True
+            waiting, host.inbox = host.inbox, []
+            for entry in waiting:
+                self._carry(host, entry)
+            self._send(host)
+            self._wake(host, 0)
+
+    # -- entries --------------------------------------------------------------------------------------
+
+    def _wall_ms(self) -> int:
+        return START_WALL_MS + self.stage.now_ns // MS
+
+    def _date_ms(self, host: _Host, author: Actor) -> int:
+        return max(self._wall_ms() + host.skew_ms, self._last_ms.get(author, 0))
+
+    def _sign(self, host: _Host, author: Actor, readers: Circles, body: HitBody) -> None:
+        known, time_ms = EntryId(self._rng.randbytes(32)), self._date_ms(host, author)
+        self._last_ms[author] = time_ms
+        paper = Paper(known, author.key.public, time_ms, readers, kind_of(body), encode_hit(body))
+        self.stage.faults[paper.kind] += 1
+        host.outbox.append(paper)
+        if host.clerk is not None:
+            self._take(host, paper)
+        self._send(host)
+
+    def _announce(self, agency: str, notice: _Notice) -> None:
+        self._notices.add(notice)
+        self._posts[agency].outbox.append(notice)
+        self._send(self._posts[agency])
+
+    def _send(self, host: _Host) -> None:
+        if host.is_linked:
+            leaving, host.outbox = host.outbox, []
+            self._sent += leaving
+            for entry in leaving:
+                for other in self._nodes:
+                    if other is not host:
+                        self._carry(other, entry)
+
+    def _carry(self, host: _Host, entry: Paper | _Notice) -> None:
+        if isinstance(entry, _Notice) or Grantee(_ROOTS[host.actor.agency], host.actor.unit) in entry.readers:
+            delay_ns = self._rng.randrange(self._delay_ns) if not self.stage.calm else self._rng.randrange(3) * SECOND
+            self.stage.at(delay_ns, partial(self._arrive, host, entry))
+
+    def _arrive(self, host: _Host, entry: Paper | _Notice) -> None:
+        if host.is_on and host.is_linked:
+            self._take(host, entry)
+            self._wake(host, 50 * MS)
+        else:
+            host.inbox.append(entry)
+
+    def _take(self, host: _Host, entry: Paper | _Notice) -> None:
+        if isinstance(entry, _Notice):
+            host.notices.add(entry)
+            host.held, host.clerk = {known: one for known, one in host.held.items() if known not in entry.erased}, None
+        elif entry.id not in _erased(host.notices):
+            host.held[entry.id] = entry
+            if host.clerk is not None:
+                host.clerk.papers.take([entry])
+
+    # -- a desk's node --------------------------------------------------------------------------------
+
+    def _people_by(self, notices: Collection[_Notice]) -> tuple[People, Mapping[str, AgencyDesk]]:
+        who = _people(frozenset(one.lost for one in notices if one.lost))
+        codes = sorted(one.desk for one in notices if one.desk)
+        return who, {code: desk_at(who, code, DeskBody(f"{code}-desk", "102", self._round_ms[code])) for code in codes}
+
+    def _wake(self, host: _Host, after_ns: int) -> None:
+        at_ns = self.stage.now_ns + after_ns
+        if host.actor.rank == "node" and (host.wakes_ns is None or at_ns < host.wakes_ns):
+            host.wakes_ns = at_ns
+            self.stage.at(after_ns, partial(self._work, host, at_ns))
+
+    def _work(self, host: _Host, at_ns: int) -> None:
+        if host.wakes_ns != at_ns:
+            return
+        host.wakes_ns, clerk = None, self._clerk(host) if host.is_on else None
+        if clerk is None:
+            return
+        now_ms = self._date_ms(host, host.actor)
+        letters = clerk.due(now_ms, self._rng.randbytes)
+        host.turn = host.turn or DeskTurn(host.actor.key.public)
+        wait_ms = host.turn.wait_ms(clerk.papers, at_ns // MS, is_due=bool(letters))
+        if wait_ms or not letters:
+            self._wake(host, (wait_ms or clerk.next_ms(now_ms) - self._wall_ms() - host.skew_ms) * MS)
+            return
+        crashes = not self.stage.calm and self._rng.randrange(40) == 0
+        for readers, body in letters[: self._rng.randrange(len(letters))] if crashes else letters:
+            self._sign(host, host.actor, readers, body)
+        if crashes:
+            self._crash(self._rng.choice((SECOND, _HOUR)), host)
+        self._wake(host, 10 * MS)
+
+    def _clerk(self, host: _Host) -> Clerk | None:
+        """The node's clerk, made anew from its entries in any order if it has none; None: it knows of no own desk."""
+        if host.clerk is None and _Notice(desk=host.actor.agency) in host.notices:
+            who, desks = self._people_by(host.notices)
+            host.clerk = Clerk(Papers(host.actor.agency, desks, who), self._measures.officer)
+            host.clerk.papers.take(self._rng.sample([*host.held.values()], len(host.held)))
+        return host.clerk
+
+
+def _erased(notices: Collection[_Notice]) -> frozenset[EntryId]:
+    return frozenset[EntryId]().union(*(one.erased for one in notices))

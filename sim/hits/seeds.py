@@ -1,0 +1,57 @@
+"""Plays one seed of either world."""
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from functools import lru_cache
+from random import Random
+from traceback import format_exc
+from typing import Final, NamedTuple
+from unittest.mock import patch
+
+from ledger.hits import answers, papers
+from protocol import question
+from sim.hits import judge, story
+from sim.hits.desk_world import DeskWorld
+from sim.hits.engine_world import EngineWorld
+from sim.hits.judge import Measures
+
+_SMALL: Final = Measures(officer=4, asked=5, kept=5)  # so that a few targets reach them
+_PURE: Final = (
+    (question, "code_name"), (question, "unblind"), (question, "evaluate"), (question, "blind"), (question, "scalar"),
+    (papers, "parse_hit"), (judge, "parse_hit"), (story, "parse_hit"),
+)  # fmt: skip
+
+
+class HitRun(NamedTuple):
+    """What came of a seed. counts: how often each thing happened. trace: what people and the weather did."""
+
+    violations: list[str]
+    counts: dict[str, int]
+    trace: list[str]
+
+
+def play_hits(seed: int, *, engine: bool = False) -> HitRun:
+    """Play a seed. Whatever a desk raises is a violation, too."""
+    measures = Random(f"measures {seed}").choice((Measures(), _SMALL))
+    with _as_in_a_world(measures):
+        world = EngineWorld(seed, measures) if engine else DeskWorld(seed, measures)
+        try:
+            violations = world.play()
+        except Exception:
+            violations = [format_exc(-2)]
+    return HitRun(violations, dict(+world.stage.faults), [*world.stage.trace])
+
+
+@contextmanager
+def _as_in_a_world(measures: Measures) -> Iterator[None]:
+    """Set the desks' measures, and let the nodes share the results of pure functions, as `sim/caches.py` does."""
+    real = [(module, name, getattr(module, name)) for module, name in _PURE]
+    cached = {function: lru_cache(None)(function) for _, _, function in real}
+    try:
+        for module, name, function in real:
+            setattr(module, name, cached[function])
+        with patch.multiple(answers, ASKED_MEASURE=measures.asked, KEPT_MEASURE=measures.kept):
+            yield
+    finally:
+        for module, name, function in real:
+            setattr(module, name, function)

@@ -1,0 +1,124 @@
+"""What officers do in a world of desks: ask, keep, agree, drop and erase; and the verdict on what they are shown."""
+
+from collections.abc import Sequence
+from functools import cache
+from random import Random
+from typing import Final
+
+from ledger.hits.forms import read_selector
+from ledger.hits.papers import Paper, Papers
+from ledger.hits.standing import TargetStanding, standings
+from protocol.entry import EntryId
+from protocol.hit import KEEP, ONCE, SILENT, OrderBody, Progress, TargetBody, parse_hit
+from sim.hits.cast import CODES, DUTY, NODES, OFFICERS, Actor, HitWorld
+from sim.hits.judge import HitJudge, Measures, Wish, beyond_measure
+
+THINGS: Final = (  # each as different people write it. Some differ from the next in one sign only
+    ("01A777BC", "01 а 777 вс", "01-a-777-bc"),
+    ("01A777BD",),
+    ("+998901234567", "8 (90) 123-45-67", "+998 90 123 45 67"),
+    ("+998901234568",),
+    ("Karimov Olim 1985", "Каримов Олим 1985", "OLIM KARIMOV 1985"),
+    ("Karimov Olim 1986",),
+    ("AB1234567", "АВ 1234567"),
+    ("356938035643809",),
+)
+_selector = cache(read_selector)
+
+
+class HitStory:
+    """The officers of one world."""
+
+    def __init__(self, world: HitWorld, measures: Measures) -> None:
+        self._world, self._measures = world, measures
+        self._rng = Random(f"hit story {world.stage.seed}")
+        self._wishes: dict[str, Wish] = {}
+        self._agreed: set[EntryId] = set()
+        self._refused: set[str] = set()  # silent targets to which no second person ever agrees
+
+    def act(self) -> None:
+        """Somebody does something."""
+        rng = self._rng
+        officer = rng.choice(OFFICERS[rng.choice(sorted(self._world.people()[1]))])
+        deed = rng.choices((ONCE, KEEP, SILENT, "agree", "drop", "erase"), (8, 7, 2, 3, 2, 1))[0]
+        if deed in (ONCE, KEEP, SILENT):
+            self._ask(officer, rng.sample(range(len(THINGS)), rng.choice((1, 1, 2, 3))), deed)
+        elif deed == "agree":
+            self.agree(officer.agency)
+        elif mine := [one for one in self._shown_to(officer) if one.target.author == officer.key.public]:
+            (self._drop if deed == "drop" else self._erase)(officer, rng.choice(mine))
+
+    def probe(self) -> list[Wish]:
+        """An officer of each agency asks about something."""
+        rng = self._rng
+        return [self._ask(rng.choice(OFFICERS[code]), rng.sample(range(len(THINGS)), 2), ONCE) for code in CODES]
+
+    def agree(self, agency: str) -> bool:
+        """The officer on duty agrees to what waits at their desk; False if nothing does."""
+        papers = self._papers(DUTY[agency])
+        targets = [
+            one.target for one in standings(papers)
+            if one.progress[agency] == Progress.WAITS and one.target.body.why not in self._refused
+        ]  # fmt: skip
+        ids = {known for (known, by), said in papers.replies.items() if (by, said.progress) == (agency, Progress.WAITS)}
+        ids = ids.union(one.id for one in targets) - papers.agreed.keys()
+        for target in targets:
+            self._wishes[target.body.why].is_agreed = True
+        if ids:
+            self._agreed |= ids
+            self._world.stage.count("agree", f"{agency} agrees to {len(ids)}")
+            self._world.write(DUTY[agency], OrderBody(agree=tuple(sorted(ids))))
+        return bool(ids)
+
+    def verdict(self, before_round: Sequence[Wish] = ()) -> list[str]:
+        """The violations in a world that is calm. before_round: see `HitJudge.missed`."""
+        everything = {paper.id: paper for code in CODES for paper in self._world.opened(DUTY[code])}
+        for paper in everything.values():
+            self._learn(paper)
+        shown = {
+            one.target.id: one for code in CODES for officer in OFFICERS[code] for one in self._shown_to(officer)
+            if one.target.author == officer.key.public
+        }  # fmt: skip
+        judge, agency_of = HitJudge(self._wishes.values(), shown), {n.key.public: c for c in CODES for n in NODES[c]}
+        found = [*judge.invented(), *judge.missed(before_round=before_round), *judge.hasty(everything.values())]
+        self._world.stage.faults["hits"] = max(judge.hits, self._world.stage.faults["hits"])
+        wishes, agreed = self._wishes.values(), frozenset(self._agreed)
+        return [*found, *beyond_measure(everything.values(), wishes, agreed, agency_of, self._measures)]
+
+    def _ask(self, officer: Actor, things: Sequence[int], mode: str) -> Wish:
+        world, why = self._world, f"target {len(self._wishes)}"
+        texts = {self._rng.choice(THINGS[thing]): thing for thing in things}
+        wish = self._wishes[why] = Wish(why, officer, texts, mode, {code: world.known_at_desk(code) for code in CODES})
+        self._refused.update([why] if mode == SILENT and self._rng.randrange(3) == 0 else [])
+        world.stage.count("targets", f"{officer.name}: {why}, {mode}, things {things}")
+        world.write(officer, TargetBody(tuple(map(_selector, texts)), mode, why))
+        return wish
+
+    def _drop(self, officer: Actor, standing: TargetStanding) -> None:
+        self._world.stage.count("drop", f"{officer.name} drops {standing.target.body.why}")
+        self._world.write(officer, OrderBody(drop=(standing.target.id,)))
+
+    def _erase(self, officer: Actor, standing: TargetStanding) -> None:
+        for paper in self._world.opened(officer):
+            self._learn(paper)
+        self._wishes[standing.target.body.why].is_erased = True
+        self._world.stage.count("erase", f"{officer.agency} erases {standing.target.body.why}")
+        self._world.erase(officer.agency, {standing.target.id, *standing.questions})
+
+    def _learn(self, paper: Paper) -> None:
+        """Tell the model the id and time with which a target or a drop was signed."""
+        body = parse_hit(paper.kind, paper.body) if paper.kind in ("target", "order") else None
+        if isinstance(body, TargetBody):
+            self._wishes[body.why].id, self._wishes[body.why].from_ms = paper.id, paper.time_ms
+        for wish in self._wishes.values() if isinstance(body, OrderBody) else ():
+            if isinstance(body, OrderBody) and wish.id in body.drop:
+                wish.drops[paper.id] = paper.time_ms
+
+    def _papers(self, reader: Actor) -> Papers:
+        who, desks = self._world.people()
+        papers = Papers(reader.agency, desks, who)
+        papers.take(self._world.opened(reader))
+        return papers
+
+    def _shown_to(self, officer: Actor) -> list[TargetStanding]:
+        return standings(self._papers(officer))

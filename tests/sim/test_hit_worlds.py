@@ -1,0 +1,54 @@
+"""Desks in a bad world miss no hit and invent none, and the model finds a desk that does."""
+
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+
+from ledger.hits.answers import Answerer
+from ledger.hits.matching import Matcher
+from ledger.hits.papers import OwnTarget, Papers
+from ledger.hits.reports import Reporter
+from sim.hits.seeds import play_hits
+
+pytestmark = pytest.mark.sim
+
+
+def test_no_hit_is_missed_and_none_invented() -> None:
+    runs = [play_hits(seed) for seed in range(1, 7)]
+    assert [run.violations for run in runs] == [[]] * 6
+    assert {"hits", "cut", "crash", "skew", "lost node", "agree", "drop"} <= {x for run in runs for x in run.counts}
+
+
+def test_a_seed_gives_the_same_world_again() -> None:
+    assert play_hits(3) == play_hits(3)
+
+
+@pytest.mark.slow
+def test_the_same_holds_over_sealing_and_engines() -> None:
+    run = play_hits(1, engine=True)
+    assert run.violations == []
+    assert run.counts["hits"] > 0
+
+
+def nothing(*_: object) -> Iterator[Any]:
+    return iter(())
+
+
+FAULTS: dict[str, tuple[type, str, object, str]] = {
+    "a desk says done without its code names": (Answerer, "_lacking", lambda *_: [], "missed"),
+    "rounds between desks are left out": (Answerer, "_round", nothing, "missed"),
+    "holders are told nothing": (Reporter, "inquiries", lambda *_: [], "missed"),
+    "units of one agency never meet": (Matcher, "_meet", lambda *_: None, "missed"),
+    "time does not matter": (Papers, "stood_with", lambda *_: True, "invented"),
+    "nothing is silent": (OwnTarget, "is_silent", property(lambda _: False), "invented"),
+    "other desks have no measure": (Answerer, "_passes", lambda *_: True, "measure"),
+}
+QUICK = ("rounds between desks are left out", "time does not matter")
+
+
+@pytest.mark.parametrize("fault", [x if x in QUICK else pytest.param(x, marks=pytest.mark.slow) for x in FAULTS])
+def test_a_planted_fault_is_found(fault: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    owner, name, wrong, verdict = FAULTS[fault]
+    monkeypatch.setattr(owner, name, wrong)
+    assert any(found.startswith(verdict) for seed in range(1, 61) for found in play_hits(seed).violations)
