@@ -30,7 +30,8 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
             parser.error(message.format(word=repr(word), name=nearest))
         at = len(words) - 1 - words[::-1].index(word) if alone(words, word) else words.index(word)
         args = parse([*words[:at], "find", *words[at:]])  # as if that had been asked
-        args.run = "running.first_screen:stray"
+        if not any(one.startswith("-") for one in words[at + 1 :]) or alone(words, word):
+            args.run = "running.first_screen:stray"
         return args
     args, rest = parser.parse_known_args(words)
     more: tuple[str, type] | None = getattr(args, "more", None)
@@ -43,9 +44,9 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
 
 
 def _is_search(words: Sequence[str]) -> bool:
-    """Whether a person typed a plate or a name in several words, and no mistyped command."""
+    """Whether a person typed a plate or a name in several words or with options, and no mistyped command."""
     like_command = (words[0].isascii() and words[0].isalpha() and words[0].islower()) or words[0].lower() in COMMANDS
-    return sys.stdout.isatty() and not like_command and not any(word.startswith("-") for word in words)
+    return sys.stdout.isatty() and not like_command
 
 
 def _refuse_dashes(parser: Parser, words: Sequence[str]) -> None:

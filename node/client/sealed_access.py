@@ -112,15 +112,22 @@ class Mine:
         return Mine(sealed, self.ring, self.opened)
 
     def joined(self, request: Request, answer: Value, asked: Request, in_plain: Events) -> Value:
-        """The node's answer with these entries, marked ones too. asked: by `join.question`; in_plain: see `Opened`."""
+        """The node's answer with these entries. asked: by `join.question`; in_plain: see `Opened`.
+
+        Marked rows are in it, for the caller to log or hide. A sum cannot be hidden, so marked records are counted
+        only for a purpose; `take_counted` then names them.
+        """
         unread = answer.get("sealed_unread") if isinstance(answer, dict) else None
         left = unread - len(self.opened.records.items) if isinstance(unread, int) else 0
         self.opened.in_plain = in_plain
         try:
-            own = self.opened.answer({**asked, "why": "own"})
+            own = self.opened.answer(asked if asked.get("op") == "stats" else {**asked, "why": "own"})
         finally:
             self.opened.in_plain = None  # it holds the asker's connections
-        return joined(request, answer, {"answer": own, "unread": max(0, left)})
+        both = joined(request, answer, {"answer": own, "unread": max(0, left)})
+        if isinstance(both, dict) and isinstance(own, dict) and own.get("counted"):
+            both["counted"] = own["counted"]
+        return both
 
     def help_others(self, entropy: Entropy) -> list[Draft]:
         """The entries to be signed so that other readers get the keys that they lack."""

@@ -35,7 +35,7 @@ from node.errors import not_understood
 from node.home import Home, open_home
 from node.requests.framing import framed, read_message
 from node.requests.join import question
-from node.requests.masking import content_rows, entry_id_of, record_id_of
+from node.requests.masking import content_rows, entry_id_of, record_id_of, take_counted
 from node.requests.one_event import InPlain, read_same
 from node.requests.table import load_all
 from protocol.codec import Value
@@ -100,6 +100,8 @@ class KeptEntries:
         if self._owes_keys or (one is not None and one not in mine.opened.records.items):
             return {}
         both = mine.joined(request, plain, asked, partial(_in_plain, caller))
+        if take_counted(both):
+            return {}
         own = [row for row in content_rows(str(request["op"]), both) if mine.opened.ledger.opened(entry_id_of(row))]
         marked = {record_id_of(row) for row in own if row["marked"]}
         arrivals = [item.arrival for item in mine.sealed.entries if item.entry.id in marked] if marked else []

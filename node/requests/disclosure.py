@@ -13,7 +13,7 @@ from ledger.search.index import Index
 from ledger.search.marked_records import late_marks
 from node.clock import wall_ms
 from node.requests.arguments import Request, ids_in
-from node.requests.masking import content_rows, drop_links, hide, record_id_of
+from node.requests.masking import content_rows, drop_links, hide, record_id_of, take_counted
 from node.requests.reading_journal import Noted
 from node.requests.signed_reading import check_purpose
 from node.requests.table import row_of
@@ -176,6 +176,5 @@ def _looked_into(request: Request, answer: Value) -> tuple[set[EntryId], int, in
     """
     if not isinstance(answer, dict) or request.get("op") not in ("find", "stats"):
         return set(), 0, 0
-    counted, plain, sealed = (answer.pop(name, None) for name in ("counted", "searched", "searched_sealed"))
-    found = {EntryId(known) for known in counted if isinstance(known, bytes)} if isinstance(counted, list) else set()
-    return found, plain if isinstance(plain, int) else 0, sealed if isinstance(sealed, int) else 0
+    plain, sealed = (answer.pop(name, None) for name in ("searched", "searched_sealed"))
+    return take_counted(answer), plain if isinstance(plain, int) else 0, sealed if isinstance(sealed, int) else 0

@@ -45,6 +45,12 @@ def entry_id_of(row: Mapping[str, Value]) -> bytes:
     return known if isinstance(known, bytes) else bytes.fromhex(str(known))
 
 
+def take_counted(answer: Value) -> set[EntryId]:
+    """Remove from an answer the list of the marked records that its figures count, and return it."""
+    counted = answer.pop("counted", None) if isinstance(answer, dict) else None
+    return {EntryId(one) for one in counted if isinstance(one, bytes)} if isinstance(counted, list) else set()
+
+
 def hide(row: dict[str, Value]) -> None:
     """Blank a row's content. Its keys stay, so that programs still find them."""
     for name in ("follows", "remarks", "remarks_more", "ended_ms"):  # that they are there would tell something

@@ -20,14 +20,19 @@ def standings_named(authority: Authority, name: str) -> list[Standing]:
     ]
 
 
-def one_standing(authority: Authority, name: str) -> Standing:
-    """The one that is meant. Raises UsageError where none is, or several are."""
+def one_standing(authority: Authority, name: str, *, prefer_open: bool = False) -> Standing:
+    """The one that is meant. Raises UsageError where none is, or several are.
+
+    prefer_open: of those that fit equally well, one that still writes. A closed "imt-1" never gives way to "imt-10".
+    """
     matches = standings_named(authority, name)
     agency, _blank, person = name.casefold().partition(" ")
     if not matches and person and agency in authority.agencies:  # "scc Aliyev", as after --to
         matches = [one for one in standings_named(authority, person) if one.agency == agency]
         name = name.partition(" ")[2] if matches else name
     chosen = [one for one in matches if one.key in meant(matches, name)]
+    if prefer_open:
+        chosen = [one for one in chosen if one.ended is None] or chosen
     if len(chosen) != 1:
         raise refusal(name, several=bool(chosen))
     return chosen[0]

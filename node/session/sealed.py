@@ -21,7 +21,7 @@ from node.i18n import _, spoken
 from node.machine import account_name
 from node.render import note
 from node.requests.join import question
-from node.requests.masking import content_rows, entry_id_of, hide, record_id_of
+from node.requests.masking import content_rows, entry_id_of, hide, record_id_of, take_counted
 from node.requests.one_event import read_same
 from node.requests.reader_names import compartment_text, list_text, names_of, reader_text
 from node.requests.signed_reading import check_purpose
@@ -126,6 +126,8 @@ def with_mine(session: Session, node: Node, request: Mapping[str, Value], answer
     own = [row for row in content_rows(str(request["op"]), both) if mine.opened.ledger.opened(entry_id_of(row))]
     session.memory.note_own(map(entry_id_of, own))
     note_or_hide(session, node, mine, request, [row for row in own if not row.get("masked")])
+    if counted := take_counted(both):
+        note_reading(session, node, mine, counted, str(request["command"]), str(request["why"]))
     return both
 
 

@@ -14,7 +14,7 @@ import pytest
 
 from node.cli import main, table
 from node.cli.front import near
-from node.cli.parser import build_parser, command_in, names_of
+from node.cli.parser import build_parser, command_in, names_of, parse
 from node.cli.table import EXTRAS
 from node.i18n import LANGUAGES
 
@@ -236,3 +236,12 @@ def test_units_may_stand_with_commas_between(words: list[str]) -> None:
     args = build_parser().parse_args(["alert", "send", *words, "Stop 01B204CA"])
     assert args.to == ["imt-3", "oct"]
     assert build_parser().parse_args(["alert", "send", "Stop 01B204CA"]).to == []
+
+
+def test_a_plate_with_options_is_a_search_at_a_terminal(monkeypatch) -> None:
+    words = ["01A777BC", "--why", "stop at the post"]
+    with pytest.raises(SystemExit):
+        parse(words)
+    monkeypatch.setattr("sys.stdout.isatty", lambda: True)
+    args = parse(words)
+    assert (args.typed, args.words, args.why) == ("find", ["01A777BC"], "stop at the post")

@@ -49,6 +49,24 @@ def test_a_laptop_is_lost_and_replaced(town: Town) -> None:
     assert "uniki" in town.page(record, "anew")
 
 
+def test_a_closed_laptop_turns_out_to_have_been_stolen_earlier(town: Town) -> None:
+    forged = town.json(f"{REPORT} narrative=soxta --yes", "Aliyev")["ids"][0]
+    town.ok("stolen imt-4 --yes", "scc")
+    again = town.refused("stolen imt-4 --yes", "scc")
+    assert "imt-4 is closed already" in again
+    assert "STILL OPEN: the key of Yusupov" in again
+    assert town.json(f"show {forged}")["status"] == "ok"
+    assert "Closed: Aliyev" in town.ok("stolen imt-4 --since 1h --yes", "scc")
+    assert town.json(f"show {forged}")["status"] == "void"
+
+
+def test_a_revocation_that_is_repeated_hits_nobody_else(town: Town) -> None:
+    town.hire("Karimova", "mia", "mia-hq")
+    town.ok("revoke Karimov --reason left --yes", "mia")
+    assert "already" in town.refused("revoke Karimov --reason left --yes", "mia")
+    assert {row["name"] for row in town.json("authority")["keys"] if row["ended"]} == {"Karimov"}
+
+
 def test_a_joint_team_changes(town: Town) -> None:
     town.ok("team imt-4 scc", "scc")
     record = town.report("bizniki --to imt-4", "Tosheva")

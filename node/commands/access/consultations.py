@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from node.cli.arguments import Parser, runs
+from node.cli.arguments import Parser, add_own_key, runs
 from node.i18n import _
 from node.render import note, print_json, red, say, when
 from node.session import Session
@@ -21,6 +21,7 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--since", metavar="TIME", help=_("from then on: 2026-03-14T22:00, 3d"))
     parser.add_argument("--until", metavar="TIME", help=_("up to then"))
     parser.add_argument("--limit", type=int, default=100)
+    add_own_key(parser)
 
 
 def consultations(session: Session, *, about: str | None, since: str | None, until: str | None, limit: int) -> int:

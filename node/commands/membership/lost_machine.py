@@ -32,8 +32,15 @@ def machine_of(authority: Authority, unit: str) -> Standing | None:
 def crew_of(authority: Authority, node: Standing) -> list[Standing] | None:
     """The officers whose keys are taken to have been on a machine; None: that cannot be told."""
     crew = _serving(authority, node.serves, "officer") if node.rank == "node" else []
+    if node.rank == "node" and _is_stolen(node):  # an earlier time of the theft holds for those closed with it, too
+        officers = (one for one in authority.standings.values() if one.rank == "officer" and one.serves == node.serves)
+        crew += [one for one in officers if _is_stolen(one) and one.agency == node.agency]
     is_shared = all(one.key == node.key for one in _serving(authority, node.serves, "node")) and len(crew) <= _CREW_MAX
     return crew if is_shared or not crew else None
+
+
+def _is_stolen(key: Standing) -> bool:
+    return key.ended is not None and key.ended.reason == "stolen"
 
 
 def _serving(authority: Authority, unit: str, rank: str) -> list[Standing]:

@@ -1,6 +1,5 @@
 """`hamkor revoke`: revoke a key: its entries after a chosen one become void."""
 
-from dataclasses import replace
 from pathlib import Path
 
 from keys.errors import UsageError
@@ -90,14 +89,7 @@ def revoke(session: Session, *, name: str, last: str | None, all_: bool, reason:
 
 def key_named(ledger: Ledger, name: str) -> Standing:
     """The key that is meant; of several with one name, the one that still writes."""
-    authority = ledger.authority
-    writing = replace(authority, standings={
-        key: item for key, item in authority.standings.items() if item.ended is None
-    })  # fmt: skip
-    try:
-        return one_standing(writing, name)
-    except UsageError:
-        return one_standing(authority, name)
+    return one_standing(ledger.authority, name, prefer_open=True)
 
 
 def _cutoff(ledger: Ledger, subject: Standing, *, last: str | None, all_: bool) -> tuple[int, EntryId | None]:

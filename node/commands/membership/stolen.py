@@ -124,6 +124,10 @@ def _close(
         ]
         refusals = {act.subject: why_not_revoke(ledger, ledger.authority.of(actor), act) for act in acts}
         acts = [act for act in acts if refusals[act.subject] is None]
+        if not acts and keys[0].ended is not None and since_ms is None and not last:
+            say_open_keys([one for one in keys if one.ended is None])
+            text = _("{name} is closed already. If the thief wrote before that, repeat this with --since TIME")
+            raise NoEffectError(text.format(name=keys[0].name))
         if not acts:
             raise NoEffectError(refusals[keys[0].key] or "")
         after = with_acts(ledger, [(actor, act) for act in acts])
