@@ -2,6 +2,7 @@
 
     engine       decides: what to commit, send, ask        daemon       runs it: disk, links, indexer, control socket
     transport    links to other nodes, over libp2p         requests     what can be asked of a ledger, as plain values
+    stick        sync without a link, by a sealed file
     client       reaches the node of a home, or its store  commands     what the commands do
     cli          the words of the command line             pages        reports, proofs and audits as HTML
     web          `hamkor page`, above all other rooms    package      builds the .deb and the .tar.gz

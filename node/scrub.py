@@ -53,6 +53,7 @@ def drop_copies(home: Home) -> None:
     """
     try:
         (home.store_path / PUT_ASIDE).unlink(missing_ok=True)
+        home.intake_path.unlink(missing_ok=True)  # where `hamkor stick` was killed
         for copy in [path for path in home.pasts_path.glob("*") if path.is_dir()]:  # those that are not whole yet, too
             with suppress(FileNotFoundError):  # somebody else deletes it, too
                 rmtree(copy)

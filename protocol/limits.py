@@ -87,3 +87,12 @@ FILE_BYTES_MAX: Final = 64 * 1024 * 1024  # an attached file: 256 chunks
 RANGES_MAX: Final = 1024  # ranges in one reconciliation message
 HEADS_MAX: Final = 4096  # heads in one message
 WANTS_MAX: Final = 1024  # logs asked for in one message
+
+# The file on a stick (SPEC.md 21).
+STICK_BYTES_MIN: Final = 64 * 1024  # a day's few hundred entries look like none
+STICK_BYTES_MAX: Final = 15 << 28  # 3.75 GiB: FAT takes no file of 4
+STICK_BOXES_MAX: Final = 65_536  # nodes that can read one file: a reader searches 3 MiB for its box
+STICK_WORDS_BYTES_MAX: Final = 8 * 1024 * 1024  # in one part, unpacked: one word may name 160,000 logs
+STICK_PART_BYTES_MAX: Final = STICK_WORDS_BYTES_MAX + 64 * 1024  # the same where it does not compress
+STICK_FILES_MAX: Final = 4096  # in each list of a word: 128 KiB
+STICK_SPANS_MAX: Final = 64  # stretches with missing bodies in a word

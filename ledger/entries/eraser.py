@@ -329,13 +329,17 @@ def files_to_go(reader: Reader) -> tuple[set[bytes], set[bytes]]:
 
 def attached(reader: Reader) -> set[bytes]:
     """The lists of all files that are attached in plain. Cost: 1 us an entry."""
-    kept: set[bytes] = set()
-    for _, value in Undamaged(reader).scan("rows"):
+    return {known for known, _place in attachments(reader)}
+
+
+def attachments(reader: Reader) -> Iterator[tuple[bytes, bytes]]:
+    """The list of each file that is attached in plain, and the place of the step. Cost: 1 us an entry."""
+    for place, value in Undamaged(reader).scan("rows"):
         if value[33:38] == b"\xa4step" and b"\xa6chunks" in value:
             body = unpack_row(value[32:])[4]
             known = file_of(body) if isinstance(body, bytes) else None
-            kept |= {known} if known is not None else set()
-    return kept
+            if known is not None:
+                yield known, place
 
 
 def goes_with(reader: Reader, entry_id: EntryId, refs: Iterable[EntryId]) -> EntryId:

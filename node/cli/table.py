@@ -117,6 +117,8 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
         noted("found a network with other agencies over a call: the first gets a code, the others type it")),
     "init": CommandRow("node", "membership.init", noted("make a node's home from a charter: its key and card")),
     "join": CommandRow("node", "membership.join", noted("take in an invitation")),
+    "stick": CommandRow("node", "running.stick",
+        noted("without a link: take in what is on a stick, and leave what other nodes lack")),
     "offline": CommandRow("node", "running.offline", noted("close every link until 'online' or a restart")),
     "online": CommandRow("node", "running.online", noted("open links again")),
     "unlink": CommandRow("node", "running.unlink",

@@ -91,6 +91,13 @@ class FileCopies:
                 rest_s = _REST_S[0] if len(self.only_here) < count or not before else min(2 * rest_s, _REST_S[1])
                 due_s = trio.current_time() + rest_s
 
+    async def look_again(self, ledger: Ledger) -> None:
+        """Drop the files for which `hamkor stick` has noted a holder."""
+        files = list(self.only_here)
+        holders = await trio.to_thread.run_sync(lambda: [self._store.holder(file) for file in files])
+        held = (file for file, key in zip(files, holders, strict=True) if key and ledger.authority.is_node(key))
+        self.only_here.difference_update(held)
+
     def brought(self, event: ChunkBrought) -> None:
         """A peer has answered a question, perhaps ours."""
         if (event.peer, event.hash) == self._asked:

@@ -12,7 +12,7 @@ from typing import Final, TypeAlias
 
 import trio
 
-from keys.errors import HamkorError, IndexDamagedError, StorageError
+from keys.errors import BusyError, HamkorError, IndexDamagedError, StorageError
 from keys.signing import PublicKey, SigningKey
 from ledger.entries.causal_past import acts_to_name
 from ledger.entries.clock_check import doubt
@@ -71,6 +71,11 @@ class _Turn:
         self._lock = trio.Lock()
         self.failure = ""
 
+    @property
+    def is_taken(self) -> bool:
+        """Whether somebody writes, or waits to."""
+        return self._lock.locked()
+
     async def __aenter__(self) -> None:
         await self._lock.acquire()
 
@@ -114,6 +119,8 @@ class OwnLog:
         self.changed = Bell()  # rung by new entries and by fork proofs
         self.noted = Bell()  # the journal has more
         self._read: set[EntryId] = set()  # looked at here, not yet written down
+        self._receipted = 0  # arrivals whose receipts are written, or in the journal
+        self._clock_doubt = ""  # why nothing is signed by this clock
         self._turn = _Turn()  # two entries of the node's own may not be signed for one place
 
     @property
@@ -204,16 +211,16 @@ class OwnLog:
 
         The wait ends when the clock is set, or when others' entries show that it was right after all.
         """
-        said = False
         while not self.clock_is_right:
             now_ms = wall_ms()
             found = doubt(self._ledger, self._signer.public, now_ms)
             if found is None or not found.sure:
-                return
-            if not said:
-                log.error("this node signs nothing by this clock", extra={"why": told(found._asdict(), now_ms)})
-                said = True
+                break
+            if not self._clock_doubt:
+                self._clock_doubt = told(found._asdict(), now_ms)
+                log.error("this node signs nothing by this clock", extra={"why": self._clock_doubt})
             await trio.sleep(_CLOCK_S)
+        self._clock_doubt = ""
 
     async def _heard_of(self) -> None:
         """Wait until a peer could show its copy of our log: it may have entries that we lost.
@@ -281,6 +288,7 @@ class OwnLog:
             drafts = [(record, "receipt") for record in [*due, *await self._due_of_sealed()]]
             drafts += [(record, "read") for record in sorted(self._read)]
             self._read.clear()
+            self._receipted = 0 if drafts else after + 1
             for record, step in drafts:
                 if self._journal.space(record) is not None:
                     await self._say_sealed(record, step)
@@ -291,9 +299,22 @@ class OwnLog:
                     await self._write_own(partial(_step_on, record, body))
                 except HamkorError as error:
                     log.error("receipt not written", extra={"record": record.hex()[:12], "error": str(error)})
+            self._receipted = after + 1
             await trio.sleep(_GAP_S)
             if not self._read:
                 await indexed.wait()
+
+    async def settle(self, wait_s: float) -> None:
+        """Wait until the receipts for all that is here are in the log. Raises BusyError with why they are not."""
+        due = self._ledger.arrival()
+        with trio.move_on_after(wait_s):
+            while not (self._clock_doubt or self.failure):
+                if self._receipted >= due and not (self._read or self._turn.is_taken or self._journal.pending()):
+                    return
+                await trio.sleep(_GAP_S / 10)
+        if why := self._clock_doubt or self.failure:
+            raise BusyError(why)
+        raise BusyError("the node has not written them yet; type the same again in a while")
 
     async def _due_of_sealed(self) -> Sequence[EntryId]:
         try:

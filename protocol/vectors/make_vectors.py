@@ -96,6 +96,7 @@ from protocol.vectors.link_vectors import links
 from protocol.vectors.proof_vectors import proofs
 from protocol.vectors.readers_vectors import readerships
 from protocol.vectors.reading_vectors import readings
+from protocol.vectors.stick_vectors import sticks
 from protocol.vectors.text_vectors import texts, visits
 from protocol.vectors.vector_cast import (
     CARDS,
@@ -860,7 +861,8 @@ FILES: Final[dict[str, Callable[[], tuple[str, list[Case], list[Case]]]]] = {
     "heads": heads, "hit": hits, "keyfile": key_files, "ledger": all_ledgers,
     "link": links, "mark": marks,
     "merkle": merkle, "message": messages, "proof": proofs, "readers": readerships, "reading": readings,
-    "reconcile": reconcile, "sealed_file": sealed_files, "text": texts, "visit": visits, "workflow": workflows,
+    "reconcile": reconcile, "sealed_file": sealed_files, "stick": sticks,
+    "text": texts, "visit": visits, "workflow": workflows,
 }  # fmt: skip
 
 

@@ -22,11 +22,12 @@ from tests.bench.local import Bench, admission, append, audit, commands, memory
 from tests.bench.network import gossip, idle, many, sync
 from tests.bench.page import page
 from tests.bench.sealed import elsewhere, sealed
+from tests.bench.stick import stick
 from tests.bench.table import Table, timed
 from tests.bench.tables import tables
 
 ROWS: dict[str, Callable[[Bench], None]] = {
-    "append": append, "admission": admission, "audit": audit, "sync": sync, "idle": idle, "many": many,
+    "append": append, "admission": admission, "audit": audit, "sync": sync, "stick": stick, "idle": idle, "many": many,
     "gossip": gossip, "files": files, "commands": commands, "memory": memory, "growth": growth,
     "sealed": sealed, "elsewhere": elsewhere, "tables": tables, "page": page, "hits": hits,
 }  # fmt: skip

@@ -69,6 +69,9 @@ def seeds() -> dict[str, list[bytes]]:
     digests = frozenset(sha256(bytes([at])).digest() for at in range(3))
     found["journal"] = [Journal(NetworkId(network), known).encode()
                         for network in (make_vectors.NETWORK, ID) for known in (frozenset(), digests)]  # fmt: skip
+    found["stick"] = [bytes(4), b"\0\0\0\3\2ab\0\0\0\1\5" + bytes(9), b"\0\x81\0\1\2"]
+    for case in _cases("stick"):
+        found.setdefault("stick" if case["is"] == "file" else "words", []).append(bytes.fromhex(case["hex"]))
     found["desk"] = [encode(request) for request in _REQUESTS]
     requests = [*found["desk"], encode(run_request(_run()))]
     found["control"] = [len(raw).to_bytes(4, "big") + raw for raw in requests]

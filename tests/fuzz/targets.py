@@ -61,14 +61,18 @@ from protocol.limits import (
     INVITATION_BYTES_MAX,
     MESSAGE_BYTES_MAX,
     RANGES_MAX,
+    SEQ_MAX,
+    STICK_SPANS_MAX,
 )
 from protocol.message import Fork, Frame, Ranges, decode_message, encode_message, read_message
 from protocol.question import DeskKey, open_box
 from protocol.reconcile import Head, HeadIndex, reply
 from protocol.sealed_body import COMMITMENT, open_content, padded_size
 from protocol.sealed_keys import encode_keys, parse_keys
+from protocol.stick import OpenedStick, box_pad, open_stick
+from protocol.stick_word import pack_words, unpack_words
 from protocol.text_form import TEXT_KINDS, from_text, is_over, to_text
-from protocol.vectors.vector_cast import NETWORK
+from protocol.vectors.vector_cast import NETWORK, NODE
 from protocol.version import encode_version, parse_version
 from sim.disk import MemoryStorage
 from sim.founding import found, key_of, sign_run
@@ -307,6 +311,27 @@ def check_text(raw: bytes) -> None:
             assert is_over(raw) or b"BEGIN" in raw.upper().replace(b"\0", b"")
 
 
+def check_stick(raw: bytes) -> None:
+    """The bytes as a file, and as the text of one: its parts are then those bytes, up to the end mark."""
+    with suppress(FormatError):
+        stick = open_stick(BytesIO(raw), lambda ephemeral: box_pad(NODE, NETWORK, ephemeral))
+        assert all(len(content) < len(raw) for _kind, content in (stick.parts() if stick else ()))
+    key, pieces = bytes(32), (raw[at : at + 65_520] for at in range(0, len(raw), 65_520))
+    sealed = b"".join(encrypt(key, at.to_bytes(NONCE_BYTES, "big"), ID, piece) for at, piece in enumerate(pieces))
+    parts = OpenedStick(BytesIO(sealed), ID, key, 0).parts()
+    text = b"".join((1 + len(content)).to_bytes(4, "big") + bytes([kind]) + content for kind, content in parts)
+    assert raw.startswith(text + bytes(4))
+
+
+def check_words(raw: bytes) -> None:
+    words = list(unpack_words(raw))
+    assert [one for part in pack_words(words) for one in unpack_words(part)] == words
+    for one in words:
+        one.holds(NETWORK)
+        assert all(size <= SEQ_MAX for size, _last in one.word.holding().values())
+        assert len(one.word.spans()) <= STICK_SPANS_MAX
+
+
 def check_heads(raw: bytes) -> None:
     heads = read_heads(_file(raw), NETWORK)
     assert all(len(key) == 32 and 0 <= size < 1 << 64 for key, size in heads.items())
@@ -474,5 +499,7 @@ TARGETS: Final[dict[str, Target]] = {
     "card": Target(check_card, CARD_BYTES_MAX + _LINE_BYTES),
     "invitation": Target(check_invitation, min(INVITATION_BYTES_MAX, _LARGE_BYTES_MAX)),
     "text": Target(check_text, _LARGE_BYTES_MAX),
+    "stick": Target(check_stick, _LARGE_BYTES_MAX),
+    "words": Target(check_words, _LARGE_BYTES_MAX),
     "heads": Target(check_heads, min(HEADS_BYTES_MAX, _LARGE_BYTES_MAX)),
 }

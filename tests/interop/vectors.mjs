@@ -17,6 +17,7 @@ import { checkProof } from "./proof.mjs";
 import { Compartments } from "./readers.mjs";
 import { playScene } from "./scene.mjs";
 import * as sealed from "./sealed.mjs";
+import { readStick } from "./stick.mjs";
 import { holding, isWithdrawn } from "./tells.mjs";
 import { alertStates, endersOf, receiptsOwed, requestStates } from "./workflows.mjs";
 
@@ -282,6 +283,7 @@ function readers(charterFile, folder) {
     merkle: (_, one) => readMerkle(one),
     message: (raw, one) => (one.name.includes("fork") && !one.name.includes("forked") ? readMessage(raw) : null),
     checkpoint: (_, one) => readCheckpoints(one, charter.network),
+    stick: (raw, one) => readStick(raw, one, charter.network),
     proof: (_, one) => readProof(one, charterFile),
   };
 }

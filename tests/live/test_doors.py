@@ -227,7 +227,7 @@ def ways(marked: Marked, folder: Path) -> dict[str, list[tuple[object, ...]]]:
         "authority": [(), ("--at", rfi), ("--json", "--at", case)],
         "stolen": [("officer 2",), ("officer 2", "--json")], "receipts": [(case, "--all")], "reindex": [()],
         "checkpoint show": [(), ("node-1",)], "checkpoint export": [("node-1", "-o", file)], "heads": [("-o", file)],
-        "copy": [(folder / "copied",)],
+        "copy": [(folder / "copied",)], "stick": [(folder,), (folder, "--json")],
         "as-of": [("node-1", marked.then, command) for command in ("stats", "log")]
         + [("node-1", marked.then, "find", "since:2000")],
         "invite": [("-o", file), ("--text",)], "import": [(folder / "plain",)],

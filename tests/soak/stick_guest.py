@@ -25,9 +25,19 @@ def put_in(stick: Path, modules: Path) -> None:
     for name in _MODULES:
         for module in modules.glob(f"*/kernel/fs/*/{name}.ko"):
             _LIBC.init_module(module.read_bytes(), ctypes.c_ulong(module.stat().st_size), b"")
-    for source, place, kind in ((b"proc", b"/proc", b"proc"), (b"/dev/ubda", bytes(stick), b"vfat")):
-        if _LIBC.mount(source, place, kind, ctypes.c_ulong(0), None):
-            raise OSError(ctypes.get_errno(), f"{kind!r} cannot be mounted")
+    mount(b"proc", b"/proc", b"proc")
+    mount(b"/dev/ubda", bytes(stick), b"vfat")
+
+
+def mount(source: bytes, place: bytes, kind: bytes, flags: int = 0) -> None:
+    if _LIBC.mount(source, place, kind, ctypes.c_ulong(flags), None):
+        raise OSError(ctypes.get_errno(), f"{kind!r} cannot be mounted")
+
+
+def power_off() -> None:
+    assert os.getpid() == 1
+    termios.tcdrain(sys.__stdout__)
+    _LIBC.reboot(_POWER_OFF)
 
 
 def sign(stick: Path, task: bytes) -> bytes:
@@ -55,5 +65,4 @@ if __name__ == "__main__":
         print("\nSIGNED", sign(folder / "mounted", (folder / "task").read_bytes()).hex(), flush=True)
     except Exception as error:  # the run is judged by what it says
         print("\nWRONG", repr(error), flush=True)
-    termios.tcdrain(sys.stdout)
-    _LIBC.reboot(_POWER_OFF)
+    power_off()
