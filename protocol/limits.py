@@ -27,6 +27,7 @@ CARD_BYTES_MAX: Final = 4 * 1024
 ADDRESSES_MAX: Final = 16  # addresses one node publishes
 ADDRESS_BYTES_MAX: Final = 256
 INVITATION_BYTES_MAX: Final = 4 * 1024 * 1024  # about 14,000 certificates: fits a mail or the smallest stick
+HOPS_MAX: Final = 6  # links in a route: with 8 links a node, 10,000 nodes are 5 apart
 INVITATION_ADDRESSES_MAX: Final = 256  # addresses to try first
 
 # Acts: part of validity too, because nodes that read an act differently would differ on who may write.

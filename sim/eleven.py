@@ -162,17 +162,17 @@ class Demo:
     # -- running ----------------------------------------------------------------------------------
 
     def start(self) -> None:
-        """Start eleven processes and wait until every node is linked to every other."""
+        """Start eleven processes and wait until every node reaches every other."""
         self.say("Eleven nodes start.")
         for node in self.nodes.values():
             self.start_node(node)
         for node in self.nodes.values():
             self.await_ready(node)
         self.until(
-            lambda: all(self.status(node)["peers"] == len(self.nodes) - 1 for node in self.nodes.values()),
+            lambda: not any(self.status(node)["not_heard"] for node in self.nodes.values()),
             START_WAIT_S, "the nodes are linked to one another",
         )  # fmt: skip
-        self.say("  every node is linked to every other")
+        self.say("  every node reaches every other")
 
     def start_node(self, node: DemoNode) -> None:
         """Start one node's daemon."""

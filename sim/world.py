@@ -18,6 +18,7 @@ from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger, load
 from node.engine.engine import Engine
 from node.engine.events import (
+    Called,
     ChunkAsked,
     ChunkBrought,
     Commit,
@@ -121,7 +122,7 @@ class World(Stage):
                         self.liar.hung_up(machine, output.reason)
                     else:
                         self.links.drop(machine, output.peer, output.reason)
-                case Notify() | ChunkAsked() | ChunkBrought() | KeepAsked():
+                case Notify() | ChunkAsked() | ChunkBrought() | KeepAsked() | Called():
                     continue
         if self.steps % SIZE_EVERY == 0:
             self.size_max = max(self.size_max, machine.engine.size())

@@ -159,6 +159,8 @@ class Cluster:
         units: the nodes', in place of unit-0, unit-1, and so on.
         """
         cluster = cls(folder, charter=charter_file())
+        if nodes > 9:
+            settings.setdefault("links", nodes)  # each to each, as in a small fleet
         ports = free_ports(nodes) if hosts is None else [4090] * nodes
         hosts = hosts or ["127.0.0.1"] * nodes
         units = units or [f"unit-{number}" for number in range(nodes)]

@@ -12,7 +12,7 @@ from node.cli.adapter import Adapter, session_of
 from node.cli.front import fail
 from node.cli.table import COMMANDS
 from node.i18n import _, spoken
-from node.requests.index_lag import STATUS, heard
+from node.requests.index_lag import STATUS, heard, is_lagging
 
 if TYPE_CHECKING:
     from node.session import Session
@@ -50,8 +50,9 @@ def dispatch(args: argparse.Namespace, session: "Session | None" = None) -> int:
 
         if why := why_closed(session.used_home):
             fail(spoken(why), status)
+    ending = STATUS if is_lagging() else status
     unsearched = heard()
-    return fail(unsearched, STATUS) if unsearched and status in (0, 1) else status
+    return fail(unsearched, ending) if unsearched and status in (0, 1, STATUS) else status
 
 
 def _is_routine(command: str) -> bool:

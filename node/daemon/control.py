@@ -2,8 +2,8 @@
 
 Messages are those of `requests/framing.py`. A request is {"op": name, ...}; the answers are {"item":
 value} any number of times, then {"ok": value} or {"error": {"kind", "message"}}, with a "reason" where an entry was not
-admitted. "ok" comes with "behind" if the search index lags (`requests/index_lag.py`). `accounts.py` decides who is
-served.
+admitted. "ok" comes with "behind" or "coming" if not all was searched (`requests/index_lag.py`). `accounts.py` decides
+who is served.
 """
 
 import os
@@ -100,7 +100,7 @@ async def _serve_client(stream: trio.SocketStream, answer: Answer, who: Caller) 
             stays = row.streams(request.get("follow"))
             answered = await (_while_there(stream, answering) if stays else answering)
             if isinstance(answered, Partial):
-                await _write(stream, {"ok": answered.value, "behind": answered.beside()})
+                await _write(stream, {"ok": answered.value, **answered.notes()})
             else:
                 await _write(stream, {"ok": answered})
         except HamkorError as error:

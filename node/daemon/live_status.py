@@ -27,6 +27,10 @@ class LiveStatus:
         """How many nodes are linked."""
         return len(self.driver.engine.peers)
 
+    def far(self) -> Value:
+        """How many nodes are reached through others only."""
+        return len(self.driver.engine.routes.far())
+
     def failure(self) -> Value:
         """Why the node stores nothing, or None."""
         return str(self.driver.engine.failure or self.driver.ledger.damage) or None

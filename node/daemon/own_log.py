@@ -21,9 +21,12 @@ from ledger.entries.ledger import CommitResult, Ledger
 from ledger.entries.versions import versions
 from ledger.records.field_values import names
 from ledger.search.projection import Projection
-from node.clock import wall_ms
+from node.clock import now, wall_ms
 from node.daemon.bell import Bell
+from node.daemon.census import checkpoint_wait_s, stated_interval_s
 from node.engine.events import Event, Submitted
+from node.engine.link_choice import Census, is_metered
+from node.engine.pace import RateLimit
 from node.engine.peer import Peer
 from node.home import Home
 from node.requests.checkpoint_writer import draft_alarms, draft_checkpoint, is_due, last_ms
@@ -38,7 +41,7 @@ from protocol.codec import Value
 from protocol.entry import EntryId, Place
 from protocol.frame import Draft, Run, dated
 from protocol.reading_signature import encode_reading
-from protocol.version import encode_version, own_version
+from protocol.version import CHECKPOINT_S, CHECKPOINT_S_MAX, Version, encode_version, own_version
 
 log = logging.getLogger("hamkor")
 Sealed: TypeAlias = tuple[str, bytes | None, bytes]  # kind, space, body
@@ -48,7 +51,8 @@ _SAID_MAX: Final = 1000
 _GAP_S: Final = 0.5  # between checks for records addressed to this node's unit
 _SHOW_MS: Final = 5000  # a peer linked this long has sent its heads
 _GATHER_S: Final = 2.0  # the wait after a quiet time, so that one checkpoint covers a burst
-_ERASED_S: Final = 10.0  # between checkpoints that tell of erased texts: many may be erased one by one
+_HURRIED_S: Final = 10.0  # between checkpoints for which others wait: many texts may be erased one by one
+_HURRIES_MAX: Final = 16  # checkpoints on call in quick succession; then no more than a small fleet writes anyway
 _ALARM_S: Final = 1.0  # between alarms, so that a lying node cannot make this one flood its log
 _CLOCK_S: Final = 2.0  # between looks at a clock that cannot be right
 _KEEP_S: Final = 1.0  # after a reading was noted: mostly it is in the log by then
@@ -91,14 +95,14 @@ class OwnLog:
     peers: who is linked; ask: hands an event to the engine and waits for its result; arrived and indexed: rung when the
     ledger, or the index, has more. clock_is_right: sign by it whatever the ledger knows. seal: makes an entry that only
     readers can read; without it, readings of what is sealed wait. scrub: wipes erased texts from the disk, or raises
-    StorageError. send: accepted for compatibility, and unused.
+    StorageError. census: the fleet now. send: accepted for compatibility, and unused.
     """
 
     def __init__(
         self, home: Home, ledger: Ledger, projection: Projection, journal: ReadingJournal, signer: SigningKey,
         peers: Mapping[PublicKey, Peer], ask: Callable[[Callable[[int], Event]], Awaitable[Outcome]], arrived: Bell,
         indexed: Bell, *, clock_is_right: bool = False, seal: Seal | None = None, sealed_due: Due | None = None,
-        scrub: Callable[[], None] = lambda: None, send: object = None,
+        scrub: Callable[[], None] = lambda: None, send: object = None, census: Callable[[], Census] = Census,
     ) -> None:  # fmt: skip
         self._home = home
         self._ledger = ledger
@@ -114,7 +118,10 @@ class OwnLog:
         self._said: dict[tuple[EntryId, str], None] = {}  # of sealed records: the index has it a moment later
         self._sealed_due = sealed_due  # sealed records that lack a receipt by this node
         self._scrub = scrub
-        self._erased = trio.Event()  # set where texts went that no checkpoint of this node attests yet
+        self._census = census
+        self._hurries = RateLimit(CHECKPOINT_S * 10**9, _HURRIES_MAX)
+        self._addresses: Sequence[str] | None = None  # to publish, once the node listens
+        self._awaited = trio.Event()  # set while others wait for this node's next checkpoint
         self.met = False  # since the start, this node and another have held the same
         self.changed = Bell()  # rung by new entries and by fork proofs
         self.noted = Bell()  # the journal has more
@@ -136,6 +143,7 @@ class OwnLog:
         """
         while self._ledger.authority.of(self._signer.public) is None:
             await self._arrived.next.wait()
+        self._addresses = addresses
         make = partial(self._address_drafts, addresses)
         said = ""
         while make():
@@ -150,10 +158,16 @@ class OwnLog:
         """Drafts for a changed version or addresses. The addresses always follow a version: readers find it so."""
         me, addresses = self._signer.public, tuple(addresses)
         published: Draft = ("address", encode_address(addresses), ())
-        version = own_version(self._home.settings.checkpoint_s)
-        if versions(self._ledger).get(me) != version:
-            return [("version", encode_version(version), ()), published]
+        if self._is_version_old():
+            return [("version", encode_version(self._version()), ()), published]
         return [published] if self._ledger.addresses().get(me, ()) != addresses else []
+
+    def _version(self) -> Version:
+        settings = self._home.settings
+        return own_version(stated_interval_s(settings.checkpoint_s, self._census()), metered=is_metered(settings.links))
+
+    def _is_version_old(self) -> bool:
+        return versions(self._ledger).get(self._signer.public) != self._version()
 
     async def write_keys(self, make: Callable[[], Sequence[tuple[str, bytes | None, bytes]]]) -> None:
         """Sign and admit (kind, space, body) of each entry that `make` gives, for others who are to read."""
@@ -256,7 +270,14 @@ class OwnLog:
 
     def note_erased(self) -> None:
         """Texts went: say so soon."""
-        self._erased.set()
+        self._awaited.set()
+
+    def hurry(self) -> None:
+        """A proof waits for this node's next checkpoint. Any peer can say so, so it is heeded only so often."""
+        mono_ns = now().mono_ns
+        if not self._awaited.is_set() and self._hurries.due_ns() <= mono_ns:
+            self._hurries.take(mono_ns)
+            self._awaited.set()
 
     def check(self, result: CommitResult) -> None:
         """Bar our key if our log grew by entries that were not signed here: another copy of the key exists."""
@@ -340,28 +361,49 @@ class OwnLog:
     async def checkpoints(self) -> None:
         """Attest what counts here, when it has changed: soon after a quiet time, at most once in an interval.
 
-        After an erasure it comes sooner, once the disk is wiped: others wait for that confirmation.
+        It comes sooner when others wait for it: for a proof, or as the confirmation of an erasure.
         """
-        interval_s, me = self._home.settings.checkpoint_s, self._signer.public
-        since_s = (wall_ms() - await trio.to_thread.run_sync(last_ms, self._ledger, me)) / 1000
-        earliest = trio.current_time() + interval_s - (since_s if 0 <= since_s < interval_s else interval_s)
-        while interval_s:
+        setting_s, me = self._home.settings.checkpoint_s, self._signer.public
+        written_ms = await trio.to_thread.run_sync(last_ms, self._ledger, me)
+        ago_s = (wall_ms() - written_ms) / 1000
+        written_s = trio.current_time() - (ago_s if ago_s >= 0 else CHECKPOINT_S_MAX)  # no clock that is set moves it
+        while setting_s:
             changed, wait_s = self.changed.next, float("inf")
             try:
                 if await trio.to_thread.run_sync(is_due, self._ledger, me):
-                    with trio.move_on_at(earliest - min(_GATHER_S, interval_s)):
-                        await self._erased.wait()
-                        await trio.sleep_until(earliest - max(0, interval_s - _ERASED_S))
-                    await trio.sleep(min(_GATHER_S, interval_s))
-                    self._erased = trio.Event()
+                    await self._time_to_attest(setting_s, written_ms, written_s)
+                    self._awaited = trio.Event()
                     await self._write_own(self._checkpoint_drafts)
-                    earliest = trio.current_time() + interval_s
+                    written_ms, written_s = wall_ms(), trio.current_time()
                     continue
             except HamkorError as error:
                 log.error("checkpoint not written", extra={"error": str(error)})
-                earliest, wait_s = trio.current_time() + interval_s, _AGAIN_S
+                written_ms, written_s, wait_s = wall_ms(), trio.current_time(), _AGAIN_S
             with trio.move_on_after(wait_s):
                 await changed.wait()
+
+    async def _time_to_attest(self, setting_s: int, written_ms: int, written_s: float) -> None:
+        """Wait for the next checkpoint. The fleet is looked at now and then: it may grow, or get an older node."""
+        gather_s, me = min(_GATHER_S, setting_s), self._signer.public
+        while True:
+            await self._state_interval()
+            wait_s = checkpoint_wait_s(setting_s, self._census(), me, written_ms)
+            if self._awaited.is_set():
+                wait_s = min(wait_s, _HURRIED_S)
+            left_s = written_s + wait_s - gather_s - trio.current_time()
+            if left_s <= 0:
+                break
+            with trio.move_on_after(min(left_s, _AGAIN_S)):
+                if self._awaited.is_set():
+                    await trio.sleep_forever()
+                await self._awaited.wait()
+        await trio.sleep(gather_s)
+
+    async def _state_interval(self) -> None:
+        """Write a new version entry if the fleet has outgrown the interval in the last one."""
+        addresses = self._addresses
+        if addresses is not None and await trio.to_thread.run_sync(self._is_version_old):
+            await self._write_own(partial(self._address_drafts, addresses))
 
     def _checkpoint_drafts(self) -> Sequence[Draft]:
         """Draft a checkpoint, after wiping the texts that it will attest as erased. Raises StorageError."""

@@ -93,7 +93,7 @@ def _node_warnings(answer: Mapping[str, Value], row: Mapping[str, Any]) -> Itera
     if last is not None and last["verdict"] == "parts":
         yield _("PARTS"), _("{node} has another branch of a forked log (hamkor forks)").format(node=name)
     held = row["held_back"]
-    if held["entries"] and now_ms - held["since_ms"] >= HELD_BACK_MS:
+    if held["entries"] and not answer.get("coming") and now_ms - held["since_ms"] >= HELD_BACK_MS:
         whose = ", ".join(log["name"] or log["key"][:12] for log in held["logs"][:3])
         message = _("{entries} entries that {node} attests are not here, for {span}: of {logs}")
         values = {"entries": held["entries"], "node": name, "span": span(now_ms - held["since_ms"]), "logs": whose}

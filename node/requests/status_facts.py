@@ -260,6 +260,8 @@ FACTS: Final = (
     StatusFact("node", lambda at: at.node()),
     StatusFact("certified", lambda at: at.is_certified()),
     StatusFact("running", lambda _at: False, home=True, live="running"),
+    StatusFact("coming", live="driver.coming"),
+    StatusFact("far", live="far"),
     StatusFact("offline", live="driver.offline"),
     StatusFact("network_id", lambda at: at.ledger.network_id.hex()),
     StatusFact("logs", lambda at: len(at.ledger.heads)),

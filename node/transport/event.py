@@ -16,7 +16,7 @@ class TransportLimits:
     window_bytes: int = 4 * 1024 * 1024  # received and unread, per peer: 80 MB/s at 50 ms
     unread_bytes_max: int = 8 * 1024 * 1024  # the same from a peer that ignores its window: then it is dropped
     events_max: int = 16  # unread events; each may hold a message of message_bytes_max
-    peers_max: int = 256  # links
+    peers_max: int = 512  # links; the engine makes room before that
     strangers_max: int = 256  # TCP connections that have not proved a key; the oldest goes first
     dial_timeout_s: float = 15.0  # TCP, handshake and the peer's word
     upgrade_timeout_s: float = 5.0  # a stranger's handshake, and a stream's choice of protocol
@@ -48,6 +48,7 @@ class Down:
 
     peer: PublicKey
     reason: str
+    packet_bytes: int = field(default=0, compare=False)  # that its connection carried in all, both ways
 
 
 @dataclass(frozen=True, slots=True)

@@ -150,11 +150,14 @@ def test_proving_needs_no_stop_of_the_node(network: Network, record: str) -> Non
         daemon.wait(120)
 
 
-def test_nodes_that_run_attest_a_record_until_it_is_proven(network: Network) -> None:  # noqa: F811
+@pytest.mark.parametrize("called", [False, True])
+def test_nodes_that_run_attest_a_record_until_it_is_proven(network: Network, called: bool) -> None:  # noqa: F811
+    """called: their next checkpoints are an hour away, and `prove` asks for them."""
     daemons = []
     for name in ("mia", "scc"):
         settings = network.folder / name / "hamkor.toml"
-        settings.write_text(settings.read_text().replace("checkpoint_s = 300", "checkpoint_s = 1"))
+        interval = f"checkpoint_s = {3600 if called else 1}"
+        settings.write_text(settings.read_text().replace("checkpoint_s = 300", interval))
         daemons.append(subprocess.Popen(
             [sys.executable, "-m", "node.cli", "--home", name, "run"], cwd=network.folder, stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL, env=os.environ | {"PYTHONPATH": str(Path(__file__).parents[2])},
@@ -162,9 +165,16 @@ def test_nodes_that_run_attest_a_record_until_it_is_proven(network: Network) -> 
     try:
         here = network.shell.here
         until(lambda: '"running": true' in here("--home", "scc", "status", "--json")[1], 40, "the node serves")
+        shown = lambda: json.loads(here("--home", "scc", "checkpoint", "show", "--json")[1])  # noqa: E731
+        until(lambda: sum(row["checkpoint"] is not None for row in shown()) == 2, 60, "their first checkpoints")
         known = network.write("tosheva", "add", "case", "title=joint work")
         words = ("--home", "scc", "prove", known, "-o", "proof.html")
-        until(lambda: here(*words)[0] == 0, 60, "nodes of two agencies attest it")
+        if called:
+            assert here(*words)[0] == 1
+            status, _, told = here(*words, "--wait", "120")
+            assert (status, "waiting for nodes of mia, scc to attest it" in told) == (0, True)
+        else:
+            until(lambda: here(*words)[0] == 0, 60, "nodes of two agencies attest it")
     finally:
         for daemon in daemons:
             daemon.terminate()

@@ -16,7 +16,9 @@ import pytest
 
 from node.home import open_home
 from node.machine import machine_home
+from protocol.card import Card, encode_card_file
 from tests.cluster import HANGS_S, free_ports, until
+from tests.live.test_officer import Office
 
 pytestmark = pytest.mark.live
 ROOT = Path(__file__).parents[2]
@@ -145,6 +147,7 @@ def test_three_agencies_and_four_nodes_are_set_up_over_a_call(tmp_path: Path) ->
         team.answers("Which agency", "mia")
         team.answers("node called", "imt-4")
         team.answers("unit does it serve", "imt-4")
+        team.answers("megabyte paid for here? [y/N]", "")
         host.reads("node imt-4 of mia")
         host.answers("[Y/n]", "")
         team.reads("mia has certified it")
@@ -192,3 +195,15 @@ def test_two_agencies_found_by_mail(tmp_path: Path) -> None:
     finally:
         for node in nodes:
             node.stop()
+
+
+def test_a_team_that_pays_for_each_megabyte_is_set_to_one_link(tmp_path: Path) -> None:
+    office = Office(tmp_path / "net", 1)
+    first = office.nodes[0]
+    first.home.card_path.write_bytes(encode_card_file(Card("node", first.key.public, first.name, "mia"), first.key))
+    office.ok(0, "invite", "-o", tmp_path / "invitation")
+    team = Terminal(tmp_path / "team", "hamkor setup ../invitation --agency mia --name v --unit v --no-passphrase")
+    team.answers("the same words?", "y")
+    team.answers("Is each megabyte paid for here?", "y")
+    team.ends()
+    assert open_home(tmp_path / "team" / ".hamkor").settings.links == 1

@@ -8,7 +8,15 @@ from keys.errors import FormatError
 from keys.signing import PublicKey
 from protocol.codec import decode, encode
 from protocol.entry import EntryId
-from protocol.limits import CHUNK_BYTES_MAX, FRAME_BYTES_MAX, HEADS_MAX, MESSAGE_BYTES_MAX, RANGES_MAX, SEQ_MAX
+from protocol.limits import (
+    CHUNK_BYTES_MAX,
+    FRAME_BYTES_MAX,
+    HEADS_MAX,
+    HOPS_MAX,
+    MESSAGE_BYTES_MAX,
+    RANGES_MAX,
+    SEQ_MAX,
+)
 from protocol.message import (
     PROBES_MAX,
     Ack,
@@ -23,11 +31,13 @@ from protocol.message import (
     Ids,
     Keep,
     Message,
+    NodeCall,
     Piece,
     Ping,
     Pong,
     Probe,
     Ranges,
+    Routes,
     Same,
     Want,
     decode_message,
@@ -84,6 +94,8 @@ MESSAGES: st.SearchStrategy[Message] = st.one_of(
     st.builds(Get, HASHES),
     st.builds(Chunk, HASHES, st.none() | st.binary(max_size=400)),
     st.builds(Keep, HASHES, HASHES),
+    st.builds(Routes, COUNTS, st.lists(st.tuples(TAGS, st.integers(0, HOPS_MAX)), max_size=5).map(tuple)),
+    st.builds(NodeCall, st.sampled_from(["attest", "file", "link", "later"]), KEYS, HASHES),
     st.builds(Ping, COUNTS),
     st.builds(Pong, COUNTS),
     st.tuples(HASHES, st.integers(0, 99), st.binary(min_size=1, max_size=99), st.integers(0, 99)).map(
@@ -166,7 +178,7 @@ def test_a_damaged_message_is_refused_or_says_something_else(message: Message, d
 
 
 def test_every_message_is_tried_here() -> None:
-    assert len(Message.__args__) == 18
+    assert len(Message.__args__) == 20
 
 
 def test_sizes_are_met_exactly() -> None:

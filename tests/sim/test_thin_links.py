@@ -4,6 +4,7 @@ from collections.abc import Callable
 
 import pytest
 
+from node.engine.backlog import StillToCome
 from sim.stage import MINUTE, SECOND, Machine, Weather
 from sim.world import World
 
@@ -47,3 +48,26 @@ def test_what_is_written_during_a_first_sync_is_there_within_seconds() -> None:
     assert len(waits) > 3
     assert max(waits) < 10
     assert (world.now_ns - began_ns) // SECOND > 60
+
+
+def test_a_node_knows_how_long_the_rest_takes_and_that_it_lacks_it_while_the_link_is_dark() -> None:
+    world = World(5, 2, THIN)
+    here, there = world.machines
+    world.run(MINUTE)
+    world.links.cut_off(frozenset({0}))
+    for _ in range(400):
+        write(world, here)
+    assert there.engine.backlog.rest(world.now_ns) is None
+    world.links.heal()
+    wait(world, lambda: there.ledger.entries > 200)
+    world.links.cut_off(frozenset({0}))
+    world.run(world.now_ns + 5 * SECOND)
+    assert there.engine.backlog.rest(world.now_ns) == StillToCome(here.ledger.entries - there.ledger.entries, None)
+    world.run(world.now_ns + 10 * MINUTE)
+    world.links.heal()
+    wait(world, lambda: there.ledger.entries > 450)
+    rest = there.engine.backlog.rest(world.now_ns)
+    assert rest is not None
+    assert rest.entries == here.ledger.entries - there.ledger.entries
+    assert rest.seconds == pytest.approx(wait(world, lambda: there.ledger.entries == here.ledger.entries), rel=0.3)
+    assert there.engine.backlog.rest(world.now_ns) is None

@@ -15,6 +15,7 @@ from pathlib import Path
 
 from tests.cluster import Node
 from tests.soak.plan import Shape, namespace, stale
+from tests.soak.relay import MODEM_PACKETS
 
 WHOLE, APART = "whole", "apart"  # the bridges
 
@@ -98,7 +99,7 @@ class Spaces:
 
     def _start_relay(self, shapes: Sequence[Shape], seed: int) -> None:
         cables = [
-            f"{name},p{number},{shape.delay_ms},{shape.jitter_ms},{shape.loss}"
+            f"{name},p{number},{shape.delay_ms},{shape.jitter_ms},{shape.loss},{shape.bit_s}"
             for number, (name, shape) in enumerate(zip(self.names, shapes, strict=True))
         ]
         self._relay = subprocess.Popen(
@@ -158,7 +159,8 @@ def ip(*words: str) -> str:
 def netem(where: str, device: str, shape: Shape) -> None:
     """Shape what leaves by a device. Raises CalledProcessError where the kernel has no netem."""
     words = ("qdisc", "add", "dev", device, "root", "netem", "delay", f"{shape.delay_ms}ms", f"{shape.jitter_ms}ms")
-    command = ("tc", "-n", where, *words, "loss", f"{shape.loss:.2%}")
+    rate = ("rate", f"{shape.bit_s}bit", "limit", str(MODEM_PACKETS)) if shape.bit_s else ()
+    command = ("tc", "-n", where, *words, "loss", f"{shape.loss:.2%}", *rate)
     subprocess.run(command, check=True, capture_output=True)
 
 

@@ -61,6 +61,7 @@ class Shape:
     delay_ms: float
     jitter_ms: float
     loss: float  # 0 to 1
+    bit_s: int = 0  # 0: as fast as it comes
 
 
 @dataclass(frozen=True, slots=True)

@@ -15,6 +15,7 @@ from ledger.search.index import HISTORY_MAX
 from ledger.search.marked_records import record_marks
 from node.cli.arguments import Parser, add_own_key, add_why, runs
 from node.client.direct import up_to_date
+from node.commands.checking.await_proof import WAIT_S, await_proof
 from node.commands.checking.sealed_proof import Shown, shown_by_key
 from node.i18n import _, language
 from node.pages.proof_page import attested_by, erased_by, render_proof, shortfall
@@ -22,6 +23,7 @@ from node.render import note, print_json, say
 from node.session import Session
 from node.session.files import check_target
 from node.session.misuse import digits
+from node.session.prompt import can_ask
 from node.session.purpose import consult
 from node.session.store import open_reader
 from protocol.body import parse_step
@@ -41,11 +43,17 @@ def declare(parser: Parser) -> None:
         "--steps", metavar="IDS",
         help=_("only these steps on it, by the first digits of their ids, with commas; none: the record alone"),
     )  # fmt: skip
+    parser.add_argument(
+        "--wait", type=int, metavar="SECONDS",
+        help=_("call on other nodes to attest it now, and wait so long (default: 60 at a terminal, else 0)"),
+    )  # fmt: skip
     add_why(parser)
     add_own_key(parser)
 
 
-def prove(session: Session, *, id_: str, output: Path, partial: bool, force: bool, steps: str | None) -> int:
+def prove(
+    session: Session, *, id_: str, output: Path, partial: bool, force: bool, steps: str | None, wait: int | None = None
+) -> int:
     """`prove`: exit 1, with nothing written, when it would not be proven; see --partial."""
     home = session.home
     if output.exists() and not force:
@@ -53,21 +61,25 @@ def prove(session: Session, *, id_: str, output: Path, partial: bool, force: boo
     check_target(output)
     with open_reader(home) as ledger:
         known, is_sealed = _find_record(ledger, digits(id_))
-        made = None
-        if _is_erased(ledger, known):
-            _asked_for(steps, ())
-            made = build_erased(ledger, known), ledger.charter, ""
-        elif not is_sealed:
-            made = _build(session, ledger, Shown(known, {}), steps=steps)
-    if made is None:
-        shown = shown_by_key(
-            session, known
-        )  # it asks the node, which needs the store for itself where it is not running
+        erased = _is_erased(ledger, known)
+    # `shown_by_key` asks the node, which needs the store for itself where it is not running
+    shown = shown_by_key(session, known) if is_sealed and not erased else Shown(known, {})
+
+    def build() -> tuple[Proof, Charter, str, Verdict]:
         with open_reader(home) as ledger:
-            made = _build(session, ledger, shown, steps=steps)
-    proof, charter, mark = made
+            if erased:
+                _asked_for(steps, ())
+                proof, charter, mark = build_erased(ledger, known), ledger.charter, ""
+            else:
+                proof, charter, mark = _build(session, ledger, shown, steps=steps)
+        return proof, charter, mark, _sound(verify_proof(proof, charter))
+
+    proof, charter, mark, verdict = build()
+    wait_s = wait if wait is not None else WAIT_S if can_ask() and not partial else 0
+    if verdict.verdict != PROVEN and wait_s > 0:
+        await_proof(session, verdict, lambda: build()[-1], wait_s)
+        proof, charter, mark, verdict = build()
     seals = sum(item.seal is not None for item in proof.entries)
-    verdict = _sound(verify_proof(proof, charter))
     view: dict[str, Any] = proof_view(verdict, charter)
     proven = verdict.verdict == PROVEN
     if not proven and not partial:

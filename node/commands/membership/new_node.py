@@ -48,6 +48,7 @@ class NodePlan:
     announce: Sequence[str] = ()
     no_passphrase: bool = False
     kdf: str = "moderate"
+    metered: bool = False
 
 
 def add_node_options(parser: argparse.ArgumentParser) -> None:
@@ -128,7 +129,9 @@ def new_home(
         )
     signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
     settings = Settings(listen_addresses(plan), tuple(plan.announce))
-    if keeps_files:
+    if plan.metered:
+        settings = replace(settings, links=1)
+    elif keeps_files:
         settings = replace(settings, fetch_kib_max=FILE_BYTES_MAX // 1024)
     card = Card(
         "node", signer.public, plan.name or "", plan.agency, plan.unit or "", (), dialable(settings, signer.public)

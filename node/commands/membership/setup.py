@@ -50,6 +50,7 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--agency", help=_("who will certify it"))
     parser.add_argument("--yes", action="store_true", help=_("do not ask whether it is the right network"))
     parser.add_argument("--key", metavar="FILE", type=Path, help=_("certify it here, with your agency's key"))
+    parser.add_argument("--metered", action="store_true", help=_("each megabyte is paid for here: keep one link only"))
     add_node_options(parser)
     add_clock(parser)
 
@@ -128,6 +129,8 @@ def _create_node(
         plan.agency = plan.agency or read_owner(key_path).agency
     plan.agency = plan.agency or names[choose(_("Which agency does it belong to?"), names)]
     ask_names(plan=plan)
+    if not plan.metered and not session.yes and not session.json and can_ask():
+        plan.metered = agreed("  " + _("Is each megabyte paid for here?"), default=False)
     with new_home(session, invitation.charter_file, plan, keeps_files=key_path is not None, members=names) as home:
         take_in(home, invitation, also or ())
         file = _certify(session, home, key_path, by_code=bool(also)) if key_path else home.card_path.read_bytes()

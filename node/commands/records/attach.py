@@ -1,16 +1,20 @@
 """`hamkor attach`: attach a file of up to 64 MiB to a record."""
 
 import mimetypes
+import sys
+from contextlib import suppress
 from pathlib import Path
 
 from keys.entropy import system_entropy
-from keys.errors import LocalError, UsageError
+from keys.errors import HamkorError, LocalError, UsageError
 from node.cli.arguments import Parser, add_id, add_key, runs
 from node.commands.records.attachments import open_chunks
 from node.commands.records.write import step_draft, target_of, tell_ids, write_steps
 from node.i18n import _, spoken
+from node.link_text import file_times
 from node.render import note
 from node.session import Session
+from node.session.answers import answer_map, answer_rows
 from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.sealed_file import FILE_KEY_BYTES
@@ -27,7 +31,12 @@ def declare(parser: Parser) -> None:
 
 def attach(session: Session, *, id_: str, file: Path, name: str | None) -> int:
     """`attach`: keep the file here, and name it in a step on the record."""
-    return tell_ids(session, attach_file(session, id_, file, name or file.name))
+    status = tell_ids(session, attach_file(session, id_, file, name or file.name))
+    if sys.stderr.isatty():
+        with suppress(HamkorError, OSError):  # the node is stopped, or the file has gone: it is attached all the same
+            peers = answer_rows(answer_map(session.ask("peers"))["peers"])
+            session.memory.last_words += file_times(file.stat().st_size, peers)
+    return status
 
 
 def attach_file(session: Session, prefix: str, path: Path, name: str) -> list[EntryId]:

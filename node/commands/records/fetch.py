@@ -14,6 +14,7 @@ from node.commands.records.attachments import open_chunks
 from node.files import FileStore, is_file
 from node.files.names import Named, names_here, safe_name
 from node.i18n import _, spoken
+from node.link_text import duration_text
 from node.progress import ProgressBar
 from node.render import note, print_json, say
 from node.session import Session
@@ -54,6 +55,7 @@ class AttachedFile:
     chunks: int = 1
     path: Path | None = None  # where it stands now
     problem: HamkorError | None = None
+    rate: int = 0  # bytes a second at which it is coming; 0: it is not, or that is not known
 
     @property
     def status(self) -> int:
@@ -160,6 +162,7 @@ def _ask(node: Node, store: FileStore, file: AttachedFile) -> None:
         if node.running:
             answer = answer_map(node.ask("fetch", chunks=file.list_hash))
             file.missing, file.chunks = int(str(answer["missing"])), int(str(answer["chunks"]))
+            file.rate = int(str(answer.get("rate", 0)))
         else:
             file.missing = len(store.missing(file.list_hash))
     except BusyError:
@@ -209,6 +212,9 @@ def _tell_files(files: Sequence[AttachedFile], there: Sequence[AttachedFile], na
                 name=_line(file.name), agency=file.agency, here=file.here))  # fmt: skip
         if file.problem is not None:
             note(f"{file.here}: {spoken(file.problem.told)}")
+        elif file.missing and file.rate:
+            wait = duration_text(file.size * file.missing // file.chunks // file.rate)
+            note(_("{name} is on its way; ask again in about {time}").format(name=file.here, time=wait))
         elif file.missing:
             note(_("{name}: {count} parts are not available now; ask again later").format(
                 name=file.here, count=file.missing))  # fmt: skip

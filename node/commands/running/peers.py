@@ -1,6 +1,7 @@
 """`hamkor peers`: the other nodes: what each runs, whether it is linked, what it lacks, what is wrong with it."""
 
 from collections.abc import Iterator, Mapping, Sequence
+from decimal import Decimal
 from typing import Any, Final
 
 from node.cli.arguments import Parser, runs
@@ -8,11 +9,13 @@ from node.clock import wall_ms
 from node.commands.running.bundles import counts_text
 from node.errors import not_understood
 from node.i18n import _, noted
+from node.link_text import SLOW_RATE, megabytes
 from node.render import hanging, moment, print_json, say, say_lines, table
 from node.session import Session
 
 Row = Mapping[str, Any]  # a node of an older program sends fewer keys
 
+_PURPOSES: Final = ("entries", "files", "comparing", "upkeep")
 _TROUBLES: Final = {
     "disk": noted("its disk is full or failing"),
     "store": noted("its store is damaged, or is being filled again"),
@@ -44,6 +47,8 @@ def peers(session: Session, *, verbose: bool = False) -> int:
         if verbose:
             say()
             _traffic_table(by_name)
+        if verbose or answer.get("metered") or any(map(_is_slow, listed)):
+            _month_table(by_name)
         say_lines([line for text in _remarks(by_name, answer) for line in hanging("", text, 2)])
     return 0 if any(peer["up"] for peer in listed) else 1
 
@@ -64,6 +69,27 @@ def _traffic_table(listed: Sequence[Row]) -> None:
     table((_("node"), _("new"), _("again")), rows)
 
 
+def _is_slow(peer: Row) -> bool:
+    return 0 < (peer.get("rate") or 0) < SLOW_RATE
+
+
+def _month_table(listed: Sequence[Row]) -> None:
+    """What each link has cost this month, and for what."""
+    rows: list[tuple[object, ...]] = []
+    used = [peer for peer in listed if any((peer.get("month_bytes") or {}).values())]
+    for peer in used:
+        parts = [peer["month_bytes"][purpose] for purpose in _PURPOSES]
+        kbit_s = round(Decimal(peer["rate"]) / 125, 1) if peer["rate"] else None
+        rows.append((peer["name"], kbit_s, *map(megabytes, (sum(parts), *parts))))
+    if len(rows) > 1:
+        parts = [sum(peer["month_bytes"][purpose] for peer in used) for purpose in _PURPOSES]
+        rows.append((_("all together"), None, *map(megabytes, (sum(parts), *parts))))
+    if rows:
+        say()
+        say(_("Megabytes this month, both ways:"))
+        table((_("node"), _("kbit/s"), _("in all"), _("entries"), _("files"), _("comparing"), _("upkeep")), rows)
+
+
 def _program(peer: Row) -> str:
     """Its version; nothing for a node that is revoked, or may never have run."""
     is_known = (peer["heard_ms"] or peer.get("has_run")) and not peer.get("ended")
@@ -73,6 +99,8 @@ def _program(peer: Row) -> str:
 def _link_word(peer: Row) -> str:
     if peer.get("unlinked"):
         return _("unlinked")
+    if peer.get("through") and not peer["banned"]:
+        return _("via {node}").format(node=peer["through"])
     return _("banned") if peer["banned"] else _("up") if peer["up"] else _("no")
 
 
@@ -91,6 +119,11 @@ def _remarks(listed: Sequence[Row], answer: Row) -> Iterator[str]:
             text = _("{node}: {troubles}") if peer["up"] else _("{node}, when last heard: {troubles}")
             words = (_(_TROUBLES[word]) if word in _TROUBLES else word for word in troubles)
             yield text.format(node=peer["name"], troubles="; ".join(words))
+    for peer in listed:
+        waiting = peer.get("waiting") or {"entries": 0, "bytes": 0}
+        if waiting["entries"] or waiting["bytes"] >= 1000:
+            text = _("waiting for {node}: {count} entries, behind {size} KB that are on their way")
+            yield text.format(node=peer["name"], count=waiting["entries"], size=waiting["bytes"] // 1000)
     for peer in listed:
         if peer["refused"]:
             yield _("not taken from {node}: {counts}").format(node=peer["name"], counts=counts_text(peer["refused"]))

@@ -9,6 +9,7 @@ from node.client import open_node
 from node.commands.membership.unlock import opened_rows, opened_view
 from node.errors import not_understood
 from node.i18n import _
+from node.link_text import coming_text
 from node.render import print_json, room, say, wrapped
 from node.requests.status_facts import always_fails, lines, needs_somebody, passes_check
 from node.service import start_command
@@ -65,10 +66,14 @@ def sentence(answer: Mapping[str, Value], start: str = "hamkor run") -> str:
         return _("{node} is stopped, and hears nothing new; start it with: {command}").format(node=name, command=start)
     if answer.get("offline"):
         return _("{node} is offline until: hamkor online").format(node=name)
+    if isinstance(coming := answer.get("coming"), dict):
+        return _("{node} is catching up: {coming}").format(node=name, coming=coming_text(coming))
     linked, others = links(answer)
     if others and not linked:
         return _("{node} is running, and no other node is linked").format(node=name)
     message = _("{node} is well: running, linked to {linked} of {all}").format(node=name, linked=linked, all=others)
+    if answer.get("far"):
+        message += _(", and reaches {count} more through them").format(count=answer["far"])
     return message + (_(", all hold the same") if _all_agree(answer) else "")
 
 
@@ -81,7 +86,7 @@ def links(answer: Mapping[str, Value]) -> tuple[int, int]:
     """How many other nodes are linked now, and how many there are."""
     missing = answer.get("not_heard")
     linked = int(str(answer["peers"]))
-    return linked, linked + (len(missing) if isinstance(missing, list) else 0)
+    return linked, linked + int(str(answer.get("far") or 0)) + (len(missing) if isinstance(missing, list) else 0)
 
 
 def _all_agree(answer: Mapping[str, Value]) -> bool:

@@ -1,0 +1,161 @@
+"""A modem between two nodes, beside version 0.2.0 on a modem of its own; and what checkpoints cost a large fleet.
+
+The modems need root: they lie between network namespaces (`tests/soak/net.py`).
+"""
+
+import json
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from dataclasses import dataclass
+from pathlib import Path
+from random import Random
+from typing import Final
+
+import pytest
+
+from ledger.entries.ledger import load
+from ledger.storage.lmdb_store import open_lmdb
+from node.daemon.census import checkpoint_interval_s
+from node.engine.events import Send, Surveyed
+from node.engine.link_choice import LINKS, Census
+from node.engine.settings import EngineSettings
+from protocol.body import encode_record
+from protocol.frame import encode_frame
+from protocol.version import CHECKPOINT_S
+from sim.stage import MINUTE, SECOND, Machine, Weather
+from sim.world import World
+from tests.bench.local import Bench
+from tests.bench.pair import growing
+from tests.bench.table import Row, median
+from tests.bench.work import AUTHORS, fill
+from tests.cluster import Cluster, Node
+from tests.released import released_program
+from tests.soak.net import Spaces, ip, remove_stale
+from tests.soak.plan import Shape
+
+_MODEM: Final = Shape(300, 0, 0, bit_s=9600)
+_CABLE: Final = Shape(0, 0, 0)
+_REPORTS: Final = 2000
+_ALERT_S: Final = 30.0  # between alerts
+_GIVE_UP_S: Final = 600.0
+_BEFORE: Final = "3799082"
+_FLEET: Final = 60
+_PACKET_BYTES: Final = 114  # beside a lone message: IP, TCP and half an acknowledgement, Noise, Yamux, its length
+
+
+@dataclass(frozen=True, slots=True)
+class FirstSync:
+    """A newcomer's first sync over the modem."""
+
+    reports: int  # that arrived
+    seconds: float
+    packet_bytes: int  # both ways
+    frame_bytes: int  # of the same reports in one frame
+    alert_s: float  # the median; one that never came counts with the time that it waited
+
+
+def thin(bench: Bench) -> None:
+    """A first sync at 9.6 kbit/s, with an alert every half minute."""
+    remove_stale()
+    try:
+        before = released_program(bench.folder, _BEFORE)
+        spaces = Spaces([_MODEM, _CABLE, _MODEM, _CABLE], seed=1)
+    except (OSError, pytest.skip.Exception) as error:
+        bench.table.say(f"no thin link: {error}")
+        return
+    with closing(spaces), ThreadPoolExecutor() as threads:
+        ours, theirs = threads.map(
+            lambda at, program: _first_sync(bench.folder / f"thin-{at}", spaces, at, program), (0, 2), (None, before)
+        )
+    whole = ours.reports == _REPORTS
+    line_rate = 60 * _MODEM.bit_s / 8 / (ours.frame_bytes / _REPORTS)
+    rates = [60 * one.reports / one.seconds for one in (ours, theirs)]
+    ratios = [one.packet_bytes / one.frame_bytes * _REPORTS / max(1, one.reports) for one in (ours, theirs)]
+    for row in (
+        Row("thin-sync", "first sync at 9.6 kbit/s", rates[0], "records/min", line_rate, "the line",
+            {_BEFORE: rates[1]}, "all arrive", whole),
+        Row("thin-bytes", "its packets, over the same records in one frame", ratios[0], "x", 1.0, "one frame",
+            {_BEFORE: ratios[1]}, "1.5 x at most", whole and ratios[0] <= 1.5),
+        Row("thin-alert", "an alert that is written meanwhile", ours.alert_s, "s", peers={_BEFORE: theirs.alert_s},
+            goal=f"a tenth of {_BEFORE}", met=ours.alert_s <= theirs.alert_s / 10),
+    ):  # fmt: skip
+        bench.table.add(row)
+
+
+def _first_sync(folder: Path, spaces: Spaces, at: int, program: Path | None) -> FirstSync:
+    """Between the namespaces `at` and the next."""
+    cluster = Cluster.found(folder, 2, AUTHORS + 1, hosts=spaces.hosts[at : at + 2])
+    *authors, alerter = cluster.officers
+    office, newcomer = cluster.nodes
+    fill(office, authors, _REPORTS)
+    frame_bytes = _one_frame(office, {author.public for author in authors})
+    for number, node in enumerate(cluster.nodes, at):
+        node.prefix, node.program = spaces.prefix(number), program
+        ip("-n", spaces.names[number], "link", "set", "eth0", "mtu", "576")  # and so without IPv6, which chatters
+    written: list[float] = []
+    waits: list[float] = []
+    reports = 0
+    try:
+        cluster.start(linked=False)
+        began = time.perf_counter()
+        with growing(newcomer, [officer.public for officer in cluster.officers]) as more:
+            while (now_s := time.perf_counter() - began) < _GIVE_UP_S and reports < _REPORTS:
+                if now_s >= _ALERT_S * (len(written) + 1):
+                    cluster.write(office, alerter, [encode_record("alert", {"headline": f"truck {len(written)}"})])
+                    written.append(now_s)
+                come = more()
+                waits += [now_s - written[seq] for key, seq in come if key == alerter.public]
+                reports += sum(key != alerter.public for key, _ in come)
+                time.sleep(0.2)
+        waits += [now_s - since_s for since_s in written[len(waits) :]]
+        return FirstSync(reports, now_s, _packet_bytes(spaces.names[at]), frame_bytes, median(waits))
+    finally:
+        cluster.stop()
+
+
+def _one_frame(node: Node, logs: set[bytes]) -> int:
+    with closing(open_lmdb(node.home.store_path, readonly=True)) as storage:
+        ledger = load(storage)
+        runs = [ledger.run(head.key, 0, head.size) for head in ledger.heads if head.key in logs]
+    return len(encode_frame([run for run in runs if run is not None]))
+
+
+def _packet_bytes(namespace: str) -> int:
+    counted = json.loads(ip("-n", namespace, "-j", "-s", "link", "show", "eth0"))[0]["stats64"]
+    return sum(counted[way]["bytes"] - 14 * counted[way]["packets"] for way in ("rx", "tx"))  # without Ethernet's
+
+
+def fleet(bench: Bench) -> None:
+    """What 60 simulated nodes send, with checkpoints over without."""
+    interval_s = checkpoint_interval_s(CHECKPOINT_S, Census(running=_FLEET))
+    without, ours, fixed = (fleet_cost(_FLEET, every_s) for every_s in (0, interval_s, CHECKPOINT_S))
+    bench.table.add(Row(
+        "fleet", f"{_FLEET} nodes, somebody writes every 30 s", ours / 1000, "KB/h, each", without / 1000,
+        "no checkpoints", {"every 5 min": fixed / 1000}, "2.5 x the limit at most", ours <= 2.5 * without,
+    ))  # fmt: skip
+
+
+def fleet_cost(nodes: int, attest_every_s: int, minutes: int = 0) -> float:
+    """The bytes that a node sends in an hour, once all have attested. minutes: measured; by default an interval."""
+    weather = Weather(neighbours=LINKS, delay_ms=50, jitter_ms=0, write_every_s=10**7, attest_every_s=attest_every_s)
+    world, rng, sent = World(1, nodes, weather, EngineSettings()), Random(1), 0
+    carry = world.links.carry
+
+    def counting(machine: Machine, send: Send) -> None:
+        nonlocal sent
+        sent += len(send.message) + _PACKET_BYTES
+        carry(machine, send)
+
+    def work(until_ns: int) -> None:
+        while world.now_ns < until_ns:
+            world.writers._write(rng.choice(world.machines))
+            world.run(world.now_ns + 30 * SECOND)
+
+    keys = frozenset(machine.key.public for machine in world.machines)
+    for machine in world.machines:
+        world.feed(machine, Surveyed(keys))
+    work(max(5 * MINUTE, 2 * attest_every_s * SECOND))
+    world.links.carry, began_ns = counting, world.now_ns  # type: ignore[method-assign]
+    work(began_ns + (minutes * MINUTE or max(10 * MINUTE, attest_every_s * SECOND)))
+    return sent / nodes / ((world.now_ns - began_ns) / (60 * MINUTE))
