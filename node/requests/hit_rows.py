@@ -15,7 +15,7 @@ from ledger.records.view import author_view
 from node.requests.arguments import Request, ids_in
 from protocol.codec import Value
 from protocol.entry import EntryId
-from protocol.hit import Progress, Selector
+from protocol.hit import Selector
 from protocol.spoken_words import from_words, to_words
 
 PROGRESS: Final = ("none", "waits", "partly", "done")
@@ -40,7 +40,7 @@ def hits_view(clerk: Clerk, key: PublicKey, request: Request, now_ms: int) -> di
     found = [one for one in found if not mine.isdisjoint(one.target.readers)]
     if request.get("news"):
         awaited = set(ids or ())
-        found = [one for one in found if one.askers or one.calls or one.target.id in awaited or _waits(papers, one)]
+        found = [one for one in found if one.askers or one.calls or one.target.id in awaited]
     if isinstance(words := request.get("words"), str) and words:
         found = _with_words(found, words)
     found.sort(key=_last_ms)
@@ -56,10 +56,6 @@ def hits_view(clerk: Clerk, key: PublicKey, request: Request, now_ms: int) -> di
 
 def _last_ms(one: TargetStanding) -> int:
     return max(one.target.from_ms, *(asker.time_ms for asker in one.askers), 0)
-
-
-def _waits(papers: Papers, one: TargetStanding) -> bool:
-    return one.progress[papers.agency] == Progress.WAITS and (one.target.id, one.target.readers) not in papers.dropped
 
 
 def _with_words(found: Iterable[TargetStanding], words: str) -> list[TargetStanding]:

@@ -98,7 +98,7 @@ def test_a_terminal_asks_by_itself_unless_told_not_to(net: HitNetwork, monkeypat
 def test_the_carrier_sees_the_same_for_a_hit_a_silent_one_and_nothing(net: HitNetwork) -> None:
     keep(net, "40A001AA")
     silent = net.json("scc-hq", "Karimov", "hit", "40A002AA", "--silent", "--why=a leak", *WAIT)["ids"][0]
-    assert "40A002AA" in net.run("scc-hq", "Nazarova", "news")[1]
+    assert all("hamkor hits --agree" in net.run("scc-hq", "Nazarova", "news")[1] for _ in range(2))
     assert "Karimov wants to keep in silence: 40A002AA" in net.run("scc-hq", "Nazarova", "hits")[1]
     assert net.run("scc-hq", "Karimov", "hits", "--agree", silent[:7])[0] == 3
     assert net.run("scc-hq", "Nazarova", "hits", "--agree", silent[:7])[0] == 0
@@ -205,3 +205,30 @@ def test_two_nodes_write_as_one_and_a_lost_one_is_replaced_under_a_new_key(net: 
         sealed = fetch(net.nodes["mia-2"].home, node, with_hits=True)
     opened = sealed.open(seeded("Umarov")).opened.records.items.values()
     assert [one.entry.key for one in opened if one.entry.kind == "naming"] == [seeded("mia-1").public, second]
+
+
+def test_a_desk_at_a_released_node_has_not_answered_and_answers_once_it_is_upgraded(
+    tmp_path_factory: pytest.TempPathFactory,
+) -> None:
+    program = released_program(tmp_path_factory.getbasetemp(), "3799082")
+    net = HitNetwork(tmp_path_factory.mktemp("upgrade"))
+    relay = net.nodes["relay"]
+    assert net.run("relay", "sss", "desk", "--phone=+998 71 000 00 00", "--yes")[0] == 0
+    relay.program = program
+    try:
+        net.start("relay", "mia-1", "scc-hq")
+        net.set_up_desks()
+        (target,) = net.json("mia-1", "Tosheva", "hit", "01A777BC", "--keep", "--why=x", "--wait=0")["ids"]
+
+        def progress() -> list[str]:
+            return [one["progress"] for one in rows(net, "mia-1", "Tosheva", target)[0]["answers"]]
+
+        until(lambda: progress() == ["done", "done", "none"], 30, "the two that can", 0.2)
+        net.settle()
+        assert relay.ask("find", words="01A777BC")["hits"] == []
+        assert relay.stop() == 0
+        relay.program = None
+        net.start("relay")
+        until(lambda: progress() == ["done"] * 3, 30, "the third", 0.2)
+    finally:
+        net.cluster.stop()

@@ -19,9 +19,9 @@ _AWAITED_MAX: Final = 200
 
 
 def hit_news(session: Session, node: Node, *, since_ms: int | None = None) -> list[_Row]:
-    """The targets with a call, an asker or a last answer that is new, and at the desk those that wait for a person.
+    """The targets with a call, an asker or a last answer that is new.
 
-    since_ms: whatever was seen, all from then on.
+    since_ms: whatever was seen, all from then on. What waits for this officer at the desk is told in last words.
     """
     kept, officer = read_own(own_file(session, "hits")), officer_of(session)
     awaited = _texts(kept, "awaited")
@@ -33,14 +33,15 @@ def hit_news(session: Session, node: Node, *, since_ms: int | None = None) -> li
     if view.get("arrivals") and officer is not None:
         view = _by_own_key(session, node, view, fields, is_new=view["arrivals"][-1] != kept.get("opened"))
     seen, found = set(_texts(kept, "seen")), []
-    to_agree = {known.hex() for group in view.get("waiting", ()) if not group.get("own") for known in group["ids"]}
+    if any(not group.get("own") for group in view.get("waiting", ())):
+        session.memory.last_words.append(_("waits for a second person: hamkor hits --agree"))
     for row in view.get("rows", ()):
         if since_ms is not None:
             askers = [one for one in row["askers"] if one["time_ms"] >= since_ms]
             is_news = row["time_ms"] >= since_ms and any(answer["calls"] for answer in row["answers"])
         else:
             askers = [one for one in row["askers"] if _mark(row, one) not in seen]
-            is_news = not seen.issuperset(_marks(row, waits=row["id"] in to_agree))
+            is_news = not seen.issuperset(_call_marks(row))
             is_news = is_news or (row["id"] in awaited and not _is_open(row))
         found += [row | {"askers": askers}] if askers or is_news else []
     return found
@@ -72,7 +73,7 @@ def mark_seen(session: Session, rows: Iterable[_Row], *, awaits: bool = False) -
     kept = read_own(path)
     seen, awaited = dict.fromkeys(_texts(kept, "seen")), dict.fromkeys(_texts(kept, "awaited"))
     for row in rows:
-        seen |= dict.fromkeys([*_marks(row, waits=True), *(_mark(row, one) for one in row["askers"])])
+        seen |= dict.fromkeys([*_call_marks(row), *(_mark(row, one) for one in row["askers"])])
         if not _is_open(row):
             awaited.pop(row["id"], None)
         elif awaits:
@@ -95,11 +96,8 @@ def _is_open(row: _Row) -> bool:
     return any(answer["progress"] != "done" for answer in row["answers"])
 
 
-def _marks(row: _Row, *, waits: bool) -> list[str]:
-    """A mark for each call, and for waiting at the own desk."""
-    marks = [_mark(row, answer | call) for answer in row["answers"] for call in answer["calls"]]
-    is_waiting = waits and any(answer["own"] and answer["progress"] == "waits" for answer in row["answers"])
-    return [*marks, row["id"][:16]] if is_waiting else marks
+def _call_marks(row: _Row) -> list[str]:
+    return [_mark(row, answer | call) for answer in row["answers"] for call in answer["calls"]]
 
 
 def _mark(row: _Row, said: Mapping[str, Any]) -> str:

@@ -10,10 +10,11 @@ from typing import Final
 
 from keys.errors import UsageError
 from ledger.hits.forms import read_selector
-from node.commands.import_export.sheet import Row, sheet_of
+from node.commands.import_export.sheet import Row, is_workbook, sheet_of
 from node.i18n import _, spoken
 from node.render import note
 from node.session.file_input import read_file
+from node.texts import encoding_of
 from protocol.hit import Selector
 
 _BYTES_MAX: Final = 4 * 1024 * 1024
@@ -23,6 +24,8 @@ _ROWS_MAX: Final = 10_000
 def selectors_in(path: Path, column: str | None) -> list[Selector]:
     """One selector from each row below the headings. Raises UsageError naming the first row that has none."""
     with _in_memory(path) as copy:
+        if not is_workbook(copy) and encoding_of(iter([copy.read_bytes()])) is None:
+            raise UsageError(_("{file} is no text or table that can be read; save it as UTF-8").format(file=path))
         rows = list(islice(sheet_of(copy, str(path)).rows(), _ROWS_MAX + 1))
     if len(rows) > _ROWS_MAX:
         raise UsageError(_("{file} has more than {most} rows; nothing was asked").format(file=path, most=_ROWS_MAX))
@@ -55,12 +58,12 @@ def _place(path: Path, rows: list[Row], column: str | None) -> tuple[int, int]:
         if column and not column.isdecimal() and names.count(column.casefold()) == 1:
             return names.index(column.casefold()), at + 1
     used = {at for row in rows[start:] for at, cell in enumerate(row.cells) if cell.strip()}
-    if column is None and len(used) <= 1:
+    if not used or (column is None and len(used) == 1):
         return min(used, default=0), start
     if column is not None and column.isdecimal() and len(column) < 6 and int(column) - 1 in used:
         return int(column) - 1, start
     text = _("say which column of {file} to ask about, by its heading or number: --column. Its first row: {row}")
-    raise UsageError(text.format(file=path, row=_text(rows[max(0, start - 1)])[:200] if rows else ""))
+    raise UsageError(text.format(file=path, row=_text(rows[max(0, start - 1)])[:200]))
 
 
 def _text(row: Row) -> str:
