@@ -12,11 +12,11 @@ from typing import Final, Self
 from protocol.codec import encode, pack, unpack_row
 from protocol.entry import Entry, NetworkId
 from protocol.frame import Run, encode_frame
-from protocol.message import Hello, Message, Pong, encode_message
-from protocol.reconcile import Head, HeadIndex
+from protocol.message import Hello, Message, Pong, Routes, encode_message
+from protocol.reconcile import TAG_BYTES, Head, HeadIndex
 from protocol.vectors.ledger_vectors import Script, signer
 from protocol.vectors.vector_cast import NETWORK, Case, filler
-from protocol.version import Version
+from protocol.version import FLEETS, Version
 
 ANY: Final = 2**31  # as many as there may be
 _HELD: Final = {"x": 3, "z": 5}
@@ -138,6 +138,18 @@ class Scene:
     def lives(self, peer: str, seconds: int) -> Self:
         """A peer keeps its link alive for so long, and answers nothing."""
         return self.sends(peer, Pong(0), seconds // 4 + 1, 4)
+
+    def fleet(self, peers: str, metered: str = "") -> Self:
+        """Not all nodes link with all, and these peers link and know routes. metered: the nodes that are."""
+        self._event(fleet="".join(_NODES), metered=metered)
+        for peer in peers:
+            self.opens(peer).sends(peer, Hello(NETWORK, digest(), 0, 2, Version("a peer", (FLEETS,))))
+        return self
+
+    def routes(self, peer: str, **hops: int) -> Self:
+        """A peer says how far nodes are from it."""
+        changes = tuple((signer(_NODES[node]).public[:TAG_BYTES], count) for node, count in hops.items())
+        return self.sends(peer, Routes(1, changes))
 
     def trickles(self, peer: str, seconds: int) -> Self:
         """Parts of one message come from a peer for so long."""

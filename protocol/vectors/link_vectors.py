@@ -234,6 +234,23 @@ def _history() -> Iterator[Case]:
     yield one.gets("B", "ack", 2.1, says=19).case(x=6)
 
 
+def _routes() -> Iterator[Case]:
+    one = Scene("the first routes name all that are reached, for peers that know routes").fleet("BC").link("D")
+    yield one.gets("B", "routes", 2.1, says=[3, {"C": 1, "D": 1}]).never("D", "routes").case()
+    one = Scene("later routes name what changed, one hop further than the nearest peer says, up to 6").fleet("BCD")
+    one.at(3).routes("B", E=1, F=5, G=6).at(4).routes("C", E=3).at(3).never("D", "routes", 1.9)
+    one.gets("D", "routes", 2.1, says=[3, {"E": 2, "F": 6}])
+    one.at(6).routes("B", E=0).gets("D", "routes", 2.1, says=[3, {"E": 4}])
+    yield one.at(9).leaves("C").gets("D", "routes", 2.1, says=[2, {"C": 0, "E": 0}]).case()
+    one = Scene("a metered node's routes name nobody").fleet("BC", metered="N")
+    yield one.gets("B", "routes", 2.1, says=[2, {}]).case()
+    one = Scene("a metered peer is told 6 hops, and after four messages every 5 minutes").fleet("BC", metered="C")
+    one.gets("C", "routes", 2.1, says=[2, {"B": 6}])
+    for turn, node in enumerate("DEFG", 1):
+        one.at(3 * turn).routes("B", **{node: 1})
+    yield one.at(0).gets("C", "routes", 299, 4).at(300).gets("C", "routes", 15, says=[2, {"G": 6}]).case()
+
+
 def links() -> tuple[str, list[Case], list[Case]]:
     """SPEC.md 5.2, 6, 18."""
     about = (
@@ -247,7 +264,11 @@ def links() -> tuple[str, list[Case], list[Case]]:
         " With `silence`, only those count that follow the peer's last message by so many ms; with `says`, those that"
         " say: hello its version, frame and want [log, first, end] of each, have [log, size] of each, ids its seqs,"
         " ack and pong their number. `counts`: the sizes of logs in the end. `zstd`: the case needs it."
+        " From an event `fleet` on, these nodes do not all link with all, and those in `metered` are; routes say"
+        " [links, {node: hops}]."
     )
-    parts = (_opening, _admission, _wants, _acks, _bodies, _forks, _keepalive, _bans, _budgets, _gossip, _history)
+    parts = (
+        _opening, _admission, _wants, _acks, _bodies, _forks, _keepalive, _bans, _budgets, _gossip, _history, _routes,
+    )  # fmt: skip
     first, *rest = (case for part in parts for case in part())
     return about, [first | cast(), *rest], []

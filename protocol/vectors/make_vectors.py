@@ -456,6 +456,8 @@ def messages() -> tuple[str, list[Case], list[Case]]:
         "unknown name, link of version 2": ["sing", 1],
         "an item more, link of version 2": ["ping", 7, 8],
         "get from a byte on, link of version 2": ["get", filler("chunk"), 65536],
+        "routes, link of version 2": ["routes", 3, filler("near", 8) + b"\x06" + filler("gone", 8) + b"\x00"],
+        "call, link of version 2": ["call", "attest", filler("caller"), filler("subject")],
     }
     for name, items in later.items():
         raw = encode(items)

@@ -38,6 +38,9 @@ def summary(name: str, *items: Any) -> object:
             return [[NAMES[key], first, end] for key, first, end in items[0]]
         case "have":
             return [[NAMES[key], size] for key, size, *_ in items[0]]
+        case "routes":
+            tags = {key[:8]: node for key, node in NAMES.items()}
+            return [items[0], {tags[items[1][at : at + 8]]: items[1][at + 8] for at in range(0, len(items[1]), 9)}]
         case "ids":
             return [seq for seq, _ in items[1]]
         case _:
@@ -68,6 +71,9 @@ class Stage:
             self._handle(events.PeerUp(KEYS[peer], event["inbound"], event["opens"]))
         elif "write" in event:
             self._handle(events.Submitted(0, decode_frame(bytes.fromhex(event["write"]))))
+        elif "fleet" in event:
+            nodes, metered = (frozenset(KEYS[node] for node in event[name]) for name in ("fleet", "metered"))
+            self._handle(events.Surveyed(nodes, metered))
         elif "stalls" in event:
             self._stalled = True
         elif peer in self._links:

@@ -11,7 +11,7 @@ const MIB = 1 << 20;
 const BUDGETS = { messages: 60_000, requests: 6000, unknown: 16 * MIB, early: 8192, beyond: 2048, branches: 16, held: 300_000 };
 const REQUESTS = ["digest", "ranges", "want", "probe"];
 const ANSWERED = ["frame", "want", "digest", "ping"];
-const ITEMS = { hello: 4, digest: 1, same: 1, ranges: 2, have: 1, want: 1, frame: 2, ack: 1, probe: 2, ids: 2, ping: 1, pong: 1, bye: 1 };
+const ITEMS = { hello: 4, digest: 1, same: 1, ranges: 2, have: 1, want: 1, frame: 2, ack: 1, probe: 2, ids: 2, ping: 1, pong: 1, bye: 1, routes: 2 };
 
 const unhex = (digits) => Buffer.from(digits, "hex");
 
@@ -22,6 +22,7 @@ export class LinkedNode {
     this.banned = new Map(); // peer -> until
     this.wanted = new Map(); // log -> {link, end, grew}
     this.pushers = new Map(); // log -> {first, last}
+    this.routes = undefined; // a Routes, where not all nodes link with all
     this.turn = 0; // stands in for chance
     this.every(30 * SECOND, () => this.compare());
     this.every(5 * SECOND, () => this.links.forEach((link) => this.look(link)));
@@ -59,6 +60,7 @@ export class LinkedNode {
 
   ended(peer) {
     this.links.delete(peer);
+    this.routes?.changed();
     for (const [log, { link }] of this.wanted) if (link.peer === peer) this.wanted.delete(log);
   }
 
@@ -274,10 +276,11 @@ export class LinkedNode {
 
 /** What a node does with each message; `this` is the node. */
 const HANDLERS = {
-  hello(link, version, network, digest) {
+  hello(link, version, network, digest, _entries, runs) {
     if (!same(network, this.network)) return this.ban(link, "another network");
     if (version !== link.version) return this.ban(link, "another version");
-    link.greeted = true;
+    Object.assign(link, { greeted: true, can: runs?.can });
+    this.routes?.changed();
     if (same(digest, this.store.digest())) return this.agree(link);
     return this.key < link.peer && this.send(link, ...this.store.opening());
   },
@@ -326,6 +329,9 @@ const HANDLERS = {
     check(isInt(count), "a count");
     link.unacked = link.unacked.filter(({ number }) => number >= count);
     this.serve(link);
+  },
+  routes(link, _links, changes) {
+    this.routes?.hear(link, changes);
   },
   probe(link, key, seqs) {
     const held = seqs.filter((seq) => seq < this.store.size(hex(key)));

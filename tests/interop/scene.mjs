@@ -3,6 +3,7 @@
 import { check, encode, hex } from "./codec.mjs";
 import { readFrame } from "./entries.mjs";
 import { LinkedNode } from "./link.mjs";
+import { Routes } from "./routes.mjs";
 
 const unhex = (digits) => Buffer.from(digits, "hex");
 const within = (number, [least, most]) => least <= number && number <= most;
@@ -18,7 +19,7 @@ class World {
   }
 
   name(key) {
-    return Object.keys(this.keys).find((name) => this.keys[name] === key);
+    return Object.keys(this.keys).find((name) => this.keys[name].startsWith(key));
   }
 
   after(ms, run) {
@@ -32,6 +33,10 @@ class World {
     if (name === "frame") return readFrame(second).map(([key, seq, , rows]) => [named(key), seq, seq + rows.length]);
     if (name === "want") return first.map(([key, ...span]) => [named(key), ...span]);
     if (name === "have") return first.map(([key, size]) => [named(key), size]);
+    if (name === "routes") {
+      const starts = Array.from({ length: second.length / 9 }, (_, i) => 9 * i);
+      return [first, Object.fromEntries(starts.map((at) => [named(second.subarray(at, at + 8)), second[at + 8]]))];
+    }
     return name === "ids" ? second.map(([seq]) => seq) : first;
   }
 
@@ -71,6 +76,7 @@ class World {
       this.links.set(peer, { answers: event.answers, frames: 0, heard: this.now });
       node.opened(peer, event.opens, event.inbound);
     } else if (event.write) node.admit(undefined, unhex(event.write));
+    else if (event.fleet) node.routes = new Routes(node, ...[event.fleet, event.metered].map((names) => [...names].map((name) => this.keys[name])));
     else if (event.stalls) this.stalled = true;
     else if (event.message) this.deliver(node, peer, unhex(event.message));
     else if (link && event.frame) this.deliver(node, peer, encode(["frame", link.frames++, unhex(event.frame)]));
