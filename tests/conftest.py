@@ -8,6 +8,7 @@ With HAMKOR_CI=1, which .ci/run sets, a test that skips because git or the repos
 import gc
 import os
 import re
+import signal
 import time
 from collections.abc import Generator
 from importlib.util import find_spec
@@ -21,6 +22,7 @@ from node.i18n import use
 
 os.environ["TZ"] = "UZT-5"  # where people are; elsewhere commands name the zone (tests/unit/test_times.py)
 time.tzset()
+signal.signal(signal.SIGINT, signal.default_int_handler)  # after `&` it is ignored, and commands would inherit that
 gc.set_threshold(50_000)  # each full collection walks over thousands of collected tests
 _ACCOUNT = TemporaryDirectory(prefix="hk-")  # whoever runs the tests may have a key open: that is for them alone
 os.environ["XDG_RUNTIME_DIR"] = _ACCOUNT.name

@@ -41,7 +41,7 @@ class StatusFact:
     home: bool = False  # the source needs the node's home, which a bare desk lacks
     live: str = ""  # at a running node: this attribute or method of `LiveStatus` in place of the source
     alarm: bool | Callable[[Answer], bool] = False  # whether a value needs somebody: `--check` ends with 1
-    always_fails: bool = False  # such an alarm ends the command with 1 without `--check` too, as it did when released
+    always_fails: bool = False  # such an alarm ends the command with 1 without `--check` too
     trouble: Sentence | None = None  # always shown, first
     lag: Sentence | None = None  # shown beside an alarm, and with -v
     note: Sentence | None = None  # always shown
@@ -224,7 +224,7 @@ FACTS: Final = (
                alarm=True, always_fails=True, trouble=_unwell),
     StatusFact("failed_services", live="failed_services", alarm=True, trouble=_failed_services),
     StatusFact("acts_unknown", lambda at: [one.hex() for one in at.ledger.authority.unknown],
-               alarm=True, trouble=_upgrade),
+               alarm=True, always_fails=True, trouble=_upgrade),
     StatusFact("disagreements", lambda _at: [], home=True, live="disagreements",
                alarm=True, always_fails=True, trouble=_unless_outdated(disagreeing)),
     StatusFact("checkpoints", lambda at: at.sources.checkpoints.status() if at.indexed else None,

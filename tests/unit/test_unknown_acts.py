@@ -16,6 +16,7 @@ from node.commands.running.status import needs_somebody, troubles
 from node.i18n import use
 from node.requests.checkpoint_writer import is_due
 from node.requests.desk import Desk
+from node.requests.status_facts import always_fails
 from protocol.acts import is_unknown, word_for
 from protocol.codec import encode
 from protocol.entry import EntryId
@@ -88,6 +89,7 @@ def test_node_that_is_behind_asks_for_an_upgrade_and_attests_nothing(world: Worl
     alarm = {"key": "", "name": "n", "since_ms": 1, "logs": [], "differing": 0, "released": False}
     answer |= {"running": True, "peers": 0, "disagreements": [alarm]}
     assert needs_somebody(answer)
+    assert always_fails(answer | {"disagreements": []})
     assert [label for label, _ in troubles(answer)] == ["UPGRADE"]
     assert known.hex()[:12] in dict(troubles(answer))["UPGRADE"]
 
