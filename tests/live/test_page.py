@@ -69,7 +69,7 @@ def test_screens_keep_to_their_requests_and_bytes(
     monkeypatch.setattr("node.web.call.STATUS_S", 1e-9)  # as when something has just arrived
     asked, request = [], node_client.request
     monkeypatch.setattr(
-        node_client, "request", lambda path, fields: asked.append(fields["op"]) or request(path, fields)
+        node_client, "request", lambda path, fields, *wait: asked.append(fields["op"]) or request(path, fields, *wait)
     )
     for address, most in requests_max.items():
         asked.clear()

@@ -97,16 +97,18 @@ def test_every_reason_is_reached() -> None:
 # -- nothing can be changed ------------------------------------------------------------------------------
 
 
-def test_every_changed_bit_is_refused() -> None:
+@pytest.mark.parametrize("turn", [0, *(pytest.param(turn, marks=pytest.mark.slow) for turn in range(1, 8))])
+def test_every_changed_bit_is_refused(turn: int) -> None:
+    """Each turn changes one bit of every byte."""
     case = smallest()
     start, stop = case.proof.index(BEGIN) + len(BEGIN), case.proof.index(END)
     for at in range(len(case.proof)):
-        for bit in range(8):
-            changed = case.proof[:at] + bytes([case.proof[at] ^ (1 << bit)]) + case.proof[at + 1 :]
-            answer = check(changed, case.charter)
-            assert answer["verdict"] == "refused", (at, bit)
-            if not start <= at < stop:
-                assert answer["reason"] in ("page", "form"), (at, bit)
+        bit = (at + turn) % 8
+        changed = case.proof[:at] + bytes([case.proof[at] ^ (1 << bit)]) + case.proof[at + 1 :]
+        answer = check(changed, case.charter)
+        assert answer["verdict"] == "refused", (at, bit)
+        if not start <= at < stop:
+            assert answer["reason"] in ("page", "form"), (at, bit)
 
 
 def test_every_changed_byte_of_the_payload_is_refused() -> None:
