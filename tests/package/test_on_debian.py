@@ -144,7 +144,7 @@ def test_whatever_root_types_leaves_files_that_the_service_opens(machine: Debian
         assert "systemctl start hamkor" in machine.fails("hamkor status")
     machine.runs("systemctl start hamkor")
     assert "Denov" in machine.runs("hamkor find denov", "bek")
-    assert record[:7] in machine.runs("hamkor erased", "bek")
+    assert "Termiz" not in machine.tries("hamkor find termiz", "bek")[1]
 
 
 def test_home_that_root_has_taken_over_is_given_back(machine: Debian) -> None:
