@@ -39,6 +39,9 @@ def linked(office: Office, at: int) -> list[str]:
 
 def test_one_link_is_enough_and_nobody_is_said_to_be_missing(office: Office) -> None:
     assert linked(office, VEHICLE) == ["node-1"]
+    shown = office.ok(VEHICLE, "peers")
+    assert ("via node-1" in shown, "Megabytes this month" in office.ok(FAR, "peers")) == (True, False)
+    assert office.json(VEHICLE, "peers")["metered"]
     record = office.write(VEHICLE, "add", "case", "title=convoy", by=0)
     until(lambda: office.run(FAR, "show", record)[0] == 0, 60, "it is passed on")
     status, _, told = office.run(FAR, "find", "nothing")
