@@ -101,6 +101,12 @@ def test_sent_is_said_only_when_another_node_holds_it(sit, office):
         office.nodes[1].process.send_signal(signal.SIGCONT)
 
 
+def test_a_node_that_only_carries_a_sealed_record_is_not_named_as_its_addressee(sit):
+    screen = sit(0, "add", "case", "title=ours", "--to", "unit-0", "--yes")
+    assert re.search(r"sealed\. A copy is at unit-1; only its readers", screen)
+    assert "Sent to" not in screen
+
+
 def test_sealed_records_are_announced_and_can_cancel_a_plain_alert(sit, office):
     first = id_in(sit(1, "alert", "send", "--to=unit-0", "Stop 60C414DA"))
     sit(1, "alert", "send", "--cancel", first, "Our own source", "--sealed", "--yes")
