@@ -10,6 +10,7 @@ from typing import Final, TypeAlias
 
 from keys.signing import PublicKey
 from protocol.codec import encode, pack, unpack_row
+from protocol.container import pack_file
 from protocol.entry import EntryId, Place, open_row, sign_row, signed_bytes
 from protocol.vectors.vector_cast import NETWORK, OFFICER, T0, Case, bad, filler, in_order, placed, plain
 
@@ -53,7 +54,20 @@ def _acts() -> _Cases:
 
 
 def _bodies() -> _Cases:
-    return [], [bad("a type that begins with a digit", encode({"fields": {}, "type": "4x4"}), "a word", kind="record")]
+    unknown = _valid("a record of an unknown type", {"fields": {"any": 1}, "type": "unheard_of"}) | {"kind": "record"}
+    digit = bad("a type that begins with a digit", encode({"fields": {}, "type": "4x4"}), "a word", kind="record")
+    return [unknown], [digit]
+
+
+def _invitations() -> _Cases:
+    sound = {"addresses": [], "bundle": b"", "charter": b""}
+    changes: dict[str, dict[str, object]] = {
+        "one field more": {"more": 1}, "257 addresses": {"addresses": ["/dns4/a/tcp/1"] * 257},
+    }  # fmt: skip
+    return [], [
+        bad(f"invitation, {name}", pack_file("invitation", sound | change), "its fields", kind="invitation")
+        for name, change in changes.items()
+    ]
 
 
 def _scalar(raw: bytes) -> int:
@@ -143,6 +157,6 @@ def _trees() -> _Cases:
 
 
 EDGES: Final[dict[str, Callable[[], _Cases]]] = {
-    "act": _acts, "body": _bodies, "chain": _chains, "codec": _codec, "entry": _entries, "frame": _frames,
-    "merkle": _trees, "message": _messages,
+    "act": _acts, "body": _bodies, "bundle": _invitations, "chain": _chains, "codec": _codec, "entry": _entries,
+    "frame": _frames, "merkle": _trees, "message": _messages,
 }  # fmt: skip

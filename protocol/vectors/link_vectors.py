@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from protocol.entry import EntryId, NetworkId
 from protocol.frame import History
-from protocol.message import Ack, Digest, Have, Ids, Ping, Pong, Probe, Want
+from protocol.message import Ack, Digest, Have, Ids, NodeCall, Ping, Pong, Probe, Routes, Want
 from protocol.vectors.link_scene import ANY, Scene, bare, cast, digest, entry, head, hello, other, run
 from protocol.vectors.vector_cast import NETWORK, T0, Case, filler
 
@@ -181,6 +181,9 @@ def _budgets() -> Iterator[Case]:
         for message in (Digest(digest()), Want(((_Y, 0, 1),)), Probe(_Y, (0,))):
             one.at(seconds).sends("B", message, times)
     yield one.gets("B", "bye").at(0).never("B", "bye", 80).case()
+    one = Scene("budget: routes and calls are requests too").link("B").at(1).sends("B", Routes(1), 2970)
+    one.sends("B", NodeCall("later", _X, _Y), 2970).never("B", "bye", 0.9)
+    yield one.at(2).sends("B", Routes(1), 120).gets("B", "bye").case()
     for name, frame, fit in (("frames", run("x", 3, 4), 4096), ("bytes", run("y", 0, 1), 2010)):
         one = Scene(f"budget: {name} that wait for the disk").link("B").stalls().pushes("B", frame, fit - 10)
         yield one.never("B", "bye", 0.9).at(1).pushes("B", frame, 30).gets("B", "bye").case()

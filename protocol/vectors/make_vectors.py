@@ -93,6 +93,8 @@ from protocol.vectors.edge_vectors import EDGES
 from protocol.vectors.erasure_vectors import erasures
 from protocol.vectors.event_vectors import events
 from protocol.vectors.file_vectors import heads, key_files, marks, sealed_files
+from protocol.vectors.fleet_vectors import fleets
+from protocol.vectors.handing_vectors import handings
 from protocol.vectors.hit_vectors import hits
 from protocol.vectors.link_vectors import links
 from protocol.vectors.proof_vectors import proofs
@@ -100,6 +102,7 @@ from protocol.vectors.readers_vectors import readerships
 from protocol.vectors.reading_vectors import readings
 from protocol.vectors.stick_vectors import sticks
 from protocol.vectors.text_vectors import texts, visits
+from protocol.vectors.transfer_vectors import transfers
 from protocol.vectors.vector_cast import (
     CARDS,
     FIELDS,
@@ -866,12 +869,12 @@ FILES: Final[dict[str, Callable[[], tuple[str, list[Case], list[Case]]]]] = {
     "act": acts, "answer": answers, "audit": audits,
     "body": bodies, "bundle": bundles, "card": cards, "chain": chains, "charter": charters,
     "checkpoint": checkpoints, "codec": codec, "compartment": compartments, "document": documents,
-    "entry": entries, "erasure": erasures, "event": events, "frame": frames,
-    "heads": heads, "hit": hits, "keyfile": key_files, "ledger": all_ledgers,
+    "entry": entries, "erasure": erasures, "event": events, "fleet": fleets, "frame": frames,
+    "handing": handings, "heads": heads, "hit": hits, "keyfile": key_files, "ledger": all_ledgers,
     "link": links, "mark": marks,
     "merkle": merkle, "message": messages, "proof": proofs, "readers": readerships, "reading": readings,
     "reconcile": reconcile, "sealed_file": sealed_files, "stick": sticks,
-    "text": texts, "visit": visits, "workflow": workflows,
+    "text": texts, "transfer": transfers, "visit": visits, "workflow": workflows,
 }  # fmt: skip
 
 

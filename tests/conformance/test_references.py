@@ -8,6 +8,7 @@ SPEC = (ROOT / "protocol" / "SPEC.md").read_text()
 NUMBER = r"(?:\d+|[A-Z])(?:\.\d+)*\b"
 CONTENTS, *_PARTS = re.split(rf"(?m)^##+ ({NUMBER}) ", SPEC)
 SECTIONS = _PARTS[::2]
+TEXTS = {number: text.partition("\n")[2] for number, text in zip(SECTIONS, _PARTS[1::2], strict=True)}  # without titles
 CITED = re.compile(rf"SPEC(?:\.md)?,?(?: section)?\s+§?({NUMBER}(?:(?:,| and| to)\s+{NUMBER})*)")
 
 

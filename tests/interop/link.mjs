@@ -9,9 +9,9 @@ const SECOND = 1000;
 const MINUTE = 60 * SECOND;
 const MIB = 1 << 20;
 const BUDGETS = { messages: 60_000, requests: 6000, unknown: 16 * MIB, early: 8192, beyond: 2048, branches: 16, held: 300_000 };
-const REQUESTS = ["digest", "ranges", "want", "probe"];
+const REQUESTS = ["digest", "ranges", "want", "probe", "routes", "call"];
 const ANSWERED = ["frame", "want", "digest", "ping"];
-const ITEMS = { hello: 4, digest: 1, same: 1, ranges: 2, have: 1, want: 1, frame: 2, ack: 1, probe: 2, ids: 2, ping: 1, pong: 1, bye: 1, routes: 2 };
+const ITEMS = { hello: 4, digest: 1, same: 1, ranges: 2, have: 1, want: 1, frame: 2, ack: 1, probe: 2, ids: 2, ping: 1, pong: 1, bye: 1, routes: 2, call: 3 };
 
 const unhex = (digits) => Buffer.from(digits, "hex");
 

@@ -1,6 +1,7 @@
 """Whoever misreads SPEC.md fails a vector: each row of `misreadings.txt` is planted, and must be caught."""
 
 import json
+import re
 import subprocess
 from collections.abc import Callable, Iterator
 from functools import partial, reduce
@@ -15,12 +16,34 @@ import pytest
 
 from keys.errors import HamkorError
 from protocol.spoken_words import to_words
-from tests.conformance import test_document_vectors, test_link_vectors, test_vectors
+from tests.conformance import test_document_vectors, test_link_vectors, test_references, test_vectors
 from tests.conformance import test_file_vectors as files
 from tests.unit import test_text_form, test_visit
 
 HERE = Path(__file__).parent
 FOLDER = test_vectors.FOLDER
+NO_SHARED_RULES = {
+    "1": "an overview",
+    "3.6": "an example, which make_vectors writes",
+    "4.4.5": "examples",
+    "6.8": "an example",
+    "6.9": "a summary of other sections",
+    "20": "it introduces its subsections",
+    "20.5": "who could do what harm",
+    "21": "it introduces its subsections",
+    "A": "it introduces its subsections",
+    "A.3": "one program's store",
+    "A.4": "one program's care for its own clock",
+    "A.5": "one program's exit status",
+    "A.6": "one program's memory",
+    "B": "who could do what harm",
+    "C": "a glossary",
+}
+WITHOUT_VECTORS = {  # shared rules, which SPEC's opening and README.md name as untried
+    "13.6": "the second implementation has no commands, so it names no readers for a unit",
+    "14.3": "what goes from a node's disk, and when, shows in no message",
+    "21.3": "the second implementation reads a stick, and writes none",
+}
 
 
 class Misreading(NamedTuple):
@@ -29,22 +52,40 @@ class Misreading(NamedTuple):
     name: str
     right: str
     wrong: str
+    section: str = ""
 
     def source(self) -> str:
         return (HERE / self.file if self.file.endswith(".mjs") else HERE.parents[1] / self.file).read_text()
 
 
 def misreadings(suffix: str = "") -> Iterator[Misreading]:
-    file = families = ""
+    file = families = section = ""
     for line in (HERE / "misreadings.txt").read_text().splitlines():
         if line.startswith("["):
             file, families = line.strip("[]").split(": ")
+            section = ""
+        elif line.startswith("# §"):
+            section = line.removeprefix("# §")
         elif line and not line.startswith("#") and file.endswith(suffix):
-            yield Misreading(file, families.split(), *line.split("  ::  "))
+            name, right, wrong = line.split("  ::  ")
+            yield Misreading(file, families.split(), name, right, wrong, section)
 
 
 def test_every_misreading_quotes_a_line_that_exists() -> None:
     assert [(one.file, one.right) for one in misreadings() if one.right not in one.source()] == []
+
+
+def test_every_section_with_shared_rules_has_a_misreading() -> None:
+    misread = {one.section for one in misreadings()} - {""}
+    with_text = {number for number, text in test_references.TEXTS.items() if re.search(r"(?m)^[^#\n]", text)}
+    assert misread <= with_text
+    assert with_text - misread == NO_SHARED_RULES.keys() | WITHOUT_VECTORS.keys()
+
+
+def test_sections_without_vectors_are_named_to_readers() -> None:
+    for page in (test_references.CONTENTS, (HERE / "README.md").read_text()):
+        [named] = re.findall(r"These sections have no vectors at all: (.*)", page)
+        assert set(re.findall(r"\d+\.\d+", named)) == WITHOUT_VECTORS.keys()
 
 
 @pytest.mark.interop
@@ -104,7 +145,7 @@ CHECKS: dict[str, tuple[Callable[[Any], None], ...]] = {  # of the valid cases, 
             partial(test_vectors.test_valid_is_accepted, family),
             partial(test_vectors.test_refused_is_refused_for_its_kind_of_reason, family),
         )
-        for family in ("card", "message")
+        for family in ("bundle", "card", "message")
     },
     "answer": (test_vectors.test_answer_to_ranges,),
     "document": (test_document_vectors.test_what_a_record_says,),

@@ -11,6 +11,8 @@ import { isConsistent, logLeaf, node, rootFromPath, sha256, Tree, treeRoot } fro
 import { documentsOf, eventsOf, reviewOf, statedReview } from "./documents.mjs";
 import { isSigned, readFrame, readRow } from "./entries.mjs";
 import { textStates } from "./erased.mjs";
+import { playFleet } from "./fleet.mjs";
+import { playHanding } from "./handing.mjs";
 import { readHitCase } from "./hits.mjs";
 import { auditBundle, readMessage, readMessages, unpack } from "./ledger.mjs";
 import { checkProof } from "./proof.mjs";
@@ -19,6 +21,7 @@ import { playScene } from "./scene.mjs";
 import * as sealed from "./sealed.mjs";
 import { readStick } from "./stick.mjs";
 import { holding, isWithdrawn } from "./tells.mjs";
+import { playTransfer } from "./transfer.mjs";
 import { alertStates, endersOf, receiptsOwed, requestStates } from "./workflows.mjs";
 
 const unhex = (digits) => (digits === null ? null : Buffer.from(digits, "hex"));
@@ -280,6 +283,9 @@ function readers(charterFile, folder) {
       cast.ledger ??= auditBundle(unhex(cast.hex), charter, true);
       return playScene(one, cast.keys, cast.ledger, charter);
     },
+    fleet: (_, one) => playFleet(one),
+    handing: (raw, one) => playHanding(one, charter.network, auditBundle(raw, charter, true)),
+    transfer: (raw, one) => playTransfer(one, () => auditBundle(raw, charter, true)),
     merkle: (_, one) => readMerkle(one),
     message: (raw, one) => (one.name.includes("fork") && !one.name.includes("forked") ? readMessage(raw) : null),
     checkpoint: (_, one) => readCheckpoints(one, charter.network),

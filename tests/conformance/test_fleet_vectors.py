@@ -1,0 +1,151 @@
+"""`fleet.json`: a node dials, makes room, answers calls and attests as the cases say."""
+
+from hashlib import sha256
+from pathlib import Path
+from random import Random
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+import trio
+from trio.testing import MockClock
+
+from keys.signing import PublicKey
+from node.daemon import calls
+from node.daemon.census import checkpoint_interval_s, stated_interval_s
+from node.daemon.dialler import Dialler
+from node.engine import events
+from node.engine.engine import Engine
+from node.engine.link_choice import Census, LinkChoice
+from node.files import FileStore
+from node.home import whole_address
+from protocol.message import FULL, Bye, Hello, Message, NodeCall, Routes, encode_message, read_message
+from protocol.version import FLEETS, Version
+from tests.conformance.bundles import CHARTER, Case, imported, name_of, valid
+from tests.conformance.test_link_vectors import CASES, KEYS, MS, NAMES, UPTIME_NS
+
+NODES = frozenset(KEYS[name] for name in "ABCDEFGN")
+ADDRESS = "/ip4/127.0.0.1/tcp/1"  # nothing connects to it
+
+
+def cases(kind: str) -> Any:
+    return pytest.mark.parametrize("case", [case for case in valid("fleet") if case["is"] == kind], ids=name_of)
+
+
+def at(ms: float) -> events.Now:
+    return events.Now(UPTIME_NS + round(ms * MS), CHARTER.founded_ms + round(ms))
+
+
+class Node:
+    """The engine of N in a fleet where not all link with all."""
+
+    def __init__(self, metered: str = "G") -> None:
+        self.engine = Engine(KEYS["N"], imported(bytes.fromhex(CASES[0]["hex"])), Random(0))
+        self.choice = LinkChoice(self.engine, 0, (), ())
+        self.choice.census = Census(NODES, len(NODES), NODES, frozenset(KEYS[name] for name in metered))
+        self.outputs: list[events.Output] = []
+        self.handle(events.Surveyed(NODES, self.choice.census.metered))
+
+    def handle(self, event: events.Event, ms: int = 0) -> None:
+        self.outputs += self.engine.handle(event, at(ms))
+
+    def hears(self, peer: PublicKey, message: Message) -> None:
+        self.handle(events.Received(peer, encode_message(message)))
+
+    def links(self, peer: PublicKey, can: tuple[str, ...] = (FLEETS,), *, inbound: bool = False) -> None:
+        ledger = self.engine.ledger
+        self.handle(events.PeerUp(peer, inbound, 2))
+        self.hears(peer, Hello(ledger.network_id, ledger.heads.fingerprint(), 0, 2, Version("a peer", can)))
+
+
+@cases("dial")
+def test_who_dials_first(case: Case, monkeypatch: pytest.MonkeyPatch) -> None:
+    peer, ledger, dialled = KEYS[case["peer"]], Node().engine.ledger, []
+    monkeypatch.setattr(type(ledger), "addresses", lambda _: {KEYS[name]: (ADDRESS,) for name in case["publishes"]})
+    given = [whole_address(ADDRESS, peer)] * case["in_settings"]
+
+    async def dial(address: str) -> None:
+        assert address == whole_address(ADDRESS, peer)
+        dialled.append(trio.current_time())
+
+    async def play() -> None:
+        transport: Any = SimpleNamespace(addresses=[ADDRESS] * ("N" in case["publishes"]), dial=dial)
+        with trio.move_on_after(30):
+            await Dialler(KEYS["N"], ledger, given, {}, lambda _: True, lambda: False, Random(0)).run(transport)
+
+    trio.run(play, clock=MockClock(autojump_threshold=0))
+    assert case["after_s"][0] <= dialled[0] <= case["after_s"][1] if case["after_s"] else not dialled
+
+
+@cases("choice")
+def test_who_is_left_alone(case: Case) -> None:
+    node = Node(case["metered"])
+    for name in case["linked"] + case["full"]:
+        node.links(KEYS[name])
+    for name in case["full"]:
+        node.hears(KEYS[name], Bye(FULL))
+        node.handle(events.PeerDown(KEYS[name], FULL))
+    due = dict.fromkeys(NODES - {KEYS["N"], *node.engine.peers}, 0)
+    chosen = node.choice.to_dial(due, (), at(1000 * case["after_s"]))
+    assert "".join(sorted(NAMES[key] for key in chosen)) == case["dials"]
+
+
+@cases("room")
+def test_who_makes_room(case: Case) -> None:
+    node, keys = Node(), list[PublicKey]()
+    for count, inbound, links in case["peers"]:
+        for _ in range(count):
+            keys.append(PublicKey(sha256(b"%d" % len(keys)).digest()))
+            node.links(keys[-1], inbound=inbound)
+            if links is not None:
+                node.hears(keys[-1], Routes(links))
+    node.handle(events.TimerFired(), 2000)
+    full = encode_message(Bye(FULL))
+    told = [one.peer for one in node.outputs if isinstance(one, events.Send) and one.message == full]
+    assert sorted(map(keys.index, told)) == case["full"]
+    assert [one.peer for one in node.outputs if isinstance(one, events.Disconnect)] == told
+
+
+@cases("call")
+def test_what_follows_from_a_call(case: Case, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    node, files, clock, done = Node(), FileStore(tmp_path), MockClock(), list[str]()
+    listed = files.save(b"a chunk") if case["holds"] else sha256(b"a chunk").digest()
+    keys: dict[str, Any] = KEYS | {"*": files.save(listed)}
+    names = {key: name for name, key in keys.items()}
+    for peer, hops in case["routes"].items():
+        node.links(KEYS[peer])
+        node.hears(KEYS[peer], Routes(1, tuple((KEYS[name][:8], count) for name, count in hops.items())))
+    for peer in case["older"]:
+        node.links(KEYS[peer], ())
+
+    def send(peer: PublicKey, raw: bytes) -> None:
+        call: Any = read_message(raw)[0]
+        done.append(f"{names[peer]}: {call.purpose} {names[call.caller]} {names[call.subject]}")
+
+    def wish(key: PublicKey, now: events.Now) -> bool:
+        done.append(f"dials {names[key]}")
+        return LinkChoice.wish(node.choice, key, now)
+
+    monkeypatch.setattr(node.choice, "wish", wish)
+    monkeypatch.setattr(calls, "now", lambda: at(1000 * clock.current_time()))
+    caller = calls.Calls(node.engine, node.choice, files, send, lambda: done.append("attests"), Random(0))
+
+    async def play() -> None:
+        for step in case["steps"]:
+            clock.jump(max(0, step["at"] / 1000 - clock.current_time()))
+            done.clear()
+            if "seeks" in step:
+                caller.for_file(keys["*"])
+            else:
+                purpose, who, subject = step["call"].split()
+                caller.heard(KEYS[step["peer"]], NodeCall(purpose, keys[who], keys[subject]))
+            assert sorted(done) == step["does"], step
+
+    trio.run(play, clock=clock)
+
+
+@cases("interval")
+def test_interval_of_checkpoints(case: Case) -> None:
+    census = Census(running=case["nodes"], has_older=case["older"])
+    assert checkpoint_interval_s(case["setting_s"], census) == case["interval_s"]
+    assert stated_interval_s(case["setting_s"], census) == case["stated_s"]

@@ -1,0 +1,121 @@
+"""`transfer.json`: a node serves, fetches and keeps files as the cases say."""
+
+from collections.abc import Awaitable, Callable
+from pathlib import Path
+from random import Random
+from typing import Any
+
+import pytest
+import trio
+from trio.testing import MockClock, wait_all_tasks_blocked, wait_all_threads_completed
+
+from node.daemon.file_traffic import FileTraffic
+from node.daemon.sealed_copies import SealedCopies
+from node.engine.events import ChunkAsked, ChunkBrought, KeepAsked
+from node.engine.flow import Room
+from node.files import FileStore
+from protocol.message import Piece, read_message
+from tests.conformance.bundles import Case, imported, name_of, valid
+from tests.conformance.test_link_vectors import KEYS
+
+PEER = KEYS["B"]
+
+
+class Link:
+    """The link to the one peer."""
+
+    def __init__(self, piece_bytes: int | None = None) -> None:
+        self.piece_bytes = piece_bytes
+        self.sent: list[str] = []
+
+    def linked(self) -> list[Any]:
+        return [PEER]
+
+    def send(self, _peer: object, message: bytes) -> bool:
+        self.sent.append(message.hex())
+        return True
+
+    def queued_bytes(self, _peer: object) -> int:
+        return 0
+
+    received_bytes = queued_bytes
+
+    def pieces(self, _peer: object) -> Room | None:
+        return None if self.piece_bytes is None else Room(self.piece_bytes)
+
+
+def read(digits: str) -> Any:
+    return read_message(bytes.fromhex(digits))[0]
+
+
+async def settle(seconds: int = 0) -> None:
+    """Let so many seconds pass, and after each let the node do all that it can."""
+    clock: Any = trio.lowlevel.current_clock()
+    for second in range(seconds + 1):
+        clock.jump(min(second, 1))
+        await wait_all_tasks_blocked()
+        while trio.testing.active_thread_count():
+            await wait_all_threads_completed()
+            await wait_all_tasks_blocked()
+
+
+async def serve(case: Case, store: FileStore, nursery: trio.Nursery) -> object:
+    link = Link(case["piece_bytes"])
+    traffic = FileTraffic(store, link, Random(0), link.pieces)
+    for content in case["holds"]:
+        store.save(bytes.fromhex(content))
+    for get in map(read, case["gets"]):
+        traffic.asked(ChunkAsked(PEER, get.hash, get.start))
+    nursery.start_soon(traffic.carry)
+    await settle()
+    return case | {"answers": link.sent}
+
+
+async def fetch(case: Case, store: FileStore, nursery: trio.Nursery) -> object:
+    link, steps, seen = Link(), [], set()
+    traffic = FileTraffic(store, link, Random(0), link.pieces)
+    nursery.start_soon(traffic.carry)
+    nursery.start_soon(traffic.save)
+    traffic.fetch({"chunks": bytes.fromhex(case["file"])})
+    for step in case["steps"]:
+        if "links" in step:
+            link.piece_bytes = 1 if step["pieces"] else None
+            traffic.lost(PEER)
+        elif "message" in step:
+            one = read(step["message"])
+            place = (one.start, one.size) if isinstance(one, Piece) else ()
+            seen.add(one.hash)
+            traffic.brought(ChunkBrought(PEER, one.hash, one.content, *place))
+        await settle(step.get("wait_s", 0))
+        steps.append(step | {"gets": len(link.sent) if isinstance(step["gets"], int) else link.sent})
+        link.sent = []
+    return case | {"steps": steps, "keeps": sorted(known.hex() for known in seen if store.has(known))}
+
+
+async def keep(case: Case, store: FileStore, nursery: trio.Nursery) -> object:
+    offer, ledger, wanted = read(case["message"]), imported(bytes.fromhex(case["hex"])), list[bytes]()
+    store.has_room = lambda: case["has_room"]  # type: ignore[method-assign]
+    if case["attached_here"]:
+        store.pin(offer.hash)
+    copies = SealedCopies(store, ledger, list, Link().send, wanted.append, lambda _: None, Random(0))
+    nursery.start_soon(copies.take_offers)
+    nursery.start_soon(copies.follow)
+    copies.offered(KeepAsked(PEER, offer.hash, offer.step))
+    await settle(3)
+    return case | {"fetches": offer.hash in wanted}
+
+
+PLAYS: dict[str, Callable[[Case, FileStore, trio.Nursery], Awaitable[object]]] = {
+    "serve": serve, "fetch": fetch, "keep": keep,
+}  # fmt: skip
+
+
+@pytest.mark.parametrize("case", valid("transfer"), ids=name_of)
+def test_files_travel_as_expected(case: Case, tmp_path: Path) -> None:
+    async def play() -> object:
+        async with trio.open_nursery() as nursery:
+            found = await PLAYS[case["is"]](case, FileStore(tmp_path / "files"), nursery)
+            nursery.cancel_scope.cancel()
+        return found
+
+    assert trio.run(play, clock=MockClock()) == case
