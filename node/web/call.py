@@ -120,7 +120,8 @@ class PageCall:
         moment, shift = (self._changes, awake_or_not_s() // STATUS_S), self.shift
         if shift.status_moment != moment:
             with self.session.node() as node:
-                shift.status, shift.unsent = answer_map(node.ask("status")), unsent_sentence(node)
+                status = answer_map(node.ask("status", with_sent=True))
+                shift.status, shift.unsent = status, unsent_sentence(node, status.pop("sent", None))
             shift.status_moment = None if shift.unsent else moment  # a confirmation is no arrival
         return shift.status
 

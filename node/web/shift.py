@@ -12,7 +12,7 @@ import subprocess
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Final, Generic, TypeVar
+from typing import Any, Final, Generic, TypeVar
 
 from keys.entropy import system_entropy
 from keys.errors import KeyFileError, UsageError
@@ -71,6 +71,7 @@ class Shift:
     purpose: str = ""
     purpose_address: str = ""  # the screen for which it was given
     waiting: list[str] = field(default_factory=list)  # ids of what needs an answer
+    hit_views: dict[str, dict[str, Any]] = field(default_factory=dict)  # see `hit_news`
     status: dict[str, Value] = field(default_factory=dict)  # these three: see `PageCall.status`
     unsent: str = ""
     status_moment: tuple[int, float] | None = None

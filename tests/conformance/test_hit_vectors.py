@@ -1,5 +1,6 @@
 """The vectors of hits, against libsodium as it is installed, the parsers, and a desk's clerk."""
 
+import json
 from dataclasses import replace
 from typing import Any
 
@@ -25,6 +26,7 @@ from protocol.hit import (
     parse_hit,
 )
 from protocol.question import DeskKey
+from tests.conformance import desk_vectors
 from tests.conformance.test_vectors import cases
 from tests.hit_world import Desks, key
 
@@ -114,3 +116,8 @@ def test_a_desk_replies_with_these_proofs(case: Any) -> None:
     asked = scene.take("scc-1", theirs)
     answers = [body for _, body in scene.clerk.due(scene.now_ms, bytes) if isinstance(body, AnswerBody)]
     assert [row for body in answers for row in body.replies] == [(asked, Progress.DONE, unhex(case["hex"]))]
+
+
+def test_forms_and_all_that_desks_write_are_those_of_the_vectors() -> None:
+    made, kept = (json.loads(text) for text in (desk_vectors.made(), desk_vectors.FILE.read_text()))
+    assert [case["name"] for case, other in zip(made["valid"], kept["valid"], strict=True) if case != other] == []

@@ -9,20 +9,31 @@ import { ascends, check, compare, decode, encode, hasFields, hex, isBytes, isCod
 
 const { Point } = ed25519;
 const { Fp, Fn } = Point;
-const DAY = 86_400_000;
+export const DAY = 86_400_000;
 
-const joined = (...parts) => Buffer.concat(parts.map((part) => Buffer.from(part)));
+export const joined = (...parts) => Buffer.concat(parts.map((part) => Buffer.from(part)));
 const word = (text) => `hamkor/hit/${text}/1\0`;
 const H = (size, secret, ...parts) => Buffer.from(blake2b(joined(...parts), { key: secret, dkLen: size }));
 const sha512 = (...parts) => createHash("sha512").update(joined(...parts)).digest();
 const little = (bytes) => BigInt("0x" + Buffer.from(bytes).reverse().toString("hex"));
 const xor = (one, other) => one.map((byte, at) => byte ^ other[at]);
-const cut = (bytes, size) => Array.from({ length: bytes.length / size }, (_, i) => bytes.subarray(i * size, (i + 1) * size));
+export const cut = (bytes, size) =>
+  Array.from({ length: bytes.length / size }, (_, i) => bytes.subarray(i * size, (i + 1) * size));
 
 function number(value, size = 4) {
   const bytes = Buffer.alloc(size);
   bytes.writeUIntBE(value, 0, size);
   return bytes;
+}
+
+/** A multiplication takes milliseconds, and a desk works everything out anew at each turn. */
+function remembered(find) {
+  const known = new Map();
+  return (...given) => {
+    const key = hex(encode(given));
+    if (!known.has(key)) known.set(key, find(...given));
+    return known.get(key);
+  };
 }
 
 // -- 20.2: the group ----------------------------------------------------------------------------------
@@ -57,19 +68,30 @@ const scalar = (secret, ...parts) => Fn.create(little(H(64, secret, ...parts)));
 const factor = (secret, tag, i) => scalar(secret, word("blind"), tag, number(i));
 const finalize = (form, point) =>
   sha512(number(Buffer.byteLength(form), 2), form, [0, 32], point.toBytes(), "Finalize").subarray(0, 32);
-const codeName = (secret, form) => finalize(form, pointOf(form).multiply(scalar(secret, word("scalar"))));
-const evaluated = (secret, blind) =>
-  readPoint(blind)?.multiply(scalar(secret, word("scalar"))).toBytes() ?? Buffer.alloc(32);
+const blindOf = remembered((secret, tag, i, form) => pointOf(form).multiply(factor(secret, tag, i)).toBytes());
+export const codeName = remembered((secret, form) =>
+  finalize(form, pointOf(form).multiply(scalar(secret, word("scalar")))));
+export const evaluated = remembered((secret, blind) =>
+  readPoint(blind)?.multiply(scalar(secret, word("scalar"))).toBytes() ?? Buffer.alloc(32));
+
+/** The other desk's code name of form i, from its point for that blind; null if that is no point. */
+export const unblinded = remembered((secret, tag, i, form, bytes) => {
+  const point = readPoint(bytes);
+  return point && finalize(form, point.multiply(Fn.inv(factor(secret, tag, i))));
+});
 
 // -- 20.2: questions ----------------------------------------------------------------------------------
 
-const formsOf = (target) => [...new Set(target.selectors.flatMap(([, forms]) => forms))];
-const tagOf = (secret, id) => H(16, secret, word("tag"), id);
+export const formsOf = (target) => [...new Set(target.selectors.flatMap(([, forms]) => forms))];
+export const tagOf = (secret, id) => H(16, secret, word("tag"), id);
+export const keyOf = (secret) => H(16, secret, word("key"));
+export const wordsOf = (secret, tag) => H(4, secret, word("words"), tag);
+export const proofOf = (name, tag) => H(4, name, word("proof"), tag);
 const itemTag = (name, salt) => H(16, name, word("item"), salt);
 const lock = (name, tag) => H(32, name, word("lock"), tag);
 const boxOf = (content, tag) => xchacha20poly1305(content, Buffer.alloc(24), tag);
 
-function shortened(name) {
+export function shortened(name) {
   const letters = [...name];
   while (Buffer.byteLength(letters.join("")) > 80) letters.pop();
   return letters.join("");
@@ -83,45 +105,50 @@ function saltOf(secret, tag, day, taken) {
   }
 }
 
-function questionOf(secret, id, time, target, [name, unit], taken) {
+export function questionOf(secret, id, time, target, [name, unit], taken) {
   const tag = tagOf(secret, id);
   const salt = saltOf(secret, tag, Math.floor(time / DAY), taken);
   const text = Buffer.alloc(400);
-  joined(encode([shortened(name), unit, target.phone, target.why, H(4, secret, word("words"), tag)]), [0x80]).copy(text);
+  joined(encode([shortened(name), unit, target.phone, target.why, wordsOf(secret, tag)]), [0x80]).copy(text);
   const content = H(32, secret, word("box"), tag, text);
   const forms = formsOf(target);
   const names = forms.map((form, i) =>
     (target.mode === "mute" ? H(32, secret, word("decoy"), tag, number(i)) : codeName(secret, form)));
   const kept = target.mode !== "once" ? forms : [];
   return {
-    blinds: joined(...kept.map((form, i) => pointOf(form).multiply(factor(secret, tag, i)).toBytes())),
+    blinds: joined(...kept.map((form, i) => blindOf(secret, tag, i, form))),
     box: boxOf(content, tag).encrypt(text), from_ms: time,
     items: joined(...names.flatMap((one) => [itemTag(one, salt), xor(content, lock(one, tag))])),
-    key: H(16, secret, word("key")), salt, tag,
+    key: keyOf(secret), salt, tag,
   };
 }
 
 // -- 20.4: rules 2 and 3 ------------------------------------------------------------------------------
 
+/** Who asks, as the box says; null if it does not open, or says something else. */
 function opens({ box, tag }, item, name) {
   try {
-    return boxOf(xor(Buffer.from(item.subarray(16)), lock(name, tag)), tag).decrypt(box) !== null;
+    const text = boxOf(xor(Buffer.from(item.subarray(16)), lock(name, tag)), tag).decrypt(box);
+    const end = text.findLastIndex((byte) => byte !== 0);
+    const caller = decode(Buffer.from(text.subarray(0, end)));
+    return text[end] === 0x80 && isCaller(caller) ? caller : null;
   } catch {
-    return false;
+    return null;
   }
 }
+
+/** Who asks, if the question has an item with this code name. */
+export const callerOf = (question, name) => cut(question.items, 48)
+  .map((item) => same(item.subarray(0, 16), itemTag(name, question.salt)) && opens(question, item, name)).find(Boolean);
 
 /** What a desk that keeps one target replies to a question. points: the other desk's, for that target's blinds. */
 function proofsOf(secret, id, time, target, points, question) {
   const end = question.from_ms + (question.blinds.length ? 180 : 1) * DAY;
   const stood = question.from_ms < time + 180 * DAY && time < end;
   const items = cut(question.items, 48);
-  const names = formsOf(target).map((form, i) =>
-    finalize(form, readPoint(cut(points, 32)[i]).multiply(Fn.inv(factor(secret, tagOf(secret, id), i)))));
-  const matches = (name) =>
-    items.some((item) => same(item.subarray(0, 16), itemTag(name, question.salt)) && opens(question, item, name));
-  const hit = stood && target.mode === "keep" ? names.filter(matches) : [];
-  const proofs = hit.map((name) => H(4, name, word("proof"), question.tag)).sort(compare);
+  const names = formsOf(target).map((form, i) => unblinded(secret, tagOf(secret, id), i, form, cut(points, 32)[i]));
+  const hit = stood && target.mode === "keep" ? names.filter((name) => callerOf(question, name)) : [];
+  const proofs = hit.map((name) => proofOf(name, question.tag)).sort(compare);
   return joined(...proofs, Buffer.alloc(4 * (items.length - proofs.length)));
 }
 

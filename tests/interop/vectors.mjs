@@ -13,6 +13,7 @@ import { isSigned, readFrame, readRow } from "./entries.mjs";
 import { textStates } from "./erased.mjs";
 import { playFleet } from "./fleet.mjs";
 import { playHanding } from "./handing.mjs";
+import { readDeskCase } from "./desk_scene.mjs";
 import { readHitCase } from "./hits.mjs";
 import { auditBundle, readMessage, readMessages, unpack } from "./ledger.mjs";
 import { checkProof } from "./proof.mjs";
@@ -257,6 +258,7 @@ function readers(charterFile, folder) {
     codec: (raw, one) => ("value" in one ? says(raw, one) : decode(raw)),
     entry: readEntry,
     hit: readHitCase,
+    desk: (_, one) => readDeskCase(one),
     erasure: (raw, one) => {
       const { closed, erased } = textStates(auditBundle(raw, charter, true));
       check(sorted([closed.sort(), erased.sort()]) === sorted([one.closed, one.erased]), "other texts go");

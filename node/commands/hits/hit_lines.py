@@ -64,8 +64,25 @@ def agency_answers(
     return calls + others
 
 
+class TargetText(NamedTuple):
+    """A target in sentences. all_clear: empty unless all have answered, and nobody says "call us"."""
+
+    head: str
+    askers: list[str]
+    all_clear: str
+
+
 def target_lines(row: _Row, now_ms: int) -> list[str]:
     """A target, what was answered, and who has asked about it."""
+    head, askers, all_clear = target_text(row, now_ms)
+    lines = [*hanging(f"  {row['id'][:7]}  ", head, 11), *answer_lines([row], now_ms, indent=6, briefly=True)]
+    for asker in askers:
+        lines += hanging(" " * 6, asker, 8, red)
+    return lines + hanging(" " * 6, all_clear, 6) if all_clear else lines
+
+
+def target_text(row: _Row, now_ms: int) -> TargetText:
+    """What `target_lines` and the page say beside `agency_answers`."""
     day = when(row["until_ms"])[:10]
     if row["mode"] == "once":
         state = _("asked {time}").format(time=moment(row["time_ms"], now_ms))
@@ -75,11 +92,9 @@ def target_lines(row: _Row, now_ms: int) -> list[str]:
         state = (_("silent until {day}") if row["mode"] == "silent" else _("kept until {day}")).format(day=day)
     why = f"«{row['why']}»" if row["why"] else _("record {id}").format(id=(row["record"] or "")[:7])
     head = f"{listed(row['selectors'])} — {state}; {row['author']['name']}, {why}"
-    lines = [*hanging(f"  {row['id'][:7]}  ", head, 11), *answer_lines([row], now_ms, indent=6, briefly=True)]
-    for asker in row["askers"]:
-        lines += hanging(" " * 6, _asker_text(row, asker, now_ms), 8, red)
+    askers = [_asker_text(row, asker, now_ms) for asker in row["askers"]]
     is_clear = row["mode"] == "once" and all(one["progress"] == "done" and not one["calls"] for one in row["answers"])
-    return lines + hanging(" " * 6, _("all have answered; nobody says: call us"), 6) if is_clear else lines
+    return TargetText(head, askers, _("all have answered; nobody says: call us") if is_clear else "")
 
 
 def waiting_lines(group: _Row) -> list[str]:

@@ -6,6 +6,7 @@ from typing import Any, Final
 
 from keys.errors import BusyError, UsageError
 from node.client import Node
+from node.clock import wall_ms
 from node.i18n import _
 from node.session import Session
 from node.session.answers import answer_map
@@ -18,10 +19,13 @@ _SEEN_MAX: Final = 20_000
 _AWAITED_MAX: Final = 200
 
 
-def hit_news(session: Session, node: Node, *, since_ms: int | None = None) -> list[_Row]:
+def hit_news(
+    session: Session, node: Node, *, since_ms: int | None = None, views: dict[str, _Row] | None = None
+) -> list[_Row]:  # fmt: skip
     """The targets with a call, an asker or a last answer that is new.
 
     since_ms: whatever was seen, all from then on. What waits for this officer at the desk is told in last words.
+    views: where a caller that asks often keeps what the officer's key opened, until more comes or the minute is over.
     """
     kept, officer = read_own(own_file(session, "hits")), officer_of(session)
     awaited = _texts(kept, "awaited")
@@ -31,7 +35,11 @@ def hit_news(session: Session, node: Node, *, since_ms: int | None = None) -> li
     except (UsageError, BusyError):  # the node runs the program before an upgrade, or has said that it cannot open
         return []
     if view.get("arrivals") and officer is not None:
-        view = _by_own_key(session, node, view, fields, is_new=view["arrivals"][-1] != kept.get("opened"))
+        moment, views = repr((view["arrivals"], awaited, wall_ms() // 60_000)), {} if views is None else views
+        is_new = view["arrivals"][-1] != kept.get("opened")
+        view = views.get(moment) or _by_own_key(session, node, view, fields, is_new=is_new)
+        views.clear()
+        views[moment] = view
     seen, found = set(_texts(kept, "seen")), []
     if any(not group.get("own") for group in view.get("waiting", ())):
         session.memory.last_words.append(_("waits for a second person: hamkor hits --agree"))
@@ -81,6 +89,12 @@ def mark_seen(session: Session, rows: Iterable[_Row], *, awaits: bool = False) -
     now: dict[str, Value] = {"seen": [*list(seen)[-_SEEN_MAX:]], "awaited": [*list(awaited)[-_AWAITED_MAX:]]}
     if any(now[name] != _texts(kept, name) for name in now):
         write_own(path, kept | now)
+
+
+def news_mark(row: _Row) -> str:
+    """A short name for all that `mark_seen` would remember of a row."""
+    marks = [row["id"], str(_is_open(row)), *_call_marks(row), *(_mark(row, one) for one in row["askers"])]
+    return sha256(" ".join(marks).encode()).hexdigest()[:16]
 
 
 def own_phone(session: Session, given: str | None = None) -> str:

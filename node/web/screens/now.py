@@ -10,6 +10,7 @@ from node.session.inbox import gathered, mark_read, own_unit, waiting_for
 from node.session.leftovers import drop_leftovers
 from node.session.misuse import digits
 from node.web.call import PageCall
+from node.web.screens.hit_cards import hit_cards, mark_hits_seen
 from node.web.screens.picture import figures
 
 _ROWS: Final = 12  # of what came, until the officer asks for all
@@ -22,12 +23,13 @@ def now(call: PageCall) -> Response:
         drop_leftovers(call.session, node)
         inbox = gathered(call.session, node, status, limit=None if call.part("all") else _ROWS)
         seized = figures(node.ask("stats", words="since:24h", by="substance"), "substance")
+        hits = hit_cards(call, node, inbox.now_ms)
     # The oldest first: a new alert must not slide under the pointer of somebody who acknowledges another.
     alerts = sorted((row for row in inbox.alerts if row.get("waits")), key=lambda row: row["time_ms"])
     settled = [row for row in inbox.alerts if not row.get("waits")]
     call.shift.waiting = [row["short"] for row in (*inbox.happens, *alerts, *inbox.questions)]
     return call.screen(
-        "now", inbox=inbox, alerts=alerts, seized=seized, review_due=call.status.get("review_due"),
+        "now", inbox=inbox, alerts=alerts, seized=seized, hits=hits, review_due=call.status.get("review_due"),
         answers=[*(row for row in settled if row["steps"]), *inbox.answers, *inbox.mine],
         others=[*(row for row in settled if not row["steps"]), *(row for _search, row in inbox.watched), *inbox.others],
     )  # fmt: skip
@@ -48,6 +50,7 @@ def mark_seen(call: PageCall) -> Response:
     status = call.status
     with call.reading() as node:
         inbox = gathered(call.session, node, status, limit=1)
+        mark_hits_seen(call, node)
     inbox.answer["cursor"] = min(call.number("cursor"), int(str(inbox.answer["cursor"])))
     mark_read(call.session, call.status, inbox)
     return call.go("/")

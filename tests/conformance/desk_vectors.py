@@ -1,0 +1,373 @@
+"""Makes `protocol/vectors/desk.json` from what hamkor's desks do: `python -m tests.conformance.desk_vectors`.
+
+It stands here because nothing in `protocol` may import `ledger`. The scenes go to the edges of SPEC.md 20.4.
+"""
+
+import re
+from collections.abc import Callable, Collection, Iterator
+from contextlib import suppress
+from pathlib import Path
+from random import Random
+
+from keys.errors import UsageError
+from keys.sealing import Secret
+from ledger.hits.desks import desk_at
+from ledger.hits.forms import read_selector
+from ledger.hits.papers import Circles, Paper
+from ledger.hits.turns import DeskTurn
+from ledger.search.folding import fold
+from ledger.search.sounds import sounds
+from protocol.desk import DeskBody
+from protocol.entry import EntryId
+from protocol.hit import KEEP, ONCE, SILENT, AnswerBody, DeskReply, Evaluation, HitBody, NamingBody, OrderBody, Progress
+from protocol.question import proof_of_hit
+from protocol.vectors import make_vectors
+from protocol.vectors.vector_cast import Case
+from tests.hit_world import AGENCIES, DAY_MS, Desks, key
+
+FILE = Path(make_vectors.__file__).with_name("desk.json")
+ABOUT = (
+    "SPEC.md 20.3, 20.4. A case that `is` a phone, number or person has the `forms` of what was `typed`; none if "
+    "refused. In a scene, `desks` and `people` hold from their step on. An entry is `given` or `erased`. At a `turn` "
+    "that agency's desk holds all entries so far, and `writes` these, in any order and with their rows in any order; "
+    "ids and a naming's secret are drawn. A `node` `waits_ms` before it writes. Entries are opened: `readers` are "
+    "units, and `body` is joined from hexadecimal texts and numbers, each for so many zeros."
+)
+ROUND_MS = 3_600_000
+NAMES = {key(name): name for code in AGENCIES for own in (*"12345ab", "duty") for name in [f"{code}-{own}"]}
+A, B, C = "01A777BC", "+998901234567", "AB1234567"
+TYPED = {
+    "phone": ("+998 90 123-45-67", "90 123 45 67", "8 (90) 123-45-67", "998901234567", "+7 912 345-67-89",
+              "00 992 93 123 4567", "8 10 996 555 123456"),
+    "number": ("01 a 777 bc", "01 а 777 вс", "АВЕ 1 КМН", "орс 1 тух", "№ AB-123/4567", "ＡＢ１２", "A12", "ABCD",
+               "A1" * 12, "A1" * 12 + "B", "01 Ж 777"),
+    "person": ("Karimov Olim", "Олим Каримов", "Каримов Алим Рустамович", "Xo‘jayev Jo‘ra", "Ходжаев Джура",
+               "Khodzhaev Dzhura", "Qodirov G‘ulom", "Кадыров Гулям", "Семёнов Пётр", "Mahmoud Ahmed",
+               "Yo‘ldoshev Elyor", "Шукуров Чори", "Цой Виктор", "Urinov Murod", "Abdullayeva Nodira",
+               "Зелинский Евгений", "Şahin Cemal", "Toshpo‘latov Soxibjon", "Ali Ali-Zade"),
+}  # fmt: skip
+
+
+def selectors() -> Iterator[Case]:
+    for kind, texts in TYPED.items():
+        for text in texts:
+            typed = f"{text} 1985" if kind == "person" else text
+            case: Case = {"name": f"forms of {typed}", "is": kind, "typed": typed, "forms": []}
+            with suppress(UsageError):
+                case["forms"] = list(read_selector(typed).forms)
+            if kind == "person":
+                case |= {"sounds": [sounds(name) for name in re.findall("[a-z]+", fold(text))[:2]], "year": 1985}
+            yield case
+
+
+class Scene(Desks):
+    """Desks whose steps are written down. At each turn a node starts anew, and gets the entries in another order."""
+
+    def __init__(self) -> None:
+        self.steps: list[Case] = []
+        self.order = Random(0)
+        super().__init__(agencies=("mia", "scc"))
+        self.settle()
+
+    def set_up(self, agencies: Collection[str]) -> None:
+        super().set_up(agencies)
+        said = {code: DeskBody(f"{code}-desk", "+998 71 000", round_ms=ROUND_MS) for code in self.desks}
+        self.desks = {code: desk_at(self.who, code, body) for code, body in said.items()}
+        people = [
+            {"name": one.name, "agency": code, "rank": one.rank, "unit": one.unit, "key": public.hex(),
+             "member": one.unit != said[code].unit or public in self.desks[code].members}
+            for code in said for public in NAMES
+            if (one := self.who.authority.of(public)) is not None and one.agency == code
+        ]  # fmt: skip
+        desks = {code: {"unit": body.unit, "round_ms": body.round_ms} for code, body in said.items()}
+        self.steps.append({"desks": desks, "people": people})
+
+    def entry(self, paper: Paper) -> Case:
+        parts = re.split(rb"(\x00{33,})", paper.body)
+        return {
+            "id": paper.id.hex(), "kind": paper.kind, "author": NAMES[paper.author], "time_ms": paper.time_ms,
+            "readers": sorted(one.unit for one in paper.readers),
+            "body": [len(part) if at % 2 else part.hex() for at, part in enumerate(parts) if part],
+        }  # fmt: skip
+
+    def write(self, author: str, readers: Circles, body: HitBody) -> EntryId:
+        known = super().write(author, readers, body)
+        self.steps.append({"given": self.entry(self.papers[-1])})
+        return known
+
+    def turn(self, code: str) -> int:
+        self.clerks[code], before = self.clerk(code, self.order.sample(self.papers, len(self.papers))), len(self.steps)
+        count = super().turn(code)
+        writes = [step["given"] for step in self.steps[before:]]
+        self.steps[before:] = [{"turn": code, "now_ms": self.now_ms, "writes": writes}]
+        return count
+
+    def run(self, now_ms: int = 0, only: str = "") -> None:
+        """At that time the desks, or one of them, work until nothing is due."""
+        self.now_ms = now_ms or self.now_ms
+        while sum(self.turn(code) for code in self.desks if only in ("", code)):
+            continue
+
+    def peek(self, now_ms: int, code: str) -> None:
+        """What a desk would write first at that time; it is then erased, and the clock put back."""
+        before_ms, self.now_ms = self.now_ms, now_ms
+        for _ in range(self.turn(code)):
+            self.erase(self.papers[-1].id)
+        self.now_ms = before_ms
+
+    def edge(self, now_ms: int, code: str) -> None:
+        self.peek(now_ms - 1, code)
+        self.peek(now_ms, code)
+
+    def erase(self, known: EntryId) -> None:
+        self.papers = [one for one in self.papers if one.id != known]
+        self.steps.append({"erased": known.hex()})
+
+    def waits(self, *nodes: str) -> None:
+        for node in nodes:
+            papers = self.clerk(node.partition("-")[0], self.papers).papers
+            self.steps.append({"node": node, "waits_ms": DeskTurn(key(node)).wait_ms(papers, 0, is_due=True)})
+
+    def last(self, kind: str) -> EntryId:
+        return next(one.id for one in reversed(self.papers) if one.kind == kind)
+
+    def circles(self, *codes: str) -> Circles:
+        return tuple(sorted(self.desks[code].circle for code in codes))
+
+    def next(self, period_ms: int) -> int:
+        return (self.now_ms // period_ms + 1) * period_ms
+
+    def drop(self, officer: str, target: EntryId, readers_of: str = "") -> None:
+        self.write(officer, self.readers(readers_of or officer), OrderBody(drop=(target,)))
+
+    def leave(self, name: str) -> None:
+        self.world.revoke(name.partition("-")[0], key(name), 0)
+        self.set_up(tuple(self.desks))
+
+
+def keys(scene: Scene) -> None:
+    """rule 1: the smallest id, a year, those who left"""
+    desk, begin_ms = scene.circles("mia"), scene.now_ms - 2000
+    scene.edge(begin_ms + 365 * DAY_MS, "mia")
+    scene.edge(begin_ms - 365 * DAY_MS + 1, "mia")
+    for number in range(3):
+        scene.write("mia-2", desk, NamingBody(Secret(bytes([number + 1]) * 32), scene.desks["mia"].without))
+    scene.ask("mia-a", A)
+    scene.peek(scene.now_ms, "mia")
+    scene.leave("mia-1")
+    naming = NamingBody(Secret(b"\x09" * 32), scene.desks["mia"].without)
+    scene.write("mia-1", desk, naming)
+    scene.write("mia-duty", desk, naming)
+    scene.write("mia-2", scene.readers("mia-a"), naming)
+    scene.run()
+    scene.leave("mia-duty")
+    scene.run()
+
+
+def salts(scene: Scene) -> None:
+    """a form under six salts, and the salt of the next day"""
+    for other in (B, C, A, A, A, A):
+        scene.ask("mia-a", A, other)
+        if other == C:
+            scene.run(only="mia")
+    scene.ask("mia-a", "01B111BB")
+    scene.turn("mia")
+    scene.ask("mia-a", A)
+    scene.peek(scene.next(DAY_MS), "mia")
+
+
+def late_hit(scene: Scene) -> None:
+    """rules 2, 3, 6, 7: partly, done, and a hit that waits for the rounds"""
+    scene.ask("scc-a", A, mode=KEEP)
+    scene.run(only="scc")
+    scene.ask("mia-a", C, A, *[C] * 6, B)
+    scene.turn("mia")
+    scene.edge(scene.now_ms + 1500, "mia")
+    scene.turn("scc")
+    scene.run()
+    scene.ask("scc-b", B, mode=KEEP)
+    scene.run()
+    scene.edge(scene.next(ROUND_MS), "scc")
+    scene.run(scene.next(ROUND_MS))
+    scene.run(scene.next(ROUND_MS))
+
+
+def wrong_proof(scene: Scene) -> None:
+    """rule 6: a wrong proof, replies of those who are no desk, and a proof for a silent target"""
+    scene.ask("mia-a", A)
+    scene.turn("mia")
+    reply = AnswerBody((DeskReply(scene.last("question"), Progress.DONE, b"call"),))
+    scene.write("scc-duty", scene.circles("mia", "scc"), reply)
+    scene.write("scc-1", scene.circles("mia"), reply)
+    scene.ask("scc-a", B)
+    scene.peek(scene.now_ms - 1, "mia")
+    scene.turn("mia")
+    scene.write("scc-1", scene.circles("mia", "scc"), reply)
+    scene.turn("mia")
+    scene.agree("mia-duty", scene.ask("mia-a", A, mode=SILENT))
+    scene.turn("mia")
+    papers, asked = scene.clerk("mia", scene.papers).papers, scene.last("question")
+    body = papers.questions[asked].body
+    proof = proof_of_hit(papers.keys[body.key].code_name(f"1 number {A}"), body.tag)
+    scene.write("scc-1", scene.circles("mia", "scc"), AnswerBody((DeskReply(asked, Progress.DONE, proof),)))
+    scene.turn("mia")
+
+
+def own_agency(scene: Scene) -> None:
+    """rules 2, 5: one agency's targets, silent ones, and who can agree"""
+    scene.ask("mia-a", A, mode=KEEP)
+    silent = scene.ask("mia-duty", A, B, mode=SILENT)
+    scene.agree("mia-duty", silent)
+    scene.agree("mia-a", silent)
+    scene.run()
+    scene.drop("mia-duty", silent)
+    scene.agree("mia-duty", scene.ask("mia-b", A, B, mode=SILENT))
+    scene.run()
+    scene.ask("mia-a", A, B)
+    scene.ask("mia-duty", B, A)
+    scene.ask("scc-a", B)
+    scene.run()
+    scene.run(scene.next(ROUND_MS))
+
+
+def officers_measure(scene: Scene) -> None:
+    """rule 5: an officer's 200 selectors"""
+    scene.agree("mia-duty", scene.ask("mia-a", B))
+    scene.run(only="mia")
+    for officer, count in (("mia-a", 198), ("mia-a", 3), ("mia-a", 2), ("mia-b", 1)):
+        scene.now_ms += 1
+        scene.ask(officer, *["A001"] * count)
+    scene.run(only="mia")
+    scene.ask("mia-a", C)
+    end_ms = scene.now_ms + DAY_MS
+    scene.run(scene.now_ms + 1500, "mia")
+    scene.edge(scene.next(DAY_MS), "mia")
+    scene.edge(end_ms, "mia")
+    scene.drop("mia-b", scene.ask("mia-b", B))
+    scene.drop("mia-b", scene.ask("mia-a", B))
+    scene.drop("mia-b", scene.ask("mia-a", A), readers_of="mia-a")
+    scene.peek(end_ms + DAY_MS, "mia")
+
+
+def desks_measure(scene: Scene) -> None:
+    """rule 5: an agency's 2,000 and 500 items, most of them in questions that were erased"""
+    ids = [EntryId(bytes([number + 1]) * 32) for number in range(5)]
+    sizes = zip(ids, (500, 500, 500, 497, 498), strict=True)
+    replies = tuple(DeskReply(known, Progress.DONE, bytes(4 * size)) for known, size in sizes)
+    scene.write("scc-1", scene.circles("mia", "scc"), AnswerBody(replies, (Evaluation(ids[4], bytes(16), b""),)))
+    scene.ask("mia-a", B)
+    scene.turn("mia")
+    scene.agree("scc-duty", scene.last("question"))
+    for texts, mode in (((A, B), ONCE), ((A, C), ONCE), ((C,), ONCE), ((A, B), KEEP), ((C,), KEEP)):
+        scene.now_ms += 1
+        scene.ask("mia-a", *texts, mode=mode)
+        if texts == (A, C):
+            end_ms = scene.now_ms + DAY_MS
+        if texts == (A, B) and mode == ONCE:
+            scene.run()
+    scene.run()
+    scene.edge(scene.next(DAY_MS), "scc")
+    scene.edge(end_ms, "scc")
+    for question in [one.id for one in scene.papers if one.kind == "question"]:
+        scene.agree("scc-duty", question)
+    scene.peek(end_ms, "scc")
+
+
+def ends(scene: Scene) -> None:
+    """rule 7: 28 and 30 days after the end"""
+    scene.now_ms = scene.next(ROUND_MS)
+    kept = scene.ask("scc-a", A, mode=KEEP)
+    scene.ask("scc-a", C, mode=KEEP)
+    scene.run()
+    scene.ask("mia-a", A)
+    begin_ms = scene.now_ms
+    scene.run(only="mia")
+    scene.edge(begin_ms + 29 * DAY_MS, "scc")
+    scene.now_ms += ROUND_MS
+    scene.drop("scc-a", kept)
+    scene.edge(scene.now_ms + 28 * DAY_MS, "scc")
+    scene.edge(begin_ms + 31 * DAY_MS, "scc")
+    scene.now_ms -= 1
+    scene.run()
+    scene.edge(begin_ms + ROUND_MS + 30 * DAY_MS, "scc")
+    scene.edge(begin_ms + 31 * DAY_MS, "mia")
+    scene.edge(begin_ms + 210 * DAY_MS, "scc")
+
+
+def full_round(scene: Scene) -> None:
+    """rule 7: more inquiries than a round has room for"""
+    scene.ask("mia-a", A, mode=KEEP)
+    for size in (*[200] * 5, 198, *[200] * 5, 199):  # six rows fill the room exactly; the next six have a byte more
+        scene.now_ms += 1
+        scene.ask("mia-b", A, why="y" * size)
+    scene.run(only="mia")
+    for _ in range(2):
+        scene.run(scene.next(ROUND_MS), "mia")
+
+
+def new_key(scene: Scene) -> None:
+    """rule 4: points under an older key and under a new one"""
+    scene.ask("scc-a", A)
+    scene.ask("mia-a", B, mode=KEEP)
+    scene.run()
+    scene.leave("scc-duty")
+    scene.run()
+    scene.ask("mia-a", A, mode=KEEP)
+    scene.run()
+    scene.now_ms += DAY_MS
+    scene.ask("mia-a", C, mode=KEEP)
+    scene.run()
+
+
+def new_desk(scene: Scene) -> None:
+    """rule 8: a new desk, a target that has ended, and an erased question"""
+    ended = scene.ask("mia-a", C, mode=KEEP)
+    scene.ask("mia-a", A, mode=KEEP)
+    scene.run()
+    scene.ask("mia-a", B)
+    scene.run()
+    scene.erase(scene.last("question"))
+    scene.now_ms += 10
+    scene.drop("mia-a", ended)
+    scene.set_up(AGENCIES)
+    [new] = set(AGENCIES) - {"mia", "scc"}
+    scene.now_ms -= 5
+    scene.ask(f"{new}-a", A, C)
+    scene.now_ms += 5
+    scene.run(only=new)
+    scene.run()
+
+
+def nodes(scene: Scene) -> None:
+    """rule 9: which node writes"""
+    names = [f"mia-{number}" for number in range(1, 6)]
+    for name in names[2:]:
+        scene.world.certify("mia", key(name), "node", name, "mia-desk")
+    scene.set_up(("mia", "scc"))
+    scene.waits(*names)
+    for name in sorted(names[1:4], key=key, reverse=True):
+        scene.write(name, scene.circles("mia", "scc"), AnswerBody())
+    scene.waits(*names)
+    scene.now_ms += 1
+    scene.write("mia-5", scene.circles("mia", "scc"), AnswerBody())
+    scene.leave("mia-5")
+    scene.waits(*names[:4])
+
+
+SCENES: tuple[Callable[[Scene], None], ...] = (
+    keys, salts, late_hit, wrong_proof, own_agency, officers_measure, desks_measure, ends, full_round, new_key,
+    new_desk, nodes,
+)  # fmt: skip
+
+
+def played(story: Callable[[Scene], None]) -> Case:
+    story(scene := Scene())
+    return {"name": story.__doc__, "is": "scene", "steps": scene.steps}
+
+
+def made() -> str:
+    return make_vectors.render(ABOUT, [*selectors(), *map(played, SCENES)], [])
+
+
+if __name__ == "__main__":
+    FILE.write_text(made())
