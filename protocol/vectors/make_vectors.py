@@ -90,6 +90,7 @@ from protocol.vectors.checkpoint_vectors import attesting_bodies, checkpoints, t
 from protocol.vectors.compartment_vectors import compartments
 from protocol.vectors.document_vectors import documents
 from protocol.vectors.edge_vectors import EDGES
+from protocol.vectors.erasing_vectors import erasings
 from protocol.vectors.erasure_vectors import erasures
 from protocol.vectors.event_vectors import events
 from protocol.vectors.file_vectors import heads, key_files, marks, sealed_files
@@ -101,8 +102,10 @@ from protocol.vectors.proof_vectors import proofs
 from protocol.vectors.readers_vectors import readerships
 from protocol.vectors.reading_vectors import readings
 from protocol.vectors.stick_vectors import sticks
+from protocol.vectors.stop_vectors import stops
 from protocol.vectors.text_vectors import texts, visits
 from protocol.vectors.transfer_vectors import transfers
+from protocol.vectors.unit_vectors import units
 from protocol.vectors.vector_cast import (
     CARDS,
     FIELDS,
@@ -869,12 +872,12 @@ FILES: Final[dict[str, Callable[[], tuple[str, list[Case], list[Case]]]]] = {
     "act": acts, "answer": answers, "audit": audits,
     "body": bodies, "bundle": bundles, "card": cards, "chain": chains, "charter": charters,
     "checkpoint": checkpoints, "codec": codec, "compartment": compartments, "document": documents,
-    "entry": entries, "erasure": erasures, "event": events, "fleet": fleets, "frame": frames,
+    "entry": entries, "erasing": erasings, "erasure": erasures, "event": events, "fleet": fleets, "frame": frames,
     "handing": handings, "heads": heads, "hit": hits, "keyfile": key_files, "ledger": all_ledgers,
     "link": links, "mark": marks,
     "merkle": merkle, "message": messages, "proof": proofs, "readers": readerships, "reading": readings,
-    "reconcile": reconcile, "sealed_file": sealed_files, "stick": sticks,
-    "text": texts, "transfer": transfers, "visit": visits, "workflow": workflows,
+    "reconcile": reconcile, "sealed_file": sealed_files, "stick": sticks, "stop": stops,
+    "text": texts, "transfer": transfers, "unit": units, "visit": visits, "workflow": workflows,
 }  # fmt: skip
 
 

@@ -35,6 +35,16 @@ def sticks() -> tuple[str, list[Case], list[Case]]:
     return about, valid_files + valid_words, refused_files + refused_words
 
 
+def short_file(parts: Sequence[tuple[int, bytes]], reader: SigningKey) -> bytes:
+    """A file of these parts with one reader, without its padding."""
+    return _sealed(_text(parts) + _END, reader=reader)
+
+
+def word_part(word: Word, key: SigningKey) -> bytes:
+    """The content of a part with one word, not compressed."""
+    return _packed(_signed(encode_word(word), key))
+
+
 def _files() -> tuple[list[Case], list[Case]]:
     place, row = officer_log()[0]
     frame = encode_frame([Run(place.key, place.seq, place.prev, (row,))], compress=False)

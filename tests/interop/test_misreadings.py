@@ -18,6 +18,7 @@ from keys.errors import HamkorError
 from protocol.spoken_words import to_words
 from tests.conformance import test_document_vectors, test_link_vectors, test_references, test_vectors
 from tests.conformance import test_file_vectors as files
+from tests.conformance import test_home_vectors as homes
 from tests.unit import test_text_form, test_visit
 
 HERE = Path(__file__).parent
@@ -38,11 +39,6 @@ NO_SHARED_RULES = {
     "A.6": "one program's memory",
     "B": "who could do what harm",
     "C": "a glossary",
-}
-WITHOUT_VECTORS = {  # shared rules, which SPEC's opening and README.md name as untried
-    "13.6": "the second implementation has no commands, so it names no readers for a unit",
-    "14.3": "what goes from a node's disk, and when, shows in no message",
-    "21.3": "the second implementation reads a stick, and writes none",
 }
 
 
@@ -79,13 +75,7 @@ def test_every_section_with_shared_rules_has_a_misreading() -> None:
     misread = {one.section for one in misreadings()} - {""}
     with_text = {number for number, text in test_references.TEXTS.items() if re.search(r"(?m)^[^#\n]", text)}
     assert misread <= with_text
-    assert with_text - misread == NO_SHARED_RULES.keys() | WITHOUT_VECTORS.keys()
-
-
-def test_sections_without_vectors_are_named_to_readers() -> None:
-    for page in (test_references.CONTENTS, (HERE / "README.md").read_text()):
-        [named] = re.findall(r"These sections have no vectors at all: (.*)", page)
-        assert set(re.findall(r"\d+\.\d+", named)) == WITHOUT_VECTORS.keys()
+    assert with_text - misread == NO_SHARED_RULES.keys()
 
 
 @pytest.mark.interop
@@ -149,6 +139,7 @@ CHECKS: dict[str, tuple[Callable[[Any], None], ...]] = {  # of the valid cases, 
     },
     "answer": (test_vectors.test_answer_to_ranges,),
     "document": (test_document_vectors.test_what_a_record_says,),
+    "erasing": on_disk(homes.test_what_is_left_after_an_erasure),
     "heads": on_disk(files.test_heads_file_says_what_is_held, files.test_heads_file_that_is_refused),
     "keyfile": on_disk(files.test_key_file_holds_the_key, files.test_key_file_that_is_refused),
     "link": (check_link,),
@@ -156,7 +147,9 @@ CHECKS: dict[str, tuple[Callable[[Any], None], ...]] = {  # of the valid cases, 
     "reading": (test_vectors.test_reading_is_signed, test_vectors.test_reading_is_not_signed),
     "reconcile": (test_vectors.test_fingerprint_of_a_range,),
     "sealed_file": (files.test_chunk_of_a_sealed_file_opens, files.test_another_chunk_does_not),
+    "stop": on_disk(homes.test_what_a_stop_takes_and_leaves),
     "text": (check_text, test_text_form.test_damaged_text_is_refused),
+    "unit": on_disk(homes.test_whom_a_unit_means_and_what_its_node_opens),
     "visit": (test_visit.test_vectors_open,),
 }
 
