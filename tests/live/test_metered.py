@@ -24,8 +24,9 @@ def office(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Office]:
         if number == VEHICLE:
             settings = replace(node.home.settings, links=1, listen=())
         write_settings(replace(node.home, settings=settings))
-    made.cluster.start(linked=False)
     try:
+        for nodes in (made.nodes[NEAR:], made.nodes[:NEAR]):  # the vehicle last: it takes the first that answers
+            made.cluster.start(nodes, linked=False)
         until(lambda: not any(node.status()["not_heard"] for node in made.nodes), 60, "all know of all")
         yield made
     finally:
