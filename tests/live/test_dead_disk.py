@@ -44,6 +44,8 @@ def only_here(node: Node) -> object:
     return node.status()["files_only_here"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_sealed_file_outlives_its_disk_and_goes_with_its_erasure(office: Office) -> None:
     """No node can open the record, so only `attach` can tell which step the file belongs to."""
     first, second, keeper = office.nodes

@@ -97,6 +97,8 @@ def is_gone(office: Office, text: str) -> bool:
     return f"gone on {count} of {count} nodes" in office.run(0, "erased", text)[1]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_nothing_yields_an_erased_word(tmp_path: Path) -> None:
     """Written, attached, commented by another agency, read, exported; one of eleven nodes is off when it is erased."""
     office = Office(tmp_path, nodes=11)

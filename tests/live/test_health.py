@@ -118,6 +118,8 @@ def test_check_of_a_stopped_node_builds_no_index(three: Cluster, typed: Typed, m
     assert json.loads(typed(node, "status", "--json")[1])["records"] == 20
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_peers_shows_what_each_node_lacks_and_what_is_wrong_with_it(three: Cluster, typed: Typed) -> None:
     node, ahead, away = three.nodes
     ahead.before = three_hours_ahead

@@ -151,6 +151,8 @@ def test_proving_needs_no_stop_of_the_node(network: Network, record: str) -> Non
 
 
 @pytest.mark.parametrize("called", [False, True])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_nodes_that_run_attest_a_record_until_it_is_proven(network: Network, called: bool) -> None:  # noqa: F811
     """called: their next checkpoints are an hour away, and `prove` asks for them."""
     daemons = []

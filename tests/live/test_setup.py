@@ -110,6 +110,8 @@ def linked(folder: Path, count: int) -> bool:
     return status["peers"] == count
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_three_agencies_and_four_nodes_are_set_up_over_a_call(tmp_path: Path) -> None:
     Terminal.typed = 0
     ports = free_ports(4)

@@ -212,6 +212,8 @@ def test_checkpoint_that_leaves_out_a_log_is_found(monkeypatch: pytest.MonkeyPat
     assert "of what is on its disk" in violations(ATTESTED)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_checkpoints_that_answer_one_another_are_found(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(attest, "has_news", lambda _, before, found: before.keys() != set() and found is not None)
     assert "do not hold the same in time" in violations(ATTESTED)
