@@ -117,6 +117,11 @@ class SearchSuite:
         assert index.imported_as([*(f"no{at}" for at in range(120)), "row7"]).keys() == {"row7"}
         assert [one.record for one in index.naming("a.csv")] == [office.same]
 
+    def test_knows_whether_version_0_1_imported_anything(self, index: IndexWriter, office: Office) -> None:
+        assert not index.has_imports_of_0_1()
+        office.follow(index)  # one record has an import id and names no file
+        assert index.has_imports_of_0_1()
+
     def test_holds_records_as_steps_left_them(self, index: IndexWriter, office: Office) -> None:
         office.follow(index)
         entry, document = index.document(office.ledger, office.case) or pytest.fail("it is here")

@@ -22,6 +22,8 @@ _MOMENT: Final = re.compile(
     r"(?: ?(?P<zone>Z|[+-]\d{2}(?::?\d{2})?))?)?",
     re.IGNORECASE,
 )
+_USUAL: Final = re.compile(r"(\d\d)\.(\d\d)\.(\d{4})(?: ((?:[01]\d|2[0-3]):[0-5]\d))?", re.ASCII)
+_OFFSET: Final = datetime(2000, 1, 1, tzinfo=ZONE).isoformat()[-6:]
 Tense: TypeAlias = Literal["past", "nearest", "future"]  # where a time lies whose day or year is left out
 _SECOND: Final = re.compile(r":\d\d:\d\d")
 _AGO: Final = {"d": 86_400_000, "h": 3_600_000}
@@ -125,6 +127,10 @@ def moments(text: str) -> list[str]:
     >>> moments("01.02.2026 10:00"), moments("14 mart 2026"), moments("01/02/2026")
     (['2026-02-01T10:00:00+05:00'], ['2026-03-14'], ['2026-02-01', '2026-01-02'])
     """
+    if usual := _USUAL.fullmatch(text):  # as in most tables; in a quarter of the time
+        with suppress(ValueError):
+            date.fromisoformat(written := f"{usual[3]}-{usual[2]}-{usual[1]}")
+            return [f"{written}T{usual[4]}:00{_OFFSET}" if usual[4] else written]
     match = _MOMENT.fullmatch(" ".join(text.split()))
     if match is None:
         whole = [parts for parts in date_parts(text) if parts.year]

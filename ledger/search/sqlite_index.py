@@ -19,6 +19,7 @@ from ledger.search.checkpoint_tables import CheckpointTables
 from ledger.search.conditions import Condition, matching, seizure_conditions
 from ledger.search.docs_table import doc_of, state_of
 from ledger.search.folding import fold, words_of
+from ledger.search.imports import has_imports_of_0_1, perhaps_imported
 from ledger.search.index import MATCHED_MAX, STEPS_MAX, Due, Hit, Imported, Listed, Total
 from ledger.search.likeness import SAME_EVENT, SeizureFacts
 from ledger.search.operations import step_operations
@@ -27,8 +28,6 @@ from ledger.search.reviews import Term, Terms
 from ledger.search.same_event import counted_record, group_events, read_facts, read_links
 from protocol.entry import Entry, EntryId
 
-_IMPORTED_AT_ONCE: Final = 50
-_ANY_WITH: Final = "SELECT 1 FROM words WHERE words MATCH ? LIMIT 1"
 _IMPORTED: Final = (
     "SELECT d.record, d.marked_ms > 0 FROM words JOIN docs d ON d.arrival = words.rowid"
     " WHERE words MATCH ? AND d.counts AND d.retracted = 0"
@@ -225,16 +224,16 @@ class Search(CheckpointTables):
     def imported_as(self, import_ids: Iterable[str]) -> dict[str, list[Imported]]:
         """See `Index`."""
         found: dict[str, list[Imported]] = {}
-        terms = [(known, f'"zqi{known}"') for known in import_ids if known.isalnum()]
         with self.connection() as db:
-            for start in range(0, len(terms), _IMPORTED_AT_ONCE):
-                part = terms[start : start + _IMPORTED_AT_ONCE]
-                if db.execute(_ANY_WITH, (" OR ".join(term for _, term in part),)).fetchone() is None:
-                    continue  # as for all of a new table
-                for known, term in part:
-                    if rows := db.execute(_IMPORTED, (term,)).fetchall():
-                        found[known] = [Imported(EntryId(record), bool(marked)) for record, marked in rows]
+            for known in perhaps_imported(db, filter(str.isalnum, import_ids)):
+                if rows := db.execute(_IMPORTED, (f'"zqi{known}"',)).fetchall():
+                    found[known] = [Imported(EntryId(record), bool(marked)) for record, marked in rows]
         return found
+
+    def has_imports_of_0_1(self) -> bool:
+        """See `Index`."""
+        with self.connection() as db:
+            return has_imports_of_0_1(db)
 
     def naming(self, text: str) -> list[Imported]:
         """See `Index`."""

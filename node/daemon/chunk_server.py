@@ -18,7 +18,8 @@ from protocol.limits import CHUNK_BYTES_MAX
 from protocol.message import Chunk, Piece, encode_message
 
 _OWED_MAX: Final = 64  # chunks that one peer may ask for before it has taken them; it needs 4, or 16
-_TOGETHER: Final = 4  # chunks that are read in one go for a peer that asks for more than so many
+_FAST_OWED: Final = 4  # a peer that asks for more chunks at a time has a fast link
+_TOGETHER: Final = 8  # chunks that are read in one go for such a peer
 _TURN_MS: Final = 5  # until a peer may have taken what waits for it
 Pieces: TypeAlias = Callable[[PublicKey], Room | None]
 
@@ -90,7 +91,7 @@ class ChunkServer:
     def _several(self, peer: PublicKey) -> list[bytes]:
         """The next chunks of a peer whose link is fast, as it shows by asking for many whole ones; else none."""
         owed = self._owed.get(peer, {})
-        return [*islice(owed, _TOGETHER)] if len(owed) > _TOGETHER and not any(owed.values()) else []
+        return [*islice(owed, _TOGETHER)] if len(owed) > _FAST_OWED and not any(owed.values()) else []
 
     async def _serve_whole(self, peer: PublicKey, hashes: list[bytes]) -> None:
         contents = await trio.to_thread.run_sync(lambda: [*map(self._store.read, hashes)])

@@ -23,7 +23,7 @@ def files(bench: Bench) -> None:
     cluster = Cluster.found(bench.folder / "files", nodes=1 + _MANY)
     source, target, *_ = cluster.nodes
     rates, streams, wires, peaks = [], [], [], {_SMALL_BYTES: 0.0, FILE_BYTES_MAX: 0.0}
-    costs, bare_costs = [], []
+    costs, bare_costs, limits = [], [], []
     try:
         cluster.start([source, target])
         idle = _start_peak(target)
@@ -41,6 +41,7 @@ def files(bench: Bench) -> None:
             stream, bare_s = stream_cost(FILE_BYTES_MAX, CHUNK_BYTES_MAX)
             streams.append(stream)
             bare_costs.append(bare_s)
+            limits.append(stream_cost(FILE_BYTES_MAX, CHUNK_BYTES_MAX, bench.folder / f"kept-{at}")[0])
         cluster.start(cluster.nodes[2:])
         listed = _attach(source, bench.folder / "file", FILE_BYTES_MAX, bench.rounds)
         held = _start_peak(source)
@@ -53,6 +54,10 @@ def files(bench: Bench) -> None:
         "files", f"fetch a file of {FILE_BYTES_MAX // mib} MiB, durable", rate / 1e6, "MB/s", stream / 1e6,
         "bare stream", goal="80 % of the stream", met=rate >= 0.8 * stream,
         note=f"{median(wires):.3f} bytes received for each of the file",
+    ))  # fmt: skip
+    bench.table.add(Row(
+        "files", "  the most that this machine allows", median(limits) / 1e6, "MB/s", stream / 1e6, "bare stream",
+        note="the stream, hashed once and written to one file; nothing is read, asked for or decoded",
     ))  # fmt: skip
     bench.table.add(Row(
         "files", "  processor time of both nodes", 1000 * median(costs), "ms", 1000 * median(bare_costs), "bare stream",

@@ -1,16 +1,21 @@
 """The limits of the network, each in processes of its own: how fast can bytes go where nothing is kept or checked?
 
 python -m tests.bench.pump take                      our own transport: prints its address, then seconds and bytes
+python -m tests.bench.pump take FILE                 the same, and hashes all and writes it to that file, synced once
 python -m tests.bench.pump give ADDRESS BYTES SIZE   sends that many bytes to it in messages of that size
 python -m tests.bench.pump flood INDEX PORTS RATE S  a mesh over bare trio TCP; prints how late each message was
 """
 
 import json
+import os
 import subprocess
 import sys
 import time
 from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
+from hashlib import sha256
+from pathlib import Path
 
 import trio
 
@@ -29,9 +34,10 @@ def stream_rate(size_bytes: int, message_bytes: int) -> float:
     return stream_cost(size_bytes, message_bytes)[0]
 
 
-def stream_cost(size_bytes: int, message_bytes: int) -> tuple[float, float]:
-    """That rate, and the seconds of processor time at both ends."""
-    taker = subprocess.Popen([sys.executable, "-m", "tests.bench.pump", "take"], stdout=subprocess.PIPE, text=True)
+def stream_cost(size_bytes: int, message_bytes: int, kept: Path | None = None) -> tuple[float, float]:
+    """That rate, and the seconds of processor time at both ends. kept: a new file, in which the taker keeps it all."""
+    command = [sys.executable, "-m", "tests.bench.pump", "take", *([] if kept is None else [str(kept)])]
+    taker = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
     assert taker.stdout is not None
     try:
         address = taker.stdout.readline().strip()
@@ -45,9 +51,26 @@ def stream_cost(size_bytes: int, message_bytes: int) -> tuple[float, float]:
         taker.stdout.close()
 
 
-async def _take() -> None:
+class _Keeper:
+    """The least that any program does to keep a checked file: one hash, one write, and one sync at the end."""
+
+    def __init__(self, path: str) -> None:
+        self._file = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
+        self._thread = ThreadPoolExecutor(1)
+
+    def keep(self, message: bytes) -> None:
+        self._thread.submit(lambda: (sha256(message), os.write(self._file, message)))
+
+    def close(self) -> None:
+        self._thread.shutdown()
+        os.fsync(self._file)
+        os.close(self._file)
+
+
+async def _take(path: str | None = None) -> None:
     from node.transport import Down, Got, Up, open_transport
 
+    keeper = None if path is None else _Keeper(path)
     async with open_transport(
         seed=seeded("taker").seed, listen=["/ip4/127.0.0.1/tcp/0"], allowed=lambda _: True
     ) as transport:
@@ -60,8 +83,13 @@ async def _take() -> None:
                     start, spent = time.perf_counter(), time.process_time()
                 case Got():
                     taken, end = taken + len(event.message), time.perf_counter()
+                    if keeper is not None:
+                        keeper.keep(event.message)
                 case Down():
                     break
+        if keeper is not None:
+            keeper.close()
+            end = time.perf_counter()
         _print(json.dumps([end - start, taken, time.process_time() - spent]))
 
 
@@ -145,8 +173,8 @@ def _print(line: str) -> None:
 def main(words: Sequence[str]) -> None:
     """Be one of the processes."""
     match words:
-        case ["take"]:
-            trio.run(_take)
+        case ["take", *path]:
+            trio.run(_take, *path)
         case ["give", address, size, message]:
             trio.run(_give, address, int(size), int(message))
         case ["flood", index, ports, rate, seconds]:

@@ -54,6 +54,10 @@ if "write" in sys.argv:
         for key in ("t.key", "scc.key"):
             call(None, f"erase {wrong} --reason mistake --yes --key {key}", True)
 
+if "table" in sys.argv:
+    print(json.dumps(call(None, "import-csv t.csv --type case --map t.toml --key t.key", True)))
+    sys.exit()
+
 sealed = "sealed" in sys.argv
 hits = call(reading.find, "find type:case" + " --key t.key" * sealed, sealed)["hits"]
 (plain,) = [hit["id"] for hit in hits if hit["fields"]["title"] == "Termiz"]
@@ -91,6 +95,16 @@ def test_what_a_release_stored_gives_the_same_answers_today(commit, kind, tmp_pa
     then = run(released_program(tmp_path_factory.getbasetemp(), commit), tmp_path, "write", kind)
     assert then["titles"] == (["Shamol", "Termiz"] if kind == "sealed" else ["Termiz"])
     assert without_additions(run(ROOT, tmp_path, kind), then) == then
+
+
+@pytest.mark.parametrize("commit", ["b68b5eb", "3799082"])
+def test_rows_that_a_release_imported_are_not_imported_again(commit, tmp_path, tmp_path_factory):
+    (tmp_path / "t.toml").write_text('[fields]\ntitle = "Name"\n')
+    (tmp_path / "t.csv").write_text("Name,Note\nDenov,a\nDenov,a\n")
+    assert run(released_program(tmp_path_factory.getbasetemp(), commit), tmp_path, "write", "table")["written"] == 2
+    (tmp_path / "t.csv").write_text("Name,Note\nDenov,a\nDenov,a\nOybek,b\n")
+    today = run(ROOT, tmp_path, "table")
+    assert (today["known"], today["written"]) == (2, 1)
 
 
 def test_released_functions_still_found_a_network_and_write(tmp_path):

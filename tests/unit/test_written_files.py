@@ -1,5 +1,6 @@
 """Files on a stick: they are there when the command has ended, also where there are neither links nor modes."""
 
+import errno
 import os
 from pathlib import Path
 from typing import BinaryIO
@@ -8,7 +9,7 @@ import pytest
 
 from keys import keyfile
 from keys.errors import KeyFileError
-from keys.files import create_file, replace_file, written_file
+from keys.files import create_file, replace_file, replace_files, written_file
 from keys.keyfile import KdfCost, KeyOwner, create_key_file, load_key_file
 from keys.signing import SigningKey
 from node.home import SETTINGS, Settings, create_home
@@ -113,3 +114,35 @@ def test_a_link_and_a_pipe_stay_what_they_are(tmp_path: Path) -> None:
     assert os.read(reader, 100) == b"through"
     os.close(reader)
     assert (tmp_path / "pipe").is_fifo()
+
+
+def test_several_files_get_their_names_only_when_all_are_synced(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    paths, steps = [tmp_path / "a" / "one", tmp_path / "b" / "c" / "two"], []
+
+    def fsync(descriptor: int) -> None:
+        synced = Path(f"/proc/self/fd/{descriptor}").resolve()
+        steps.append((synced.name if synced.is_dir() else synced.read_bytes(), sum(map(Path.exists, paths))))
+
+    monkeypatch.setattr(os, "fsync", fsync)
+    replace_files({str(path): path.name.encode() for path in paths})
+    assert steps == [(b"one", 0), (b"two", 0), ("a", 2), ("c", 2)]
+    assert [(path.read_bytes(), path.stat().st_mode & 0o777) for path in paths] == [(b"one", 0o600), (b"two", 0o600)]
+
+
+def test_several_files_of_which_the_disk_refuses_one_leave_nothing(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    write, open_before = os.write, len([*Path("/proc/self/fd").iterdir()])
+
+    def until_full(descriptor: int, content: memoryview) -> int:
+        if content == b"third":
+            raise OSError(errno.ENOSPC, "No space left on device")
+        return write(descriptor, content)
+
+    monkeypatch.setattr(os, "write", until_full)
+    with pytest.raises(OSError, match="No space"):
+        replace_files({f"{tmp_path}/{name}": name.encode() for name in ("first", "second", "third", "fourth")})
+    assert not [*tmp_path.iterdir()]
+    assert len([*Path("/proc/self/fd").iterdir()]) == open_before

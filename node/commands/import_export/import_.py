@@ -18,6 +18,7 @@ from node.commands.import_export.import_rows import (
     ImportOptions,
     add_import_options,
     check_rows,
+    has_rows_of_0_1,
     named_file,
     show_first,
     take,
@@ -146,7 +147,7 @@ def _table(session: Session, path: Path, name: str, *, options: ImportOptions) -
     if is_export(header) and given is None:
         return take(session, exported_rows(sheet), (), sum(1 for _row in sheet.rows()) - 1, name, options=options)
     type_name, found, sure = _map(session, header, given, name, options=options)
-    table = Table(sheet, found, type_name, by_0_1=True)
+    table = Table(sheet, found, type_name, by_0_1=has_rows_of_0_1(session))
     options.type = type_name
     table = table.with_map(settle_numbers(table, own_map=given is not None))
     if (unit := _missing_unit(table, table.map)) is not None:

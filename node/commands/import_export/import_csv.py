@@ -4,7 +4,14 @@ from pathlib import Path
 
 from node.cli.arguments import Parser, runs
 from node.commands.import_export.column_maps import read_map
-from node.commands.import_export.import_rows import ImportOptions, add_import_options, check_rows, named_file, take
+from node.commands.import_export.import_rows import (
+    ImportOptions,
+    add_import_options,
+    check_rows,
+    has_rows_of_0_1,
+    named_file,
+    take,
+)
 from node.commands.import_export.own_exports import with_records
 from node.commands.import_export.propose_map import with_one_header
 from node.commands.import_export.sheet import sheet_of
@@ -36,6 +43,6 @@ def import_csv(session: Session, *, file: Path, options: ImportOptions) -> int:
         encoding, separator, sheet = (found.option(one) for one in ("encoding", "delimiter", "sheet"))
         rows = sheet_of(path, name, encoding, separator, sheet)
         check_rows(rows)
-        table = Table(with_one_header(rows, found), found, options.type, by_0_1=True)
+        table = Table(with_one_header(rows, found), found, options.type, by_0_1=has_rows_of_0_1(session))
         table = table.with_map(settle_numbers(table, own_map=True))
         return take(session, with_records(table), table.names, table.rows, name, left_out=table.total, options=options)

@@ -17,9 +17,9 @@ from functools import cache, partial
 from hashlib import sha256
 from itertools import islice
 from pathlib import Path
-from typing import Final, TextIO
+from typing import Final, NamedTuple, TextIO
 
-from keys.errors import FormatError, LocalError, UsageError
+from keys.errors import FormatError, HamkorError, LocalError, UsageError
 from keys.files import written_file
 from keys.keyfile import KeyOwner
 from node.cli.arguments import add_key
@@ -88,8 +88,7 @@ class _Counts:
     problems: list[tuple[int, str]] = field(default_factory=list)
 
 
-@dataclass(frozen=True, slots=True)
-class _Ready:
+class _Ready(NamedTuple):
     """A record that can be signed."""
 
     ids: tuple[str, ...]  # by any of which it would be here already
@@ -117,6 +116,14 @@ def named_file(path: Path) -> Iterator[tuple[Path, str]]:
         shutil.copyfileobj(sys.stdin.buffer, file)
         file.flush()
         yield Path(file.name), _("standard input")
+
+
+def has_rows_of_0_1(session: Session) -> bool:
+    """Whether rows must also be looked for by the ids that version 0.1 gave them."""
+    try:
+        return session.ask("imported_by_0_1") is not False
+    except HamkorError:  # an older node; any other trouble is told when rows are handed in, after the table's own
+        return True
 
 
 def take(

@@ -38,7 +38,7 @@ _NUMBERS: Final = ("amount", "decimal")
 quoted: Final = encode_basestring  # ids are JSON as `json.dumps(…, ensure_ascii=False)` writes it, which is slower
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)  # a frozen one takes four times as long to make
 class Brought:
     """A record that a file brings. problem: why it cannot be one."""
 

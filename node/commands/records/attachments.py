@@ -1,6 +1,6 @@
 """The chunks of attached files, in the home or through the running node: for `attach` and `fetch`."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from hashlib import sha256
 
@@ -24,11 +24,10 @@ class _AtNode(FileStore):
         found = self._node.ask("chunk", chunk=known)
         return found if isinstance(found, bytes) and sha256(found).digest() == known else None
 
-    def save(self, content: bytes, known: bytes | None = None) -> bytes:
-        known = known or sha256(content).digest()
-        if self._node.ask("chunk", content=content) != known:
-            raise not_understood()
-        return known
+    def save_all(self, chunks: Mapping[bytes, bytes]) -> None:
+        for known, content in chunks.items():
+            if self._node.ask("chunk", content=content) != known:
+                raise not_understood()
 
     def pin(self, list_hash: bytes) -> None:
         self._node.ask("chunk", chunk=list_hash, pin=True)

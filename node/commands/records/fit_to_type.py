@@ -55,6 +55,7 @@ _BY_NAME: Final[Mapping[str, Callable[[str], str | None]]] = {
 _READ: Final = frozenset({*_BY_NAME, "plate", "date"})  # kinds of text that are brought to one form
 _SHAPED: Final = frozenset({"format", "words", "enum", "pattern"})  # without these a text of another kind stays
 _LINES: Final = re.compile(r"[;\n]")
+_FRACTION: Final = re.compile(r"\d{4}-.{14}\.\d")
 _TEXTS_MAX: Final = 1000  # different ones that are remembered for one field
 _YES: Final = {"yes": True, "true": True, "no": False, "false": False}
 
@@ -349,7 +350,7 @@ def _reference(schema: Schema) -> str:
 def local_time(text: str, now_ms: int, choose: Choose = choose, tense: Tense = "nearest", *, typed: bool = True) -> str:
     """RFC 3339 of a time as people write it, with a zone or in ours; any other text as it is. typed: see `fit`."""
     written = time_written(text, choose, now_ms if typed or _FROM_NOW.fullmatch(text) else None, tense)
-    if written is not None and not re.match(r"\d{4}-.{14}\.\d", text):  # fractions of a second stay
+    if written is not None and not _FRACTION.match(text):  # fractions of a second stay
         return written
     try:
         found = datetime.fromisoformat(text)

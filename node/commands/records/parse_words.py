@@ -57,6 +57,7 @@ _LESS: Final = re.compile(
 )
 _MISSPELT: Final = 0.8  # how alike a word and a name are where one is probably the other
 _DOUBTED_KG: Final = 500  # from here on a form asks whether grams were meant
+_USUAL_PLATE: Final = re.compile(r"[0-9]{2} ?[A-Z] ?[0-9]{3} ?[A-Z]{2}")
 _PLATE_WITH_O: Final = re.compile(r"([\dO]{2})([A-Z])([\dO]{3})([A-Z]{2})")
 
 
@@ -259,6 +260,8 @@ def date_written(text: str, choose: Choose, now_ms: int | None = None, tense: Te
 
 def plate_written(text: str) -> str | None:
     """Parse the value of a plate field; None unless it is exactly one plate."""
+    if _USUAL_PLATE.fullmatch(text):  # in a tenth of the time
+        return text.replace(" ", "")
     text = " ".join(plain_gaps(text).split())
     if (key := plate_key(text)) and "O" in key and not plates(key) and (match := _PLATE_WITH_O.fullmatch(key)):
         return match[1].replace("O", "0") + match[2] + match[3].replace("O", "0") + match[4]
