@@ -39,7 +39,12 @@ def last_ms(ledger: Ledger, me: PublicKey) -> int:
 
 
 def draft_checkpoint(ledger: Ledger, signer: SigningKey) -> list[Draft]:
-    """The entries of a checkpoint of what counts now; none where nothing has changed. O(logs)."""
+    """The entries of a checkpoint of what counts now; none where nothing has changed. O(logs).
+
+    None either while an unknown act is here: it may have come while the checkpoint waited for its time.
+    """
+    if ledger.authority.unknown:
+        return []
     with ledger.storage.read() as view:
         return [(attest.KIND, body, ()) for body in attest.draft_next(view, signer, ledger.network_id)]
 

@@ -210,6 +210,14 @@ def _branches() -> Iterator[Case]:
     one.fork("ali", 1)
     yield one.counts("of two forks the lower counts", {"ali": 1}, officer="ali")
 
+    one = Story()
+    raised = one.propose("scc", Threshold(3))
+    one.records("mia", 2)
+    one.branch("mia", 1)
+    one.approve("mia", raised)
+    one.pass_(one.rekey("mia", 2), "scc", "ncdc")
+    yield one.counts("a fork whose branch would undo its own endorsement, in a cycle", {"mia": 1}, agency="mia anew")
+
 
 def _ranks() -> Iterator[Case]:
     """Which of several certificates and revocations decides."""

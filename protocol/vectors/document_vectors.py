@@ -63,6 +63,10 @@ def _fields() -> Iterator[Case]:
     one.amend("one", "Termiz", [EntryId(filler("never came"))])
     yield one.says("an id that is not here was seen and says nothing", fields={"place": ["Termiz"]})
 
+    one, tags = _Story({"place": "Denov"}), [f"{number:03}" for number in range(501)]
+    one.step("one", "tag", {"add": tags[::-1]})
+    yield one.says("an operation changes its first 500 slots", tags=tags[1:])
+
     one = _Story({"place": "Denov"})
     one.step("one", "comment", {"text": "ok"})
     one.step("one", "amend", {"set": "nonsense"})

@@ -30,6 +30,45 @@ def _choices() -> Iterator[Case]:
                "dials": dials}  # fmt: skip
 
 
+def _searches() -> Iterator[Case]:
+    for name, links, routes, metered, full, dials in (
+        ("a node that no route reaches is dialled", 3, "AEF", "", "", "G"),
+        ("a node that a route reaches is not dialled", 3, "AEFG", "", "", ""),
+        ("each node that no route reaches has its turn", 3, "A", "", "", "EFG"),
+        ("a metered node that no route reaches is dialled", 3, "AEF", "G", "", "G"),
+        ("a full node is left alone though no route reaches it", 3, "AE", "", "G", "F"),
+        ("a metered node dials one that no route reaches, but no metered one", 2, "ADE", "G", "", "F"),
+        ("a metered node whose peers tell no routes dials nobody", 2, None, "", "", ""),
+    ):
+        yield {"name": name, "is": "search", "links": links, "routes": routes, "metered": metered, "full": full,
+               "dials": dials}  # fmt: skip
+
+
+def _spare_links() -> Iterator[Case]:
+    for name, links, routes, older, inbound, ends in (
+        ("a metered node ends a further link whose peer is reached through another", 1, "C", False, True, "C"),
+        ("a metered node keeps a further link whose peer is not reached otherwise", 1, "D", False, True, ""),
+        ("a metered node keeps as many links as it is set to", 2, "C", False, True, ""),
+        ("a metered node keeps a further link that an older program dialled", 1, "C", True, True, ""),
+        ("a metered node ends a further link with an older program that it dialled itself", 1, "C", True, False, "C"),
+    ):
+        yield {"name": name, "is": "spare", "links": links, "routes": routes, "older": older, "inbound": inbound,
+               "ends": ends}  # fmt: skip
+
+
+def _file_links() -> Iterator[Case]:
+    for name, links, callers, used_s, at_s, linked in (
+        ("a link for a file stays where no route reaches the peer", 3, "H", 0, 121, "H"),
+        ("a node has at most 4 links for files", 3, "AEFGH", 0, 119, "AEFG"),
+        ("a metered node has one link for a file", 2, "EF", 0, 119, "E"),
+        ("a link for a file ends after 2 minutes", 3, "E", 0, 121, ""),
+        ("a link for a file stays for 2 minutes after its last use", 3, "E", 100, 219, "E"),
+        ("a link for a file ends 2 minutes after its last use", 3, "E", 100, 221, ""),
+    ):
+        yield {"name": name, "is": "file", "links": links, "callers": callers, "used_s": used_s, "at_s": at_s,
+               "linked": linked}  # fmt: skip
+
+
 def _room() -> Iterator[Case]:
     cases: dict[str, tuple[list[tuple[int, bool, int | None]], list[int]]] = {
         "256 links are not too many": ([(256, True, 8)], []),
@@ -101,16 +140,24 @@ def _intervals() -> Iterator[Case]:
 def fleets() -> tuple[str, list[Case], list[Case]]:
     """SPEC.md 6, 15, 18.3, 18.5."""
     about = (
-        "SPEC.md 6, 15, 18.3, 18.5. The node is N; the nodes A to G and officer x are as in link.json, so A alone has a"
-        " smaller key. `is` dial: N and the `peer` have no link; `publishes`: which of them have addresses;"
+        "SPEC.md 6, 15, 18.3, 18.5. The node is N; the nodes A to G and officer x are as in link.json, so A alone has"
+        " a smaller key. `is` dial: N and the `peer` have no link; `publishes`: which of them have addresses;"
         " `in_settings`: N has the peer's there. N first dials from `after_s` to `after_s`, null: never. `is` choice:"
         " all nodes have addresses, and these are `metered`. N is `linked` with these, and was sent `full` by those"
-        " `after_s` ago. To have enough links it `dials` these. `is` room: `peers` link with N in this order, as [how"
-        " many, whether they dialled, the links that they say they have or null]; N sends `full` to those with these"
-        ' indexes. `is` call: N is linked with the peers in `routes`, which say these hops, and with the `older` ones,'
-        ' which lack `fleets`. It `holds` the file * or not. In `steps`, `at` ms a `peer` sends a `call`, "purpose'
-        ' caller subject", or N `seeks` the file; N then `does` this: attests, dials a node, or sends "peer: call".'
-        " `is` interval: with `setting_s`, among so many `nodes` that have written, one of them `older` or none, N"
-        " attests every `interval_s` and has `stated_s` in its `version` entry."
+        " `after_s` ago. To have enough links it `dials` these. `is` search: among ten nodes, N is set to so many"
+        " `links` and has them, with B, C and on. B's `routes` reach these nodes; null: its peers tell none. Others"
+        " are `metered`, or have just sent `full`. In 30 minutes N `dials` these, in vain. `is` spare: N is set to so"
+        " many `links`, and has had one with B and one with C for a minute. B's `routes` reach these nodes. C runs an"
+        " `older` program or not, and has dialled (`inbound`) or not. N `ends` these links. `is` file: N has all its"
+        " `links` as in a search, and B reaches all but H. It holds a file, for which the `callers` call in turn, and"
+        " links with those that it dials. These links are last used at `used_s`; at `at_s` those in `linked` are left."
+        " `is` room: `peers` link with N in this order, as [how many, whether they dialled, the links that they say"
+        " they have or null]; N sends `full` to those with these indexes. `is` call: N is linked with the peers in"
+        " `routes`, which say these hops, and with the `older` ones, which lack `fleets`. It `holds` the file * or"
+        ' not. In `steps`, `at` ms a `peer` sends a `call`, "purpose caller subject", or N `seeks` the file; N then'
+        ' `does` this: attests, dials a node, or sends "peer: call". `is` interval: with `setting_s`, among so many'
+        " `nodes` that have written, one of them `older` or none, N attests every `interval_s` and has `stated_s` in"
+        " its `version` entry."
     )
-    return about, [*_dials(), *_choices(), *_room(), *_calls(), *_intervals()], []
+    linking = *_searches(), *_spare_links(), *_file_links()
+    return about, [*_dials(), *_choices(), *linking, *_room(), *_calls(), *_intervals()], []

@@ -28,7 +28,7 @@ from protocol.bundle import BundleWriter
 from protocol.card import consent_bytes
 from protocol.charter import Agency
 from protocol.codec import pack, unpack_row
-from protocol.entry import Entry, EntryId, Place, open_row, sign_row
+from protocol.entry import Entry, EntryId, NetworkId, Place, open_row, sign_row
 from protocol.frame import Run, encode_frame
 from protocol.merkle import tree_root
 from protocol.message import Fork, Frame
@@ -43,6 +43,7 @@ class Script:
     entries: dict[str, list[tuple[Entry, bytes]]] = field(default_factory=dict)
     forks: list[Fork] = field(default_factory=list)
     now_ms: int | None = field(default=None, init=False)  # dates what is written; None: a second for each entry before
+    network: NetworkId = field(default=NETWORK, init=False)
 
     def write(
         self, who: str, kind: str, body: bytes, refs: Sequence[EntryId] = (), at: int | None = None,
@@ -54,7 +55,7 @@ class Script:
         key = signer(who)
         place = before[-1][0].after if before else Place(key.public, 0, None)
         time_ms = T0 + 1000 * len(before) if self.now_ms is None else self.now_ms
-        row = sign_row(key, NETWORK, place, kind=kind, body=body, time_ms=time_ms, refs=sorted(refs), space=space)
+        row = sign_row(key, self.network, place, kind=kind, body=body, time_ms=time_ms, refs=sorted(refs), space=space)
         entry = open_row(row, place)
         if at is None:
             log.append((entry, row))

@@ -40,6 +40,8 @@ def _opening() -> Iterator[Case]:
     yield one.gets("A", "same").at(1).sends("A", Digest(bytes(32))).gets("A", "ranges").never("A", "same").case()
     one = Scene("messages before hello are dropped without blame").opens("B").sends("B", Ping(1), 20)
     yield one.never("B", "pong bye", 0.9).at(1).sends("B", hello(digest())).sends("B", Ping(1)).gets("B", "pong").case()
+    one = Scene("a second hello is taken like the first").link("B").at(1).sends("B", hello(filler("another digest")))
+    yield one.gets("B", "ranges").never("B", "bye").case()
     one = Scene("a peer that differs is sent a digest about every 30 seconds").link("A", "ping", same=False)
     yield one.lives("A", 600).never("A", "digest", 22).gets("A", "digest", 600, (16, 26)).case()
     one = Scene("a peer that held the same is asked after 1 minute, then 2, 4 and up to 60").link("B")

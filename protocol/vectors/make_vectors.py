@@ -89,6 +89,7 @@ from protocol.vectors.authority_vectors import all_ledgers
 from protocol.vectors.checkpoint_vectors import attesting_bodies, checkpoints, tree_proofs
 from protocol.vectors.compartment_vectors import compartments
 from protocol.vectors.document_vectors import documents
+from protocol.vectors.duty_vectors import duties
 from protocol.vectors.edge_vectors import EDGES
 from protocol.vectors.erasing_vectors import erasings
 from protocol.vectors.erasure_vectors import erasures
@@ -96,8 +97,10 @@ from protocol.vectors.event_vectors import events
 from protocol.vectors.file_vectors import heads, key_files, marks, sealed_files
 from protocol.vectors.fleet_vectors import fleets
 from protocol.vectors.handing_vectors import handings
+from protocol.vectors.handshake_vectors import handshakes
 from protocol.vectors.hit_vectors import hits
 from protocol.vectors.link_vectors import links
+from protocol.vectors.outlook_vectors import outlooks
 from protocol.vectors.proof_vectors import proofs
 from protocol.vectors.readers_vectors import readerships
 from protocol.vectors.reading_vectors import readings
@@ -875,6 +878,7 @@ FILES: Final[dict[str, Callable[[], tuple[str, list[Case], list[Case]]]]] = {
     "entry": entries, "erasing": erasings, "erasure": erasures, "event": events, "fleet": fleets, "frame": frames,
     "handing": handings, "heads": heads, "hit": hits, "keyfile": key_files, "ledger": all_ledgers,
     "link": links, "mark": marks,
+    "duty": duties, "handshake": handshakes, "outlook": outlooks,
     "merkle": merkle, "message": messages, "proof": proofs, "readers": readerships, "reading": readings,
     "reconcile": reconcile, "sealed_file": sealed_files, "stick": sticks, "stop": stops,
     "text": texts, "transfer": transfers, "unit": units, "visit": visits, "workflow": workflows,

@@ -99,6 +99,13 @@ def _form_cases() -> list[Case]:
         "paths of one entry twice": {"attestations": [[attestation[0], [path, path]]]},
         "path of an entry that is not there": {"attestations": with_path(1, *path[1:])},
         "path of four": {"attestations": with_path(*path[:4])},
+        "path of six": {"attestations": with_path(*path, 0)},
+        "path of entry -1": {"attestations": with_path(-1, *path[1:])},
+        "65 hashes in the ledger's tree": {"attestations": with_path(*path[:4], [bytes(32)] * 65)},
+        "attestation of three": {"attestations": [[*attestation, 0]]},
+        "attestation with an item of five": {"attestations": [[[*one, 0], attestation[1]]]},
+        "version 2, an item of six": {"version": 2, "entries": [[*entry, [bytes(32), b""], 0]]},
+        "signature of 63 bytes in rest": {"entries": [[*entry[:3], [[b"", bytes(63)]]]]},
         "negative size": {"attestations": with_path(0, -1, *path[2:])},
         "size over 2^53-1": {"attestations": with_path(0, 2**53, *path[2:])},
         "leaf in text": {"attestations": with_path(*path[:3], "0", path[4])},
@@ -182,6 +189,7 @@ def _entry_cases() -> list[Case]:
     cases = {
         "body of another hash": replace(sound, entries=(replace(good, body=RECORD + b"\x00"),)),
         "body of the same size": replace(sound, entries=(replace(good, body=bytes(len(RECORD))),)),
+        "header with another size and the body's hash": header(7, len(RECORD) + 1),
         "header of version 2": header(0, 2),
         "key of 31 bytes": header(1, bytes(31)),
         "seq below 0": header(2, -1),
@@ -246,6 +254,20 @@ def _act_cases() -> list[Case]:
         "a revocation of somebody not certified": lambda t: [t.act("scc", Revoke(signer("x").public, 0, None, "lost"))],
         "a revocation of a root key": lambda t: [t.act("scc", Revoke(signer("scc").public, 0, None, "lost"))],
         "an officer proposes": lambda t: [t.act("scc officer", Propose(Threshold(1)))],
+        "an officer approves": lambda t: t.decide(Threshold(1), "mia", "scc officer"),
+        "an act's body in another kind": lambda t: [t.write("scc", "note", encode_act(Unit("imt-4", "Team", ()))).id],
+        "by a root key that was admitted again under another code": lambda t: [
+            *t.decide(Admit(Agency("sss", "SSS", signer("ncdc").public)), "mia", "scc"),
+            t.certify("ncdc", "x", "officer", "sss"),
+        ],
+        "by a root key that was given to another agency": lambda t: [
+            *t.decide(Rekey("scc", signer("ncdc").public, 1, t.entries["scc"][1][0].id), "mia", "ncdc"),
+            t.certify("ncdc", "x", "officer", "scc"),
+        ],
+        "by the new root key of an agency that is no member": lambda t: [
+            *t.decide(Rekey("sss", signer("sss").public, 0, None), "mia", "scc"),
+            t.certify("sss", "x", "officer", "sss"),
+        ],
         "approved without a proposal": lambda t: [t.act("scc", Approve(EntryId(filler("proposal"))))],
         "approved before it is proposed": lambda t: t.decide(Threshold(1), "mia", "scc")[::-1],
         "an act twice": lambda t: t.acts[:1],
@@ -334,6 +356,7 @@ def _record_cases() -> list[Case]:
     empty = town.write("mia officer", "step", b"\x80", [town.record.id])
     odd = town.write("scc officer", "record", b"\x80")
     address = town.write("mia officer", "note", encode_step(town.record.id, "comment", {}), [town.record.id])
+    note = town.write("scc officer", "note", RECORD)
     nodes = town.both()
 
     def with_(*entries: Entry) -> Proof:
@@ -353,6 +376,7 @@ def _record_cases() -> list[Case]:
         "a sealed step that does not name it": secret.shown(first, apart_too),
         "a sealed step first": secret.shown(hidden),
         "another record first": replace(sound, record=other.id),
+        "a record's body in another kind first": with_(note),
         "a step first": with_(step),
         "a step on another record": with_(town.record, apart),
         "a step that does not name it": with_(town.record, silent),

@@ -11,7 +11,7 @@ from protocol.frame import Run, encode_frame
 from protocol.message import Frame
 from protocol.vectors.council_vectors import CouncilTown
 from protocol.vectors.ledger_vectors import signer
-from protocol.vectors.vector_cast import NETWORK, Case
+from protocol.vectors.vector_cast import Case
 
 
 def admission(code: str, root: str = "") -> Admit:
@@ -56,7 +56,7 @@ class Story(CouncilTown):
     def bundle(self, name: str) -> Case:
         """A case's name and bundle."""
         parts: list[bytes] = []
-        writer = BundleWriter(parts.append, NETWORK)
+        writer = BundleWriter(parts.append, self.network)
         for number, run in enumerate(self._runs):
             writer.add(Frame(number, encode_frame([run], compress=False)))
         for fork in self.forks:

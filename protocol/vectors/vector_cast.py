@@ -55,9 +55,9 @@ OFFICER: Final = seeded("officer one")
 NODE: Final = seeded("node one")
 
 
-def founded() -> SignedCharter:
+def founded(network: str = "example") -> SignedCharter:
     """The charter, signed by all three."""
-    signed = draft_charter(CARDS, network="example", threshold=2, founded_ms=T0, nonce=filler("nonce", 16))
+    signed = draft_charter(CARDS, network=network, threshold=2, founded_ms=T0, nonce=filler("nonce", 16))
     for key in ROOTS.values():
         signed = sign_charter(signed, key)
     return signed

@@ -11,7 +11,7 @@ from node.bundle_import import Import
 from protocol.bundle import read_bundle
 from protocol.charter import encode_charter_file
 from protocol.entry import Entry, open_row
-from protocol.frame import decode_frame
+from protocol.frame import Run, decode_frame
 from protocol.message import Frame
 from protocol.vectors import vector_cast
 from sim.disk import MemoryStorage
@@ -44,6 +44,12 @@ def synced(raw: bytes) -> Ledger:
     for message in 2 * list(read_bundle(BytesIO(raw))):
         ledger.apply(ledger.commit([message.frame if isinstance(message, Frame) else message]))
     return ledger
+
+
+def runs_in(case: Case) -> list[Run]:
+    """The runs in the bundle of a case."""
+    frames = (one.frame for one in read_bundle(BytesIO(bytes.fromhex(case["hex"]))) if isinstance(one, Frame))
+    return [run for frame in frames for run in decode_frame(frame)]
 
 
 def entries_in(raw: bytes) -> list[tuple[Entry, bytes]]:

@@ -1,5 +1,6 @@
 """`fleet.json`: a node dials, makes room, answers calls and attests as the cases say."""
 
+from dataclasses import replace
 from hashlib import sha256
 from pathlib import Path
 from random import Random
@@ -25,6 +26,7 @@ from tests.conformance.bundles import CHARTER, Case, imported, name_of, valid
 from tests.conformance.test_link_vectors import CASES, KEYS, MS, NAMES, UPTIME_NS
 
 NODES = frozenset(KEYS[name] for name in "ABCDEFGN")
+MORE = {name: PublicKey(name.encode() * 32) for name in "HI"}  # with these, not all link with all
 ADDRESS = "/ip4/127.0.0.1/tcp/1"  # nothing connects to it
 
 
@@ -39,9 +41,9 @@ def at(ms: float) -> events.Now:
 class Node:
     """The engine of N in a fleet where not all link with all."""
 
-    def __init__(self, metered: str = "G") -> None:
+    def __init__(self, metered: str = "G", links: int = 0) -> None:
         self.engine = Engine(KEYS["N"], imported(bytes.fromhex(CASES[0]["hex"])), Random(0))
-        self.choice = LinkChoice(self.engine, 0, (), ())
+        self.choice = LinkChoice(self.engine, links, (), ())
         self.choice.census = Census(NODES, len(NODES), NODES, frozenset(KEYS[name] for name in metered))
         self.outputs: list[events.Output] = []
         self.handle(events.Surveyed(NODES, self.choice.census.metered))
@@ -56,6 +58,35 @@ class Node:
         ledger = self.engine.ledger
         self.handle(events.PeerUp(peer, inbound, 2))
         self.hears(peer, Hello(ledger.network_id, ledger.heads.fingerprint(), 0, 2, Version("a peer", can)))
+
+    def hears_routes(self, peer: PublicKey, reached: str) -> None:
+        self.hears(peer, Routes(2, tuple((KEYS[name][:8], 1) for name in reached)))
+
+    def is_turned_away(self, peer: PublicKey) -> None:
+        self.links(peer)
+        self.hears(peer, Bye(FULL))
+        self.handle(events.PeerDown(peer, FULL))
+
+    def due(self) -> dict[PublicKey, int]:
+        return dict.fromkeys(NODES - {KEYS["N"], *self.engine.peers}, 0)
+
+    def ends(self, ms: int) -> str:
+        """End the links that can be spared, as the dialler does."""
+        ended = ""
+        while (peer := self.choice.to_end(at(ms))) is not None:
+            self.handle(events.PeerDown(peer, "spare"), ms)
+            ended += NAMES[peer]
+        return ended
+
+
+def with_all_links(case: Case, routes: str | None) -> Node:
+    node = Node(case.get("metered", "") + "N" * (case["links"] <= 2), case["links"])
+    node.choice.census = replace(node.choice.census, nodes=NODES.union(MORE.values()))
+    for name in "BCD"[: case["links"]]:
+        node.links(KEYS[name], () if routes is None else (FLEETS,))
+    if routes is not None:
+        node.hears_routes(KEYS["B"], routes)
+    return node
 
 
 @cases("dial")
@@ -80,14 +111,45 @@ def test_who_dials_first(case: Case, monkeypatch: pytest.MonkeyPatch) -> None:
 @cases("choice")
 def test_who_is_left_alone(case: Case) -> None:
     node = Node(case["metered"])
-    for name in case["linked"] + case["full"]:
+    for name in case["linked"]:
         node.links(KEYS[name])
     for name in case["full"]:
-        node.hears(KEYS[name], Bye(FULL))
-        node.handle(events.PeerDown(KEYS[name], FULL))
-    due = dict.fromkeys(NODES - {KEYS["N"], *node.engine.peers}, 0)
-    chosen = node.choice.to_dial(due, (), at(1000 * case["after_s"]))
+        node.is_turned_away(KEYS[name])
+    chosen = node.choice.to_dial(node.due(), (), at(1000 * case["after_s"]))
     assert "".join(sorted(NAMES[key] for key in chosen)) == case["dials"]
+
+
+@cases("search")
+def test_who_is_looked_for(case: Case) -> None:
+    node = with_all_links(case, case["routes"])
+    for name in case["full"]:
+        node.is_turned_away(KEYS[name])
+    dialled = {key for ms in range(0, 1_800_000, 10_000) for key in node.choice.to_dial(node.due(), (), at(ms))}
+    assert "".join(sorted(NAMES[key] for key in dialled)) == case["dials"]
+
+
+@cases("spare")
+def test_which_link_a_metered_node_ends(case: Case) -> None:
+    node = Node("N", case["links"])
+    node.links(KEYS["B"])
+    node.hears_routes(KEYS["B"], case["routes"])
+    node.links(KEYS["C"], () if case["older"] else (FLEETS,), inbound=case["inbound"])
+    if not case["older"]:
+        node.hears_routes(KEYS["C"], "")
+    assert node.ends(60_000) == case["ends"]
+
+
+@cases("file")
+def test_how_long_links_for_files_last(case: Case) -> None:
+    node = with_all_links(case, "ACDEFG")
+    callers = {KEYS.get(name) or MORE[name]: name for name in case["callers"]}
+    for key in callers:
+        node.choice.wish(key, at(0))
+    for key in node.choice.to_dial(dict.fromkeys(callers, 0), (), at(0)):
+        node.links(key)
+        node.choice.used(key, at(1000 * case["used_s"]))
+    node.ends(1000 * case["at_s"])
+    assert "".join(name for key, name in callers.items() if key in node.engine.peers) == case["linked"]
 
 
 @cases("room")

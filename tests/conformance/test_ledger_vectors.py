@@ -40,3 +40,4 @@ def test_what_counts_in_a_ledger(case: Case) -> None:
 def test_what_an_audit_finds(case: Case) -> None:
     report = audit_bundle(BytesIO(bytes.fromhex(case["hex"])), founded().charter)
     assert (report.root.hex(), sorted(fault.kind for fault in report.faults)) == (case["root"], case["faults"])
+    assert sorted({note.kind for note in report.notes}) == case["notes"]

@@ -110,6 +110,7 @@ class Reading {
     if (proposal === undefined || proposal.passed) return;
     if (!proposal.yes.has(key)) proposal.yes.set(key, seq);
     this.decide(known, proposal);
+    if (proposal.passed) proposal.deciding = id;
   }
 
   decide(id, proposal) {
@@ -334,6 +335,7 @@ export function judge(charter, all) {
     roots: reading.roots, removals: reading.removals, revocationsOf,
     firstRoot: (key) => reading.roots.get(chief.get(key))?.first,
     passed: proposals.filter(([, { passed }]) => passed).map(([id]) => id),
+    deciding: proposals.flatMap(([, { deciding }]) => deciding ?? []),
     open: proposals.filter(([, { passed }]) => !passed).map(([id, { yes }]) => [id, reading.agenciesOf(yes)]),
   };
 }

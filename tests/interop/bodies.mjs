@@ -32,7 +32,7 @@ export function readCharter(file) {
     const message = Buffer.concat([Buffer.from("hamkor/charter/1\0"), signed]);
     check(verify(key, message, signatures[name]), `the signature of ${name} does not hold`);
   }
-  return { network: sha256(signed), agencies, threshold, founded: charter.founded_ms };
+  return { network: sha256(signed), agencies, threshold, founded: charter.founded_ms, name: charter.network };
 }
 
 /** The charter as bytes: in the file it stands after the name of the first of two fields. */

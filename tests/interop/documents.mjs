@@ -27,9 +27,9 @@ function changesOf({ step, fields }) {
   const link = ({ relation, to, remove }) => ["link", `${relation} ${to}`, remove === true ? null : true];
   const tags = (names, value) => listOf(names).filter(isText).map((tag) => ["tag", tag, value]);
   const set = (values) => Object.entries(isMap(values) ? values : {}).map(([name, value]) => ["field", name, value]);
-  const { tags: firstTags, links: firstLinks, ...others } = fields;
+  const first = (name) => ({ tags: tags(fields.tags, true), links: listOf(fields.links).filter(isMap).map(link) })[name];
   switch (step) {
-    case "": return [...set(others), ...tags(firstTags, true), ...listOf(firstLinks).filter(isMap).map(link)];
+    case "": return set(fields).flatMap((slot) => (["tags", "links"].includes(slot[1]) ? first(slot[1]) : [slot]));
     case "amend": case "accept": return set(fields.set);
     case "tag": return [...tags(fields.add, true), ...tags(fields.remove, null)];
     case "link": return [link(fields)];
@@ -52,7 +52,7 @@ class Document {
     const proposals = steps.filter((op) => ["amend", "retract"].includes(op.step) && !isOwn(op));
     this.proposals = proposals.map(({ id }) => id).filter((id) => !answered.includes(id));
     const said = [creation, ...steps].filter((op) => op.step !== "accept" || answers(op))
-      .flatMap((op) => changesOf(op).map(([kind, name, value]) => ({ kind, name, value, op })))
+      .flatMap((op) => changesOf(op).slice(0, 500).map(([kind, name, value]) => ({ kind, name, value, op })))
       .filter(({ kind, op }) => isOwn(op) || SETS.includes(kind));
     const replaces = (later, one) => later.kind === one.kind && later.name === one.name && later.op !== one.op &&
       (one.op === creation || later.op.saw.includes(one.op.id)) &&

@@ -20,6 +20,23 @@ function candidates({ linked, metered, full, after_s: afterS }) {
   return NODES.filter((node) => node !== "N" && !linked.includes(node) && (linked === "" || !isSpared(node)));
 }
 
+const isMetered = (links) => links <= 2;
+
+/** The nodes that a node with all its links dials in the course of time. */
+function lookedFor({ links, routes, metered, full }) {
+  if (routes === null && isMetered(links)) return [];
+  const apart = NODES.filter((node) => !["N", ..."BCD".slice(0, links)].includes(node) && !routes?.includes(node));
+  return apart.filter((node) => !full.includes(node) && !(isMetered(links) && metered.includes(node)));
+}
+
+/** Whether a metered node that is linked with B and C ends the link with C. */
+const isSpare = ({ links, routes, older, inbound }) => links < 2 && routes.includes("C") && !(older && inbound);
+
+/** The callers for a file with which a node is still linked. */
+function linkedForFiles({ links, callers, used_s: usedS, at_s: atS }) {
+  return [...callers].slice(0, isMetered(links) ? 1 : 4).filter((node) => atS - usedS < 120 || node === "H").join("");
+}
+
 /** The indexes of the peers that are sent `full`. */
 function turnedAway(groups) {
   const peers = groups.flatMap(([count, inbound, links]) => Array.from({ length: count }, () => ({ inbound, links: links ?? 1 })));
@@ -92,6 +109,9 @@ const HOLDS = {
     return after === null || one.after_s === null ? after === one.after_s : one.after_s[0] <= after && after <= one.after_s[1];
   },
   choice: (one) => candidates(one).join("") === one.dials,
+  search: (one) => lookedFor(one).join("") === one.dials,
+  spare: (one) => (isSpare(one) ? "C" : "") === one.ends,
+  file: (one) => linkedForFiles(one) === one.linked,
   room: (one) => turnedAway(one.peers).join() === one.full.join(),
   call(one) {
     const calls = new Calls(one);

@@ -376,8 +376,9 @@ function everNamed(charter, acts) {
   return agencies;
 }
 
-/** Audit a bundle; counts, root and faults as JSON. `details`: what counts of each log, for the vectors. */
-export function auditBundle(bytes, charter, details = false) {
+/** Audit a bundle; counts, root and faults as JSON. `details`: what counts of each log, for the vectors.
+ * `count`: of its first so many messages. */
+export function auditBundle(bytes, charter, details = false, count = Infinity) {
   const audit = new Audit(charter);
   const network = bytes.subarray(FIRST_LINE.length, FIRST_LINE.length + 32);
   if (network.length < 32 || !same(bytes.subarray(0, FIRST_LINE.length), FIRST_LINE)) {
@@ -387,6 +388,7 @@ export function auditBundle(bytes, charter, details = false) {
   } else {
     attempt(() => {
       for (const message of readMessages(bytes)) {
+        if (count-- === 0) break;
         if (message[0] === "fork") audit.fork(message);
         else frame(audit, message[2]);
       }

@@ -13,12 +13,16 @@ from types import CodeType
 from typing import Any, NamedTuple
 
 import pytest
+import trio
 
 from keys.errors import HamkorError
 from protocol.spoken_words import to_words
 from tests.conformance import test_document_vectors, test_link_vectors, test_references, test_vectors
+from tests.conformance import test_duty_vectors as duties
 from tests.conformance import test_file_vectors as files
+from tests.conformance import test_handshake_vectors as handshakes
 from tests.conformance import test_home_vectors as homes
+from tests.conformance import test_ledger_vectors as ledgers
 from tests.unit import test_text_form, test_visit
 
 HERE = Path(__file__).parent
@@ -105,7 +109,7 @@ def plant(one: Misreading, patch: pytest.MonkeyPatch) -> None:
     sources = one.source(), one.source().replace(one.right, one.wrong, 1)
     pairs = zip(*(functions(compile(source, one.file, "exec")) for source in sources), strict=True)
     [code] = [wrong for right, wrong in pairs if right != wrong]
-    module = import_module(one.file.removesuffix(".py").replace("/", "."))
+    module = import_module(one.file.removesuffix(".py").removesuffix("/__init__").replace("/", "."))
     patch.setattr(reduce(getattr, code.co_qualname.split("."), module), "__code__", code)
 
 
@@ -119,6 +123,18 @@ def check_text(case: Any) -> None:
 def check_link(case: Any) -> None:
     if "zstd" in case:  # the others are tried in Node.js
         test_link_vectors.check(case)
+
+
+def check_handshake(case: Any) -> None:
+    play = {
+        "accept": handshakes.test_what_a_node_accepts, "dial": handshakes.test_what_a_dialler_offers,
+        "second": handshakes.test_which_connection_is_the_link,
+    }.get(case["is"])  # fmt: skip
+    try:
+        if play is not None:  # the others are tried in Node.js
+            trio.run(play, case)
+    except* (AssertionError, HamkorError) as errors:
+        raise AssertionError(case["name"]) from errors
 
 
 def on_disk(*checks: Callable[[Any, Path], None]) -> tuple[Callable[[Any], None], ...]:
@@ -138,6 +154,9 @@ CHECKS: dict[str, tuple[Callable[[Any], None], ...]] = {  # of the valid cases, 
         for family in ("bundle", "card", "message")
     },
     "answer": (test_vectors.test_answer_to_ranges,),
+    "audit": (ledgers.test_what_an_audit_finds,),
+    "duty": on_disk(duties.test_what_a_node_writes_by_itself),
+    "handshake": (check_handshake,),
     "document": (test_document_vectors.test_what_a_record_says,),
     "erasing": on_disk(homes.test_what_is_left_after_an_erasure),
     "heads": on_disk(files.test_heads_file_says_what_is_held, files.test_heads_file_that_is_refused),

@@ -9,13 +9,16 @@ import { readChain } from "./checkpoints.mjs";
 import { attempt, check, decode, hasFields, hex, isMap, same } from "./codec.mjs";
 import { isConsistent, logLeaf, node, rootFromPath, sha256, Tree, treeRoot } from "./crypto.mjs";
 import { documentsOf, eventsOf, reviewOf, statedReview } from "./documents.mjs";
+import { playDuty } from "./duties.mjs";
 import { isSigned, readFrame, readRow } from "./entries.mjs";
 import { textStates } from "./erased.mjs";
 import { playFleet } from "./fleet.mjs";
 import { playHanding } from "./handing.mjs";
+import { playHandshake } from "./handshake.mjs";
 import { readDeskCase } from "./desk_scene.mjs";
 import { readHitCase } from "./hits.mjs";
 import { auditBundle, readMessage, readMessages, unpack } from "./ledger.mjs";
+import { readOutlook } from "./outlook.mjs";
 import { checkProof } from "./proof.mjs";
 import { Compartments } from "./readers.mjs";
 import { playScene } from "./scene.mjs";
@@ -285,6 +288,12 @@ function readers(charterFile, folder) {
       cast.ledger ??= auditBundle(unhex(cast.hex), charter, true);
       return playScene(one, cast.keys, cast.ledger, charter);
     },
+    duty: (raw, one) => {
+      const own = one.charter ? readCharter(unhex(one.charter)) : charter;
+      playDuty(one, own, (count) => auditBundle(raw, own, true, count));
+    },
+    handshake: (raw, one) => playHandshake(one, (count) => auditBundle(raw, charter, true, count)),
+    outlook: (raw, one) => readOutlook(one, { ...auditBundle(raw, charter, true), charter }),
     fleet: (_, one) => playFleet(one),
     handing: (raw, one) => playHanding(one, charter.network, auditBundle(raw, charter, true)),
     transfer: (raw, one) => playTransfer(one, () => auditBundle(raw, charter, true)),

@@ -195,7 +195,7 @@ def _proposal_view(ledger: Ledger, proposal: Motion) -> dict[str, Any]:
     authority = ledger.authority
     able = voters(authority, proposal.change)
     yes = [name for name in proposal.yes if name in able]
-    impossible = _why_not(ledger, proposal.change) if proposal.passed is None else None
+    impossible = why_not(ledger, proposal.change) if proposal.passed is None else None
     entry = ledger.entry(proposal.id)
     return {
         "id": proposal.id.hex(), "short": short_id(ledger, proposal.id), "agency": proposal.agency,
@@ -207,7 +207,8 @@ def _proposal_view(ledger: Ledger, proposal: Motion) -> dict[str, Any]:
     }  # fmt: skip
 
 
-def _why_not(ledger: Ledger, change: Change) -> str | None:
+def why_not(ledger: Ledger, change: Change) -> str | None:
+    """Why no root key is to propose or approve that change, in a sentence; None: it may."""
     return why_not_change(ledger.authority, change) or why_not_root(ledger, change)
 
 
@@ -281,13 +282,13 @@ def propose(session: Session, *, key: Path, options: ChangeOptions) -> int:
             act = Propose(change)
             body = encode_act(act)
         owner = _speaker(ledger.authority, key=key)
-        why = _why_not(ledger, change) or _proposed_already(ledger, change)
+        why = why_not(ledger, change) or _proposed_already(ledger, change)
         if why is not None:
             raise NoEffectError(why)
         after = would_pass(ledger, owner, act, change, ())
         losses, back = [moved_view(ledger, row) for row in moved(ledger, after)], returning_view(ledger, after)
         able = voters(ledger.authority, change)
-        passed = _deciding_acts(ledger.authority)
+        passed = deciding_acts(ledger.authority)
         name = ledger.authority.council.roots[owner].name
         more = ledger.authority.council.threshold - (name in able)
     if not session.json:
@@ -393,7 +394,7 @@ def approve(session: Session, *, id_: str, key: Path) -> int:
             raise NoEffectError(_("{agency} has said yes to it already").format(agency=name))
         if name not in able:
             raise NoEffectError(_("it is about {agency} itself, whose yes is not counted").format(agency=name))
-        why = _why_not(ledger, proposal.change)
+        why = why_not(ledger, proposal.change)
         if why is not None:
             raise NoEffectError(why)
         after = would_pass(ledger, owner, Approve(proposal.id), proposal.change, proposal.yes)
@@ -401,7 +402,7 @@ def approve(session: Session, *, id_: str, key: Path) -> int:
         yes = sum(said in able for said in proposal.yes) + 1
         more = max(0, ledger.authority.council.threshold - yes)
         what = change_sentence(proposal.change)
-        passed = _deciding_acts(ledger.authority)
+        passed = deciding_acts(ledger.authority)
     if not session.json:
         say(_("{agency} says yes to: {what}").format(agency=name, what=what))
         _say_effects(proposal.change)
@@ -413,7 +414,7 @@ def approve(session: Session, *, id_: str, key: Path) -> int:
     return _sign(session, body, (proposal.id, *passed), answer, message, key=key)
 
 
-def _deciding_acts(authority: Authority) -> tuple[EntryId, ...]:
+def deciding_acts(authority: Authority) -> tuple[EntryId, ...]:
     """The acts by which the last changes passed: an act of the council names them, so that it is read after them."""
     passed = [proposal.passed for proposal in authority.council.proposals if proposal.passed is not None]
     return tuple(passed[-_PASSED_NAMED:])
