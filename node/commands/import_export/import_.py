@@ -13,6 +13,7 @@ from typing import Final
 
 from keys.errors import UsageError
 from node.cli.arguments import Parser, runs
+from node.commands.import_export.change_map import changed_map, example_of, field_label
 from node.commands.import_export.column_maps import AMOUNT, UNIT, FieldSource, Map, parse_map, read_map, written_map
 from node.commands.import_export.import_rows import (
     ImportOptions,
@@ -28,7 +29,7 @@ from node.commands.import_export.own_exports import exported_objects, exported_r
 from node.commands.import_export.propose_map import HEADER_ROWS, likeliest, with_one_header
 from node.commands.import_export.sheet import Sheet, is_workbook, sheet_of
 from node.commands.import_export.table_rows import Brought, Table, same_name
-from node.commands.import_export.unread_columns import settle_agencies, settle_numbers
+from node.commands.import_export.unread_columns import settle_agencies, settle_numbers, settle_regions
 from node.commands.records.fields import read_json, without_nothing
 from node.commands.records.parse_words import UNITS
 from node.i18n import _
@@ -38,13 +39,14 @@ from node.session.officer_files import own_file, read_own, write_own
 from node.session.prompt import Unranked, agreed, can_ask, choose
 from node.session.purpose import to_write
 from node.texts import decoded
-from node.values import label, type_label
+from node.values import type_label
 from protocol.body import encode_step
 from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.frame import Draft
 from protocol.schema import type_schema
 
+_EXAMPLE_CHARS: Final = 24
 _MAPS_MAX: Final = 100  # kept
 _TOGETHER: Final = 5000
 
@@ -149,27 +151,47 @@ def _table(session: Session, path: Path, name: str, *, options: ImportOptions) -
     type_name, found, sure = _map(session, header, given, name, options=options)
     table = Table(sheet, found, type_name, by_0_1=has_rows_of_0_1(session))
     options.type = type_name
-    table = table.with_map(settle_numbers(table, own_map=given is not None))
+    while True:
+        table = _settled(session, table, own_map=given is not None)
+        sure = sure and (table.map == found or not can_ask())
+        if given is None:
+            _tell(table)
+        if sure or options.dry_run or _is_right(session, table, name, options=options):
+            break
+        if (changed := changed_map(table)) is None:
+            note(_("nothing was written; change the map, and give it with --map:"))
+            say(written_map(table.map).rstrip())
+            return 1
+        table = table.with_map(changed)
+    status = take(session, with_records(table), table.names, table.rows, name, left_out=table.total, options=options)
+    if not options.dry_run and given is None and (status or not sure):
+        _keep(session, header, type_name, table.map, refused=bool(status))
+    return status
+
+
+def _settled(session: Session, table: Table, *, own_map: bool) -> Table:
+    """The table with the answers to all that its map leaves open."""
+    table = table.with_map(settle_numbers(table, own_map=own_map))
     if (unit := _missing_unit(table, table.map)) is not None:
         table = table.with_map(replace(table.map, sources=(*table.map.sources, unit)))
-    if given is None:
+    if not own_map:
         table = table.with_map(settle_agencies(table, session))
-        _tell(table)
-    found, sure = table.map, sure and (table.map == found or not can_ask())
-    if not sure and not options.dry_run:
-        show_first(session, table, name, options=options)
-        if not session.yes:
-            if not can_ask():
-                message = _("there is no terminal to confirm this on: give --yes, or a map of your own with --map")
-                raise UsageError(message)
-            if not agreed(_("Is this right?")):
-                note(_("nothing was written; change the map, and give it with --map:"))
-                say(written_map(found).rstrip())
-                return 1
-    status = take(session, with_records(table), table.names, table.rows, name, left_out=table.total, options=options)
-    if not sure and not options.dry_run and given is None:
-        _keep(session, header, type_name, found)
-    return status
+        table = table.with_map(settle_regions(table))
+    return table
+
+
+def _is_right(session: Session, table: Table, name: str, *, options: ImportOptions) -> bool:
+    """Show the first records and ask. What would be lost comes last, since the rest may scroll away."""
+    show_first(session, table, name, options=options)
+    if session.yes:
+        return True
+    if not can_ask():
+        raise UsageError(_("there is no terminal to confirm this on: give --yes, or a map of your own with --map"))
+    lost = [(table.names[at].strip(), example_of(table, at)) for at in table.unread()]
+    lost = lost[1:] if table.unread()[:1] == [0] and lost[0][1] in ("1", "1.") else lost  # it counts the rows
+    if told := [f"{column} ({example[:_EXAMPLE_CHARS]})" for column, example in lost if column and example]:
+        note(_("NOT READ: {columns}. To have a column read, answer no.").format(columns=", ".join(told)))
+    return agreed(_("Is this right?"))
 
 
 def _missing_unit(table: Table, found: Map) -> FieldSource | None:
@@ -204,10 +226,10 @@ def _map(
     kept = read_own(own_file(session, "maps")).get(_name_of(header))
     if given is None and isinstance(kept, dict) and options.type in (None, kept.get("type")):
         note(_("read as the last table with these columns"))
-        return str(kept["type"]), parse_map(str(kept["map"]), name), True
+        return str(kept["type"]), parse_map(str(kept["map"]), name), not (kept.get("refused") and can_ask())
     found = likeliest(header, options.type or "")
     if options.type is None and len(found) > 1:
-        names = [one.type for one in found]
+        names = [type_label(one.type) if can_ask() else one.type for one in found]
         found = [found[choose(_("which type of record is it?"), Unranked(names))]]
     if given is not None:
         type_name = options.type or (found[0].type if found else "")
@@ -224,9 +246,10 @@ def _name_of(header: Sequence[str]) -> str:
     return sha256("\x1f".join(map(same_name, header)).encode("utf-8", "replace")).hexdigest()[:16]
 
 
-def _keep(session: Session, header: Sequence[str], type_name: str, found: Map) -> None:
+def _keep(session: Session, header: Sequence[str], type_name: str, found: Map, *, refused: bool) -> None:
+    """Keep a map for the next table with this header. refused: it did not take all rows, so it is shown again."""
     path = own_file(session, "maps")
-    kept = read_own(path) | {_name_of(header): {"type": type_name, "map": written_map(found)}}
+    kept = read_own(path) | {_name_of(header): {"type": type_name, "map": written_map(found), "refused": refused}}
     write_own(path, dict(list(kept.items())[-_MAPS_MAX:]))
 
 
@@ -237,7 +260,7 @@ def _tell(table: Table) -> None:
         columns = " + ".join(filter(None, (*source.columns, source.grams)))
         name, value = source.field, source.value
         if can_ask():
-            name = _("unit of measure") if name == UNIT else label(name.rpartition(".")[2])
+            name = field_label(name)
             value = f"= {_(value)}" if value else ""
         note(f"    {columns or '-'}  ->  {name} {value}".rstrip())
     if unread := [name for at in table.unread() if (name := table.names[at].strip())]:

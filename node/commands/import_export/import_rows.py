@@ -32,7 +32,7 @@ from node.commands.import_export.sheet import Sheet
 from node.commands.import_export.table_rows import FROM, WHY, Brought, quoted
 from node.commands.import_export.write_workbook import text_into
 from node.commands.records.already_known import LOOKED_UP_MAX, tell_known
-from node.commands.records.fit_to_type import record_filler
+from node.commands.records.fit_to_type import AS_WRITTEN, record_filler
 from node.commands.records.same_seizure import TwinCheck
 from node.field_lines import lines_of
 from node.i18n import _, spoken
@@ -249,7 +249,11 @@ def _preview(fields: dict[str, Value]) -> list[tuple[str, str]]:
     """(name, value) of what would be signed: in words for a person who is asked, else as a map names it."""
     if can_ask():
         shown = [name for name in fields if not is_bookkeeping(name)]
-        return [(label(name), page_lines(name, fields[name]).replace("\n", "; ")) for name in shown]
+        texts = {name: page_lines(name, fields[name]).replace("\n", "; ") for name in shown}
+        return [
+            (label(name), text.removesuffix(" 00:00") if name + AS_WRITTEN in fields else text)  # no hour is known
+            for name, text in texts.items()
+        ]
     return [(name, text) for name, text in lines_of(fields, "") if not name.startswith("import_")]
 
 
@@ -319,6 +323,10 @@ def _tell(session: Session, counts: _Counts, left_out: int, *, options: ImportOp
         note(_("line {line}: {reason}").format(line=line, reason=why))
     if counts.refused > 20:
         note(_("and {count} more").format(count=counts.refused - 20))
+    if counts.refused and options.refused is not None:
+        note(_("the refused rows are in {file}").format(file=options.refused))
+    elif counts.refused and can_ask():
+        note(_("to get the refused rows as a table to mend, add: --refused refused.xlsx"))
     if left_out:
         note(_("line {line} is a total of the others, and was left out").format(line=left_out))
     if options.dry_run:

@@ -19,6 +19,8 @@ from protocol.schema import resolve, type_schema
 _SURE: Final = 3  # of how it was found: exactly that name
 _UNIT_AFTER: Final = re.compile(r"[,(]\s*([^\W\d]{1,12})\.?\s*\)?\s*$")
 _LAST_WORD: Final = re.compile(r"(?:^|[\s,(]+)([^\W\d]{1,12})\.?\s*\)?\s*$")
+PLACE: Final = "place"
+REGION: Final = "region"
 HEADER_ROWS: Final = 20  # among which the header is looked for
 
 
@@ -47,6 +49,11 @@ def _columns(type_name: str) -> Mapping[str, Sequence[str]]:
         return _headers()[type_name]
     fields = type_schema(type_name)["properties"]
     return {name: () for name, said in fields.items() if resolve(said).get("type") not in ("object", "array")}
+
+
+def fields_with_columns(type_name: str) -> list[str]:
+    """The fields of a type that one column can fill."""
+    return list(_columns(type_name))
 
 
 @cache
@@ -96,8 +103,10 @@ def proposed(type_name: str, header: Sequence[str]) -> Proposal:
 
 
 def _implied_fields(header: Sequence[str], places: Mapping[str, int], used: set[int]) -> list[FieldSource]:
-    """The fields that a seizure table's header implies: the unit of its amounts, and a default form."""
+    """The fields that a seizure table's header implies: the region of its places, the unit of its amounts, a form."""
     found: list[FieldSource] = []
+    if REGION not in places and PLACE in places:
+        found.append(FieldSource(REGION, (header[places[PLACE]].strip(),)))
     if AMOUNT not in places:  # a column that is called "kg"
         for at, column in enumerate(header):
             if at not in used and (unit := unit_of(column)) is not None:

@@ -1,18 +1,21 @@
-"""Settles what a map leaves open, so that no figure is lost: columns of numbers that it does not read, and who seized.
+"""Settles what a map leaves open, so that nothing is lost: numbers that it does not read, who seized, and where.
 
 Each answer becomes part of the map, so a person is asked once for a kind of table.
 """
 
 import re
 from dataclasses import replace
+from functools import lru_cache
 from typing import Final
 
 from keys.errors import UsageError
 from ledger.search.folding import fold, words_of
+from ledger.search.gazetteer import region_codes
 from node.commands.import_export.column_formats import is_empty
 from node.commands.import_export.column_maps import AMOUNT, UNIT, FieldSource, Map
-from node.commands.import_export.propose_map import is_mass_beside, split_unit
+from node.commands.import_export.propose_map import REGION, is_mass_beside, split_unit
 from node.commands.import_export.table_rows import Table
+from node.commands.records.regions import region_options, region_question, regions_named
 from node.i18n import _
 from node.render import note
 from node.session import Session
@@ -23,6 +26,8 @@ _NUMBER: Final = re.compile(r"\d[\d\s.,]*(?:[^\W\d]{1,7}\.?)?")
 _SEIZED_BY: Final = frozenset(map(fold, (
     "кто изъял", "кем изъято", "ведомство", "орган", "kim olgan", "kim ushlagan", "idora", "seized by", "agency",
 )))  # fmt: skip
+_PLACES_MAX: Final = 20  # that are asked about; with more, a column of regions is less work
+_PLACES_REMEMBERED: Final = 4096
 _AGENCIES_MAX: Final = 20  # different names in a column; more are persons
 
 
@@ -109,3 +114,21 @@ def settle_agencies(table: Table, session: Session) -> Map:
         values[name] = list(agencies)[choose(_("{name}: which agency?").format(name=name), options)]
     others = [other for other in table.map.sources if other is not known]
     return replace(table.map, sources=(*others, replace(source, values={**source.values, **values})))
+
+
+def settle_regions(table: Table) -> Map:
+    """The table's map with the region of each place that does not tell it, if somebody can be asked about them all."""
+    source = next((source for source in table.map.sources if source.field == REGION), None)
+    at = table.place_of(REGION)
+    if source is None or at is None or not can_ask():
+        return table.map
+    unclear: dict[str, list[str]] = {}
+    named = lru_cache(_PLACES_REMEMBERED)(regions_named)
+    for place in table.column(at):
+        if not is_empty(place) and place not in source.values and len(named(place)) != 1:
+            unclear[place] = named(place) or list(region_codes())
+            if len(unclear) > _PLACES_MAX:
+                return table.map
+    values = {place: codes[choose(region_question(place), region_options(codes))] for place, codes in unclear.items()}
+    settled = replace(source, values={**source.values, **values})
+    return replace(table.map, sources=tuple(settled if one is source else one for one in table.map.sources))

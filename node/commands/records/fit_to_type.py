@@ -29,6 +29,7 @@ from node.commands.records.parse_words import (
     time_written,
     unit_written,
 )
+from node.commands.records.regions import region_written
 from node.session.prompt import Choose, choose
 from protocol.codec import Value
 from protocol.schema import Schema, resolve, step_schemas, type_schema
@@ -310,6 +311,8 @@ class _Fitting:
         if reference == "date" and text:
             now_ms = self.now_ms if self.typed and where not in _NEED_A_YEAR else None
             return date_written(text, self.about(where), now_ms, _TENSES.get(where, "past")) or text
+        if reference == "region" and text and not self.typed:
+            return region_written(text, self.choose)
         if reference in _BY_NAME:
             return _BY_NAME[reference](text) or text
         words: Any = schema.get("words")
