@@ -10,6 +10,7 @@ from protocol.entry import Entry, NetworkId
 from protocol.frame import Run, encode_frame
 from protocol.message import Fork, Frame
 from protocol.vectors.proof_cast import ProofScript
+from protocol.vectors.sealed_audit_vectors import sealed_audits
 from protocol.vectors.vector_cast import NETWORK, T0, Case, filler
 
 
@@ -151,7 +152,35 @@ def _runs() -> Iterator[Case]:
     yield one.finds("another network", "network") | one.runs(network=NetworkId(filler("network"))) | empty
 
 
+def _earlier_audits() -> Iterator[Case]:
+    one = _Audited()
+    since = {"since": one.attest("node").id.hex()}
+    one.records("ali", 1)
+    yield one.finds("a ledger has grown since an earlier audit", notes="since") | since
+    yield one.finds("what an earlier audit covered is gone", "held-back", "since", counts=2, sent=2) | since
+
+
+def _sources() -> Iterator[Case]:
+    def beside(other: _Audited, *faults: str, notes: str = "") -> Case:
+        return {"beside": {"hex": other.finds("")["hex"], "faults": [*faults], "notes": notes.split()}}
+
+    one, other = _Audited(), _Audited()
+    yield one.finds("two sources hold the same") | beside(other)
+    other.records("ali", 1)
+    yield one.finds("one source lacks what another has") | beside(other, "held-back")
+    one.write("ali", "record", b"\x80")
+    yield one.finds("each of two sources shows one version of an entry") | beside(other, "fork")
+    one.revoke("mia", "ali", 3)
+    other.revoke("mia", "ali", 3)
+    yield one.finds("a cutoff settles two sources' versions", counts=3, notes="void") | beside(other, notes="fork")
+
+
 def audits() -> tuple[str, list[Case], list[Case]]:
     """SPEC.md 17."""
-    about = "SPEC.md 3.5, 15.2, 17. Bundles of the network in charter.json: `root`, kinds of `faults` and of `notes`."
-    return about, [*_forks(), *_checkpoints(), *_entries(), *_runs()], []
+    about = (
+        "SPEC.md 3.5, 15.2, 17. Bundles of the network in charter.json: `root`, and the kinds of `faults` and `notes`."
+        " `since`: the checkpoint that names an earlier audit. `reader`: the seed of a key that the auditor has."
+        " `beside`: a second source, and what is found when the two are compared."
+    )
+    groups = _forks, _checkpoints, _entries, _runs, _earlier_audits, _sources, sealed_audits
+    return about, [case for cases in groups for case in cases()], []

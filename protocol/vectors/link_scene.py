@@ -163,6 +163,14 @@ class Scene:
         """Somebody writes at N."""
         return self._event(write=encode_frame([written], compress=False).hex())
 
+    def ails(self, *parts: str) -> Self:
+        """From now on these parts of N need somebody."""
+        return self._event(unwell=[*parts])
+
+    def has_room(self, *, room: bool) -> Self:
+        """From now on N's disk has room for what peers send, or has none."""
+        return self._event(room=room)
+
     def stalls(self) -> Self:
         """From now on nothing reaches N's disk."""
         return self._event(stalls=True)

@@ -57,6 +57,17 @@ def _opening() -> Iterator[Case]:
     yield one.sends("C", ["later", 1], 16).gets("C", "bye").case()
 
 
+def _words() -> Iterator[Case]:
+    one = Scene("hello is sent again when the words of health change, on version 2").link("B").link("C", version=1)
+    words = ["unwell-clock", "unwell-disk"]
+    one.at(1).ails("clock", "disk").gets("B", "words", says=words).never("C", "hello")
+    one.at(2).ails("clock", "disk").never("B", "hello", 0.9).link("D").gets("D", "words", says=words)
+    yield one.at(3).ails().gets("B", "words", says=[]).case()
+    one = Scene("hello has the word crowded while the disk has no room").link("B")
+    one.at(1).has_room(room=False).pushes("B", run("x", 3, 4)).gets("B", "words", says=["crowded"])
+    yield one.at(2).has_room(room=True).gets("B", "words", says=[]).case()
+
+
 def _wants() -> Iterator[Case]:
     one = Scene("a longer log is wanted from one peer at a time").link("BC")
     one.sends("B", Have((head("x", 5),))).sends("C", Have((head("x", 5),)))
@@ -270,10 +281,13 @@ def links() -> tuple[str, list[Case], list[Case]]:
         " say: hello its version, frame and want [log, first, end] of each, have [log, size] of each, ids its seqs,"
         " ack and pong their number. `counts`: the sizes of logs in the end. `zstd`: the case needs it."
         " From an event `fleet` on, these nodes do not all link with all, and those in `metered` are; routes say"
-        " [links, {node: hops}]."
+        " [links, {node: hops}]. From an event `unwell` on, these parts of N need somebody; from `room` on, its"
+        " disk has room for what peers send, or none. Each hello also counts as a message `words`, which says those of"
+        " its words that are `crowded` or begin with `unwell-`."
     )
     parts = (
         _opening, _admission, _wants, _acks, _bodies, _forks, _keepalive, _bans, _budgets, _gossip, _history, _routes,
+        _words,
     )  # fmt: skip
     first, *rest = (case for part in parts for case in part())
     return about, [first | cast(), *rest], []

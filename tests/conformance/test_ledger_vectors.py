@@ -4,10 +4,15 @@ from io import BytesIO
 
 import pytest
 
-from ledger.audit import audit_bundle
+from keys.signing import SigningKey
+from ledger.audit import audit_bundle, audit_source
+from ledger.audit.compare import Compared, Comparison, compare
+from ledger.audit.finding import Report
+from ledger.audit.source import BundleSource
+from ledger.audit.state import Options
 from ledger.compartments.teams import voices
 from protocol.vectors.vector_cast import ROOTS, founded
-from tests.conformance.bundles import Case, imported, name_of, synced, valid
+from tests.conformance.bundles import CHARTER, Case, imported, name_of, synced, valid
 
 
 @pytest.mark.parametrize("case", valid("ledger"), ids=name_of)
@@ -36,8 +41,19 @@ def test_what_counts_in_a_ledger(case: Case) -> None:
         assert [one for one in sorted(ROOTS) if heard.hears(asker, unit, one)] == agencies, (asker, unit)
 
 
+def audited(digits: str, options: Options) -> Compared:
+    source = BundleSource(BytesIO(bytes.fromhex(digits)), CHARTER)
+    return Compared(digits[-8:], audit_source(source, CHARTER, options), source.ids_at)
+
+
+def kinds(found: Report | Comparison) -> Case:
+    return {"faults": sorted(one.kind for one in found.faults), "notes": sorted({one.kind for one in found.notes})}
+
+
 @pytest.mark.parametrize("case", valid("audit"), ids=name_of)
 def test_what_an_audit_finds(case: Case) -> None:
-    report = audit_bundle(BytesIO(bytes.fromhex(case["hex"])), founded().charter)
-    assert (report.root.hex(), sorted(fault.kind for fault in report.faults)) == (case["root"], case["faults"])
-    assert sorted({note.kind for note in report.notes}) == case["notes"]
+    key = SigningKey(bytes.fromhex(case["reader"])) if "reader" in case else None
+    source = audited(case["hex"], Options(since=case.get("since"), key=key))
+    assert case == case | {"root": source.audited.report.root.hex()} | kinds(source.audited.report)
+    if beside := case.get("beside"):
+        assert beside == beside | kinds(compare([source, audited(beside["hex"], Options())]))

@@ -2,11 +2,13 @@
 
 from collections import deque
 from random import Random
+from types import SimpleNamespace
 from typing import Any, NamedTuple
 
 import pytest
 
 from keys.signing import PublicKey
+from ledger.entries.disk_quota import DiskQuota
 from node.engine import events
 from node.engine.engine import Engine
 from protocol.codec import decode, encode
@@ -56,6 +58,7 @@ class Stage:
         self._ms = 0
         self._links: dict[str, Case] = {}
         self._stalled = False
+        self._free_bytes = 0
 
     def wait(self, ms: int) -> None:
         """Fire the timers that are due before that time."""
@@ -74,6 +77,13 @@ class Stage:
         elif "fleet" in event:
             nodes, metered = (frozenset(KEYS[node] for node in event[name]) for name in ("fleet", "metered"))
             self._handle(events.Surveyed(nodes, metered))
+        elif "unwell" in event:
+            self._handle(events.TroublesChanged(frozenset(event["unwell"])))
+        elif "room" in event:
+            self._free_bytes = event["room"] << 40
+            disk: Any = SimpleNamespace(size_bytes=int, free_bytes=lambda: self._free_bytes, log_bytes=dict)
+            self.engine.ledger.room = self.engine.ledger.room or DiskQuota(disk)
+            self._handle(events.Submitted(0, ()))  # as the daemon does: only a commit measures the room
         elif "stalls" in event:
             self._stalled = True
         elif peer in self._links:
@@ -112,6 +122,9 @@ class Stage:
         message: Any = decode(output.message, size_max=MESSAGE_BYTES_MAX)
         name, item = message[:2]
         self.sent.append(Sent(self._ms, peer, name, summary(*message), self._ms - link["heard"]))
+        if name == "hello" and item == 2:
+            words = [word for word in message[5]["can"] if word.startswith(("crowded", "unwell-"))]
+            self.sent.append(self.sent[-1]._replace(name="words", says=words))
         if name not in link["answers"]:
             return []
         answer = ["ack", item + 1] if name == "frame" else [{"ping": "pong", "digest": "same"}[name], item]

@@ -23,6 +23,7 @@ export class LinkedNode {
     this.wanted = new Map(); // log -> {link, end, grew}
     this.pushers = new Map(); // log -> {first, last}
     this.routes = undefined; // a Routes, where not all nodes link with all
+    this.words = ["health"]; // in its hello
     this.turn = 0; // stands in for chance
     this.every(30 * SECOND, () => this.compare());
     this.every(5 * SECOND, () => this.links.forEach((link) => this.look(link)));
@@ -54,8 +55,20 @@ export class LinkedNode {
       holds: new Map(), announceOnly: new Set(), announced: new Set(),
     };
     this.links.set(peer, link);
-    const runs = version === 2 ? [{ can: [], program: "the second implementation" }] : [];
-    return this.send(link, "hello", version, this.network, this.store.digest(), this.store.entries(), ...runs);
+    return this.greet(link);
+  }
+
+  greet(link) {
+    const runs = link.version === 2 ? [{ can: this.words, program: "the second implementation" }] : [];
+    return this.send(link, "hello", link.version, this.network, this.store.digest(), this.store.entries(), ...runs);
+  }
+
+  /** These parts need somebody, and the disk has room or none. */
+  feels({ unwell = [], room = true }) {
+    const before = this.words;
+    this.words = [...(room ? [] : ["crowded"]), "health", ...unwell.map((part) => `unwell-${part}`)];
+    if (this.words.join() === before.join()) return;
+    for (const link of this.links.values()) if (link.version > 1) this.greet(link);
   }
 
   ended(peer) {

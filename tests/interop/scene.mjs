@@ -43,6 +43,8 @@ class World {
   send(peer, message) {
     const [link, [name, item]] = [this.links.get(peer), message];
     this.sent.push({ ms: this.now, to: this.name(peer), name, says: this.summary(message), silence: this.now - link.heard });
+    const words = name === "hello" && message[5]?.can.filter((word) => /^(crowded|unwell-)/.test(word));
+    if (words) this.sent.push({ ...this.sent.at(-1), name: "words", says: words });
     if (link.answers.includes(name)) this.replies.push([peer, encode(ANSWERS[name](item))]);
   }
 
@@ -77,6 +79,7 @@ class World {
       node.opened(peer, event.opens, event.inbound);
     } else if (event.write) node.admit(undefined, unhex(event.write));
     else if (event.fleet) node.routes = new Routes(node, ...[event.fleet, event.metered].map((names) => [...names].map((name) => this.keys[name])));
+    else if (event.unwell || "room" in event) node.feels(event);
     else if (event.stalls) this.stalled = true;
     else if (event.message) this.deliver(node, peer, unhex(event.message));
     else if (link && event.frame) this.deliver(node, peer, encode(["frame", link.frames++, unhex(event.frame)]));

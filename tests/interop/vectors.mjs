@@ -247,8 +247,9 @@ function readers(charterFile, folder) {
   return {
     act: (raw, one) => (readAct(raw), one.value && says(raw, one)),
     audit: (raw, one) => {
+      if (one.reader || one.since || one.beside) return null;
       const { root, faults } = auditBundle(raw, charter);
-      check(root === one.root && faults.map(({ kind }) => kind).sort().join() === one.faults.join(), "other findings");
+      return check(root === one.root && faults.map(({ kind }) => kind).sort().join() === one.faults.join(), "other findings");
     },
     body: (raw, one) => readBody(one.kind, raw),
     bundle: (raw, one) => (one.kind === "invitation" ? null : readBundle(raw, { ...one, network: charter.network })),

@@ -201,6 +201,17 @@ def test_boards_leave_content_out_until_a_purpose_is_given(office: Office) -> No
     assert readings(office, 0, question)[0]["command"] == "rfi list"
 
 
+def test_sender_hears_that_a_marked_request_was_read_with_a_signature(office: Office) -> None:
+    question = office.write(0, "add", "rfi", "to=unit-1", "urgency=normal", "question=Who", "handling.tlp=AMBER", by=0)
+    until(office.cluster.converged, 20, "both hold it")
+    office.ok(1, "show", question, "--why", "duty", by=1)
+
+    def steps() -> list[str]:
+        return [step["type"] for step in office.json(0, "show", question, "--why", "duty")["steps"]]
+
+    until(lambda: "read" in steps(), 20, "the sender sees that it was read")
+
+
 def test_what_a_stolen_key_signed_is_told_without_the_content_of_marked_records(office: Office, marked: str) -> None:
     for words in (("stolen", "officer 0"), ("stolen", "officer 0", "--json")):
         out = office.ok(0, *words)
