@@ -317,7 +317,7 @@ class ReadingJournal:
                 descriptor = os.open(self._path, flags, 0o600)
             except FileNotFoundError:
                 return None
-            if create:
+            if create and not self._path.is_symlink():
                 give_to_owner(descriptor, self._path)
             fcntl.flock(descriptor, fcntl.LOCK_EX)
             try:
