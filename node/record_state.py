@@ -3,15 +3,17 @@
 The functions take a row of any answer of a node (`node/requests/alert_chain.py`) and return text; none prints.
 """
 
+import sys
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, Final
 
-from ledger.records.field_values import message_of, time_ms
+from ledger.records.field_values import message_of, names, time_ms
 from node.i18n import _
 from protocol.schema import happened
 from protocol.zone import written
 
 _Row = Mapping[str, Any]
+_REPORT_CHARS_MAX: Final = 600  # a third of a screen
 
 
 def has_ended(row: _Row) -> bool:
@@ -62,6 +64,17 @@ def message(row: _Row) -> str:
     drill = {"exercise": _("EXERCISE"), "test": _("TEST")}.get(str(row.get("alert_status") or fields.get("status")), "")
     prefix = " ".join(filter(None, (drill, kind, earlier and f"({earlier})")))
     return f"{prefix}: {text}" if prefix else text
+
+
+def report_text(row: _Row) -> str:
+    """An intelligence report's plates, number and text, for a terminal; empty for other records, and in a pipe."""
+    fields = row.get("fields") or row
+    narrative = str(fields.get("narrative") or "")
+    if row.get("type") != "intel" or not narrative or not sys.stdout.isatty():
+        return ""
+    plates = [plate for plate in names(fields.get("vehicles")) if plate not in narrative[:_REPORT_CHARS_MAX]]
+    text = ", ".join([*plates, *names(fields.get("report_no")), narrative])
+    return text if len(text) <= _REPORT_CHARS_MAX else f"{text[:_REPORT_CHARS_MAX]}… hamkor show {row['short']}"
 
 
 def days_of(row: _Row) -> tuple[str, str]:

@@ -12,7 +12,7 @@ from typing import Any, Final
 
 from node.clock import wall_ms
 from node.i18n import _
-from node.record_state import clock_time, days_of, message, sender, state_sentences
+from node.record_state import clock_time, days_of, message, report_text, sender, state_sentences
 from node.render import bold, fit, gist, hanging, masked_text, place_of, red, room, say_lines, type_shown, when
 from node.values import step_sentence
 
@@ -52,11 +52,12 @@ def hit_line(hit: _Row) -> None:
         day if terminal else when(hit["time_ms"]), f"{fit(place_of(hit), _PLACE_CHARS):<13}",
         f"{type_shown(hit):<7}", *([f"{region:<5}"] if region or not terminal else []), "",
     ))  # fmt: skip
-    text, left = masked_text(hit) or message(hit) or gist(hit), room() - len(hit["short"]) - 2 - len(start)
+    whole = message(hit) or report_text(hit)
+    text, left = masked_text(hit) or whole or gist(hit), room() - len(hit["short"]) - 2 - len(start)
     if marks:
         tail = " ".join(f"[{mark}]" for mark in marks)
         text += ("\n" if terminal and len(text) <= left < len(text) + 2 + len(tail) else "  ") + tail
-    elif not message(hit) and left >= _TEXT_CHARS_MIN:
+    elif not whole and left >= _TEXT_CHARS_MIN:
         text = fit(text, left)
     say_lines(row_lines(hit, start + text, now_ms))
     for step in hit.get("remarks") or () if terminal else ():

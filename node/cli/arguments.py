@@ -33,6 +33,9 @@ class Parser(argparse.ArgumentParser):
     def print_help(self, file: Any = None) -> None:
         """Print the help, wrapped to the terminal: argparse's formatter leaves descriptions unwrapped."""
         stream, text = file or sys.stdout, self.format_help()
+        if stream.isatty() and text.count("\n") >= get_terminal_size().lines - 1:
+            usage, *parts = text.split("\n\n")  # the top scrolls away: the options go there
+            text = "\n\n".join([usage, *sorted(parts, key=lambda part: "-h, --help" not in part)]).rstrip() + "\n"
         if stream.isatty() and max(map(len, text.split("\n"))) > get_terminal_size().columns:
             from node.render import flowing  # not above: most help fits
 
@@ -41,6 +44,8 @@ class Parser(argparse.ArgumentParser):
 
     def error(self, message: str, typed: str = "") -> NoReturn:
         """Exit 2 with one sentence. typed: the command that was meant, where this parser has commands."""
+        if message.endswith(_COMMAND) and at_terminal():
+            self.exit(2, self._subcommand_lines())
         if message.endswith(_COMMAND):  # then say which there are
             groups = (action.choices for action in self._actions if action.metavar == _COMMAND and action.choices)
             message += "".join(f" ({', '.join(names)})" for names in groups)
@@ -48,6 +53,19 @@ class Parser(argparse.ArgumentParser):
 
         text = _("{fault}; see: {command} --help").format(fault=message, command=f"{self.prog} {typed}".strip())
         self.exit(2, flowing(f"hamkor: {text}", sys.stderr) + "\n")
+
+    def _subcommand_lines(self) -> str:
+        """Each subcommand as it is typed, and what it does."""
+        from textwrap import fill  # not above: few commands are misused
+
+        (group_,) = (action for action in self._actions if isinstance(action, argparse._SubParsersAction))  # noqa: SLF001
+        rows = {f"  {self.prog} {one.dest}": str(one.help) for one in group_._choices_actions}  # noqa: SLF001
+        indent, width = max(map(len, rows)) + 2, max(get_terminal_size().columns - 1, 60)
+        lines = [
+            fill(text, width, initial_indent=typed.ljust(indent), subsequent_indent=" " * indent)
+            for typed, text in rows.items()
+        ]
+        return "\n".join([_("Type one of these:"), *lines, self.epilog or "", ""])
 
 
 def add_parser(commands: Commands, name: str, summary: str) -> Parser:

@@ -43,6 +43,27 @@ def render_paper(report: Mapping[str, Any]) -> str:
     return whole_page(f"{title}. {period}", language(), parts, mark, str(report["network"]), style=_STYLE)
 
 
+def paper_lines(report: Mapping[str, Any]) -> list[str]:
+    """What the paper says, for the screen: its period, its totals, and what they leave out."""
+    agencies = report["agencies"]
+    lines = [_("Report on drug seizures"), period_text(report["since_ms"], report["until_ms"], report["made_ms"])]
+    if report["selection"]:
+        lines.append(_("Only: {selection}").format(selection=report["selection"]))
+    lines.append(f"  {_('seizures')}: {sum(row['count'] for row in agencies)}")
+    lines += [f"  {row['name']}: {', '.join(_amounts([row]))}" for row in report["substances"][:_ROWS_MAX]]
+    if rest := report["substances"][_ROWS_MAX:]:
+        lines.append("  " + _("and {count} more").format(count=len(rest)))
+    return [*lines, *_notes(report)]
+
+
+def nothing_fits(report: Mapping[str, Any]) -> str:
+    """A warning where the words of a query, not the period, may be why a paper has no seizure; else ""."""
+    if report["agencies"] or not report["selection"]:
+        return ""
+    text = _("NO SEIZURE FITS {selection}. Only that was looked for: the period may have other seizures.")
+    return text.format(selection=report["selection"])
+
+
 def period_text(since_ms: int | None, until_ms: int | None, now_ms: int) -> str:
     """A period in words. until_ms: the first moment after it."""
     end = local(now_ms if until_ms is None else min(until_ms, now_ms))
@@ -63,6 +84,8 @@ def _day_text(day: datetime) -> str:
 
 def _figures(report: Mapping[str, Any]) -> str:
     agencies = report["agencies"]
+    if warning := nothing_fits(report):
+        return f'<div class="warning" role="note"><strong>{escaped(warning)}</strong></div>'
     if not agencies:
         return f"<p>{escaped(_('No seizure is on record.'))}</p>"
     figures = ((sum(row["count"] for row in agencies), _("seizures")), (", ".join(_amounts(agencies)), _("seized")))

@@ -19,6 +19,7 @@ from node.i18n import noted
 from protocol.codec import Value
 
 _REVOKED = noted("this node's certificate was revoked: make a new key (hamkor rekey) and have its card certified")
+_STOLEN = noted("this machine was reported stolen, and its key is closed for good: hand it to its agency")
 _AWAITED = noted("it was lost and made anew: this node waits for a linked node that has what was in it")
 _FORKED = noted("the log of this node's key is forked: make a new key (hamkor rekey) and have its card certified")
 
@@ -54,7 +55,7 @@ def why_silent(home: Home, ledger: Ledger, me: PublicKey | None) -> str:
     if me is None or standing is None or home.past is not None:
         return ""  # not certified yet, which is reported separately
     if standing.ended is not None:
-        return _REVOKED
+        return _STOLEN if standing.ended.reason == "stolen" else _REVOKED
     log = ledger.log(me)
     if log is not None and log.forked_at is not None:
         return _FORKED

@@ -43,6 +43,8 @@ def prepare(sources: Sources, request: Request) -> Value:
             "node receive the certificate",
             key=key.hex()[:12],
         )
+    if standing.ended is not None and standing.ended.reason == "stolen":
+        raise AdmissionError("revoked", "the key of {name} was revoked: it was reported stolen", name=standing.name)
     if standing.ended is not None:
         raise AdmissionError(
             "revoked",

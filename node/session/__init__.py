@@ -22,6 +22,7 @@ from node.client import Node, open_node
 from node.clock import CLOCK_FILE, wall_ms
 from node.home import Home, find_home, open_home
 from node.i18n import _, spoken
+from node.machine import account_folder
 from node.progress import ProgressBar
 from node.render import note, when
 from node.session.passphrase import (
@@ -33,6 +34,7 @@ from node.session.passphrase import (
     unprotected_key,
 )
 from node.session.plain_notice import tell_plain
+from node.session.prompt import Unranked, can_ask, choose
 from protocol.codec import Value
 from protocol.entry import EntryId
 
@@ -40,7 +42,7 @@ if TYPE_CHECKING:
     from node.client.sealed_access import Mine
     from protocol.frame import Draft
 
-_FILES_MAX = 16  # key files in a home that are looked at
+_FILES_MAX = 16  # key files in a folder that are looked at
 
 
 @dataclass
@@ -149,12 +151,15 @@ class Session:
         path = self.key_option or (Path(os.environ["HAMKOR_KEY"]) if os.environ.get("HAMKOR_KEY") else None)
         if path is None and (held := opened()) is not None:
             path = held.path
+        if path is None and _at_terminal() and (found := self.found_keys()):
+            names = Unranked(f"{owner.name} ({file.name})" for file, owner in found.items())
+            path = self.key_option = [*found][choose(_("Whose key?"), names) if len(found) > 1 else 0]
         if path is None:
             raise UsageError(_("whose key? give it with --key or in HAMKOR_KEY; to make one: hamkor help writing"))
         return path, read_owner(path)
 
     def own_key(self) -> Path | None:
-        """The officer's key file: of --key or HAMKOR_KEY, else of the open key, else the only one in the home.
+        """The officer's key file: of --key or HAMKOR_KEY, else of the open key, else the only one that is found.
 
         None: nobody says whose.
         """
@@ -165,13 +170,16 @@ class Session:
         held = opened()
         if held is not None:
             return held.path
-        found = []
-        for path in sorted(self.home.own_path.glob("*.key"))[:_FILES_MAX]:
-            try:
-                found += [path] if read_owner(path).rank == "officer" else []
-            except HamkorError:
-                continue  # no key file, or not ours to read
-        return found[0] if len(found) == 1 else None
+        found = self.found_keys()
+        return next(iter(found)) if len(found) == 1 else None
+
+    def found_keys(self) -> dict[Path, KeyOwner]:
+        """The officers' key files in the home; if it has none, and at a terminal, those in the account's folder."""
+        found = _officer_keys(self.home.own_path)
+        if not found and _at_terminal() and not self.home.exercise:
+            with suppress(HamkorError):  # some accounts have no folder
+                return _officer_keys(account_folder())
+        return found
 
     def passphrase(self, what: str, *, new: bool = False) -> bytes:
         """The passphrase, from --passphrase-fd or by prompt; a new one is asked for twice."""
@@ -234,3 +242,16 @@ class Session:
         """The "why" and "command" arguments of a request; {} if no purpose was given."""
         said = (why or self.why or os.environ.get("HAMKOR_WHY") or "").strip()
         return {"why": said, "command": self.command} if said else {}
+
+
+def _at_terminal() -> bool:
+    return can_ask() and sys.stdin.isatty()
+
+
+def _officer_keys(folder: Path) -> dict[Path, KeyOwner]:
+    found = {}
+    for path in sorted(folder.glob("*.key"))[:_FILES_MAX]:
+        with suppress(HamkorError):  # no key file, or not ours to read
+            if (owner := read_owner(path)).rank == "officer":
+                found[path] = owner
+    return found

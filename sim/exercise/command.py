@@ -4,6 +4,8 @@ This file declares the arguments; the rest is imported on demand.
 """
 
 import argparse
+import os
+import re
 import shutil
 import sys
 import tempfile
@@ -11,24 +13,31 @@ from collections.abc import Callable
 from contextlib import suppress
 from importlib import resources
 from ipaddress import IPv4Address
+from itertools import count
 from pathlib import Path
+from shlex import quote
 from typing import TYPE_CHECKING, Final
 
 from keys.errors import LocalError, UsageError
-from node.cli.arguments import Commands, command, group
+from node.cli.arguments import Commands, add_parser, at_terminal, command, subcommands
 from node.i18n import _, language, use
 from node.render import bold, note, print_json, room, say, span, table, when, wrapped
 
 if TYPE_CHECKING:
     from sim.exercise.case import Case
     from sim.exercise.debrief import Debrief
+    from sim.exercise.network import Network
 
+_LED: Final = "exercise"  # the folder of one that is led, where nobody names another
 _JOINED: Final = Path("my-exercise")  # short to tell on the telephone: it need not be typed
 
 
 def add(commands: Commands) -> None:
     """Add `hamkor exercise` to the command line."""
-    named = group(commands, "exercise", _("a case that teams work over a network of its own, and a debrief"))
+    whole = add_parser(commands, "exercise", _("a case that teams work over a network of its own, and a debrief"))
+    named = subcommands(whole)
+    named.required = not at_terminal()
+    whole.set_defaults(run=offer_cases)
     listed = command(named, "cases", "", _("the cases that come with the program"), "hamkor exercise cases")
     listed.set_defaults(run=cases)
     summary = _("read the file of an exercise, and say what is in it")
@@ -52,7 +61,10 @@ def add(commands: Commands) -> None:
         named, "start", "", _("lead an exercise that people play: found its network, tell them what happens"),
         "hamkor exercise start joint-seizure --keep my-exercise",
     )  # fmt: skip
-    start.add_argument("case", metavar="CASE", help=_("as for play; or the folder of an exercise, to go on with it"))
+    start.add_argument(
+        "case", metavar="CASE", nargs="?" if at_terminal() else None,
+        help=_("as for play; or the folder of an exercise, to go on with it"),
+    )  # fmt: skip
     start.add_argument("--keep", type=Path, metavar="DIR", help=_("the folder to make it in"))
     start.add_argument(
         "--away", metavar="TEAM,...", help=_("teams that play on machines of their own; each gets a file")
@@ -116,6 +128,56 @@ def cases(args: argparse.Namespace) -> int:
         say(bold(name) + f"  {one.title.in_(language())}, {span(one.lasts_ms)}, " + _teams(one))
         say(f"  {one.about.in_(language())}")
     return 0
+
+
+def offer_cases(args: argparse.Namespace) -> int:
+    """`exercise` alone, at a terminal: as `exercise start`."""
+    note(_("To play as a team, to see a debrief, and more: hamkor help exercise"))
+    return start_case(argparse.Namespace(**vars(args), case=None, keep=None, away=None, address=None, html=None))
+
+
+def _ask_case() -> str:
+    """The name of a case, or the folder of an exercise that was begun here."""
+    from node.session.prompt import line
+    from sim.exercise.network import CASE_FILE
+
+    found = {name: case_of(name)[0] for name in shipped()}
+    offered = {
+        name: f"{one.title.in_(language())}, {span(one.lasts_ms)}, {_teams(one)}"
+        for name, one in sorted(found.items(), key=lambda item: item[1].lasts_ms)
+    }
+    for path in sorted(Path().glob(f"{_LED}*/{CASE_FILE}")):
+        offered[str(path.parent)] = _("go on with {folder}").format(folder=path.parent)
+    note(_("Which case will you lead?"))
+    for number, text in enumerate(offered.values(), 1):
+        note(f"  {number} {text}")
+    known = {str(number): name for number, name in enumerate(offered, 1)} | {name: name for name in offered}
+    try:
+        while (typed := line("  [1] > ") or "1") not in known:
+            note("  " + _("type a number from 1 to {count}").format(count=len(offered)))
+    except EOFError:
+        raise UsageError(_("no text was given; nothing was done")) from None
+    return known[typed]
+
+
+def _free_folder() -> Path:
+    names = (Path(f"{_LED}-{number}" if number > 1 else _LED) for number in count(1))
+    return next(path for path in names if not path.exists())
+
+
+def _seat_lines(network: "Network", case: "Case") -> list[str]:
+    """What each player types. At a terminal: in whichever folder, and with whom that makes them."""
+    seats = network.seats(case)
+    if not at_terminal():
+        return [_("each team opens a terminal, and types:"), *(f"  . {path}" for path in seats)]
+    typed = [re.sub(f"^{re.escape(os.path.expanduser('~'))}/", "~/", str(path.resolve())) for path in seats]  # noqa: PTH111
+    lines = [_("Each player opens a window, types one line with its dot, and then: hamkor")]
+    for path, text in zip(seats, typed, strict=True):
+        who, _at, unit = path.stem.rpartition("@")
+        role = _("plays team {unit}, as {who}") if who else _("plays team {unit}")
+        text = text if re.fullmatch(r"[\w@~/.-]+", text) else quote(str(path.resolve()))  # noqa: PLW2901
+        lines.append(f"  . {text:<{max(map(len, typed))}}  # {role.format(unit=unit, who=who)}")
+    return lines
 
 
 def _teams(case: "Case") -> str:
@@ -202,17 +264,18 @@ def start_case(args: argparse.Namespace) -> int:
     from sim.exercise.remote_teams import PORT, expecting, pack
     from sim.exercise.screen import conduct
 
+    args.case = args.case or _ask_case()
     spoken, begun = language(), (Path(args.case) / CASE_FILE).exists()
     away: list[str] = []
     _check_free(args.html)
     if begun:
         case, network = read_case(Path(args.case) / CASE_FILE), opened(Path(args.case))
-    elif args.keep is None:
+    elif args.keep is None and not at_terminal():
         raise UsageError("say where the exercise is to be kept, with --keep DIR")
     else:
         case, raw = case_of(args.case)
         away = _away(args, case)
-        network = found(case, raw, args.keep, case.title.in_(spoken), args.address or "")
+        network = found(case, raw, args.keep or _free_folder(), case.title.in_(spoken), args.address or "")
     try:
         note(_("{count} nodes start.").format(count=len(network.nodes)))
         network.start()
@@ -232,7 +295,8 @@ def start_case(args: argparse.Namespace) -> int:
                     _("{unit} types on its machine, or takes {path} there:").format(unit=unit, path=files[unit])
                 )
                 lead.log.append(f"  hamkor exercise join {args.address}:{PORT} {code}")
-            lead.log += [_("each team opens a terminal, and types:"), *(f"  . {path}" for path in network.seats(case))]
+            lead.log += _seat_lines(network, case)
+            lead.seats = [*lead.log]
             with suppress(KeyboardInterrupt):  # as Ctrl-D: it can be gone on with
                 conduct(lead, note if args.json else say)
         conductor.pace(0)
@@ -348,7 +412,7 @@ def tell_scores(found: "Debrief", spoken: str) -> None:
     if len(results) < len(found.came):
         say("  " + _("expectations whose inject was never sent: {count}").format(count=len(found.came) - len(results)))
     for word in found.words:
-        for knew in word.teams:
+        for knew in word.teams if word.deed is not None or found.is_complete else ():
             if why := stopped(word, knew):
                 say(f"  {knew.unit}: {word.fact.say.in_(spoken)}: {why}")
     verdict = _("sound") if sound else _("FAULTY")

@@ -137,6 +137,8 @@ def stopped(word: FactSpread, knew: Knew) -> str:
 
 def _word(found: Debrief, word: FactSpread, language: str) -> str:
     said = f"<h3>{escaped(word.fact.say.in_(language))}</h3>"
+    if word.deed is None and not found.is_complete:
+        return f"{said}\n<p>{escaped(_('not judged: the exercise ended before all its events had happened'))}</p>"
     if word.deed is None:
         return f'{said}\n<p class="late">{escaped(_("nobody wrote it down"))}</p>'
     by = _("written by {unit} at {time}: {summary}").format(

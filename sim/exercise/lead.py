@@ -21,12 +21,16 @@ speed 20               twenty times as fast
 tell NAME              let an inject happen now
 say imt-4,oct TEXT     tell teams something that is not in the file
 cut imt-4              its links fail; back imt-4: they return
+teams                  what the players type to begin
 end                    to the debrief""")
 
 
 @dataclass(slots=True)
 class Lead:
-    """A running exercise. unopened: the injects that each team has received and not read."""
+    """A running exercise. unopened: the injects that each team has received and not read.
+
+    seats: the lines that tell how players begin.
+    """
 
     conductor: Conductor
     speed: float = 1
@@ -34,6 +38,7 @@ class Lead:
     ended: bool = False
     log: list[str] = field(default_factory=list)
     unopened: dict[str, list[str]] = field(default_factory=dict)
+    seats: list[str] = field(default_factory=list)
 
     # -- what goes on -----------------------------------------------------------------------------
 
@@ -78,7 +83,7 @@ class Lead:
         word, _space, rest = line.strip().partition(" ")
         known: dict[str, Callable[[str], None]] = {
             "pause": self._pause, "go": self._go, "speed": self._faster, "tell": self._tell, "say": self._say,
-            "cut": self._cut, "back": self._back, "end": self._end,
+            "cut": self._cut, "back": self._back, "teams": self._seats, "end": self._end,
         }  # fmt: skip
         if not word:
             return
@@ -127,6 +132,9 @@ class Lead:
     def _back(self, rest: str) -> None:
         self._note(self.conductor.link(self._units(rest), up=True))
 
+    def _seats(self, _rest: str) -> None:
+        self.log += self.seats
+
     def _end(self, _rest: str) -> None:
         self.ended = True
 
@@ -148,6 +156,7 @@ class Lead:
         next_ = self._next()[: 3 if room > _ROOMY else 1]
         waiting = self._waiting()
         said = _(_SAID).splitlines()
+        said = self.seats if self.seats and self.log[-len(self.seats) :] == self.seats else said
         asked = self.log[-len(said) :] == said  # then all of that is to be seen
         shown = waiting[: max(1, room - len(next_) - (len(said) if asked else 3))]
         if len(shown) < len(waiting):

@@ -11,6 +11,8 @@ from contextlib import contextmanager
 from shutil import get_terminal_size
 from typing import Final
 
+from node.i18n import _
+from node.render import fit
 from sim.exercise.lead import Lead
 
 _TICK_S: Final = 0.5
@@ -27,7 +29,8 @@ def conduct(lead: Lead, tell: Callable[[str], None]) -> None:
             if drawn:
                 width, height = get_terminal_size()
                 text = "\n".join(lead.view(width - 1, height))
-                sys.stdout.write(f"{_CLEAR}{text}\n\n> {typed}")
+                hint = fit(_("type: tell NAME (an event now), pause, go, speed 20, teams, help, end"), width - 1)
+                sys.stdout.write(f"{_CLEAR}{text}\n{hint}\n> {typed}")
                 sys.stdout.flush()
             else:
                 for line in lead.log[shown:]:

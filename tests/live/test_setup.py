@@ -96,7 +96,7 @@ def founder(folder: Path, command: str, agency: str, port: int, network: tuple[s
         at.answers("network called", network[0])
         at.answers("How many agencies", network[1])
     at.answers("node called", f"{agency}-hq")
-    at.answers("unit does it serve", f"{agency}-hq")
+    at.answers("Which unit", f"{agency}-hq")
     at.answers("passphrase", "secret")
     at.answers("Once more", "secret")
     return at
@@ -137,32 +137,44 @@ def test_three_agencies_and_four_nodes_are_set_up_over_a_call(tmp_path: Path) ->
     try:
         for node in nodes:
             node.reads("ready")
-        host = Terminal(tmp_path / "mia", "hamkor invite --key mia.key")
+        host = Terminal(tmp_path / "scc", "hamkor invite --key scc.key")
         host.answers("Passphrase", "secret")
         host.reads("Waiting")
         found = CODE.search(host.seen)
         assert found is not None, host.seen
         team = Terminal(
             tmp_path / "team",
-            f"hamkor setup 127.0.0.1:{ports[0]} {found[1]} --no-passphrase --listen /ip4/0.0.0.0/tcp/{ports[3]}",
+            f"hamkor setup 127.0.0.1:{ports[1]} {found[1]} --no-passphrase --listen /ip4/0.0.0.0/tcp/{ports[3]}",
         )
-        team.answers("Which agency", "mia")
+        team.answers("Which agency", "")
         team.answers("node called", "imt-4")
-        team.answers("unit does it serve", "imt-4")
+        team.answers("Which unit", "imt-4")
         team.answers("megabyte paid for here? [y/N]", "")
-        host.reads("node imt-4 of mia")
+        host.reads("node imt-4 of scc")
         host.answers("[Y/n]", "")
-        team.reads("mia has certified it")
+        team.reads("scc has certified it")
+        host.answers("key of its officer? [Y/n]", "")
+        code = host.reads("Waiting").split()[-2]
+        team.answers("Make yours now? [Y/n]", "")
+        for question, answer in (("Your name", "O‘ktam Aliyev"), ("passphrase", "mine"), ("Once more", "mine")):
+            team.answers(question, answer)
+        team.answers("  > ", f"127.0.0.1:{ports[1]} {code}")
+        host.reads("officer O‘ktam Aliyev of scc, unit imt-4")
+        host.answers("[Y/n]", "")
+        team.reads("scc has certified the key of O‘ktam Aliyev")
         team.ends()
         host.ends()
         nodes.append(Terminal(tmp_path / "team", "hamkor run"))
         nodes[-1].reads("ready")
         for agency in ("mia", "scc", "sss", "team"):
             until(lambda agency=agency: linked(tmp_path / agency, 3), 60, f"{agency} is linked to all")  # type: ignore[misc]
+        assert Terminal.typed == 9
+        officer = Terminal(tmp_path / "team", "hamkor add case title=x")
+        officer.answers("Passphrase for O‘ktam Aliyev", "mine")
+        officer.ends()
     finally:
         for node in nodes:
             node.stop()
-    assert Terminal.typed == 9
 
 
 def test_two_agencies_found_by_mail(tmp_path: Path) -> None:

@@ -381,5 +381,5 @@ def test_instructors_screen_fits_the_terminal(name: str, height: int) -> None:
     lead.obey("what")
     lines = lead.view(79, height)
     assert len(lines) == height - 2
-    assert lines[-6].startswith("pause ")
+    assert lines[-7].startswith("pause ")
     assert lines[-1].startswith("end ")

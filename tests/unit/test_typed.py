@@ -2,6 +2,7 @@
 
 from contextlib import suppress
 from datetime import datetime
+from random import Random
 
 import pytest
 from hypothesis import given
@@ -11,6 +12,7 @@ from keys.errors import UsageError
 from ledger.search.best_fit import best_fits
 from ledger.search.index import Hit
 from ledger.search.moments import span, typed_moments
+from ledger.search.periods import period
 from ledger.search.query import parse_query, with_period
 from node import i18n
 from node.commands.records.fit_to_type import fill_record, fill_step
@@ -54,9 +56,49 @@ def test_a_deadline_lies_ahead_and_a_birthday_needs_its_year():
 
 
 def test_figures_are_asked_for_by_a_period_alone():
-    assert parse_query(with_period("вчера"), NOW) == parse_query("since:2026-12-17 until:2026-12-17", NOW)
-    assert parse_query(with_period("март 2025"), NOW) == parse_query("since:2025-03 until:2025-03", NOW)
-    assert [with_period(word) for word in ("marixuana", "2026")] == ["marixuana", "2026"]
+    assert parse_query(with_period("вчера", NOW), NOW) == parse_query("since:2026-12-17 until:2026-12-17", NOW)
+    assert parse_query(with_period("март 2025", NOW), NOW) == parse_query("since:2025-03 until:2025-03", NOW)
+    assert with_period("geroin za dekabr", NOW) == "since:2026-12-01 until:2026-12-31 geroin"
+    assert with_period("dekabr geroin", NOW) == "since:2026-12-01 until:2026-12-31 geroin"
+    assert with_period("last week Karimov", NOW) == "since:2026-12-07 until:2026-12-13 Karimov"
+    kept = ("marixuana", "Maya Karimova", "Damas 2019", '"this month"', "since:2025 may", "05.12")
+    assert tuple(with_period(words, NOW) for words in kept) == kept
+
+
+@pytest.mark.parametrize(
+    ("first", "last", "texts"),
+    [
+        ("2026-12-01", "2026-12-31", "this month|за декабрь|в этом месяце|за текущий месяц|shu oy|dekabr oyi uchun"),
+        ("2026-11-01", "2026-11-30", "last month|за прошлый месяц|o'tgan oy|ўтган ой|ноябрь месяц|2026-11|in November"),
+        ("2026-12-07", "2026-12-13", "last week|на прошлой неделе|o‘tgan hafta"),
+        ("2026-12-14", "2026-12-20", "this week|за эту неделю|bu hafta"),
+        ("2025-01-01", "2025-12-31", "2025|last year|за 2025 год|2025 г.|2025-yil|в прошлом году|o‘tgan yil"),
+        ("2026-07-01", "2026-09-30", "last quarter|Q3|3 квартал|III квартал 2026 года|2026-yil 3-chorak|3rd quarter"),
+        ("2026-12-12", "2026-12-18", "last 7 days|за последние 7 дней|oxirgi 7 kun|за 7 дней"),
+        ("2026-09-19", "2026-12-18", "the last 3 months|so‘nggi 3 oy"),
+        ("2026-12-01", "2026-12-15", "с 1 по 15 декабря|from 1 to 15 December|1-dekabrdan 15-dekabrgacha"),
+        ("2026-03-01", "2026-03-15", "01.03.2026 - 15.03.2026"),
+        ("2025-03-01", "2025-05-31", "с марта по май 2025|from March to May 2025"),
+        ("2026-03-01", "2026-12-18", "since March|с марта|martdan beri"),
+        ("2026-12-17", "2026-12-18", "since yesterday|from yesterday to today"),
+    ],
+)
+def test_a_period_is_read_as_people_say_it(first, last, texts):
+    read = {text: tuple(map(str, period(text, NOW) or ())) for text in texts.split("|")}
+    assert read == dict.fromkeys(read, (first, last))
+
+
+@pytest.mark.parametrize("text", ["", "month", "с 15 по 1 декабря", "31 ноября", "01/02/2026", "Q3 0000", "25 год"])
+def test_what_is_no_clear_period_is_none(text):
+    assert period(text, NOW) is None
+
+
+def test_no_jumble_of_the_words_of_periods_gives_one_that_ends_before_it_begins():
+    text = "с по - dan 1 31 0001-01 9999-12 2025 31.12.9999 29 февраля last 99 years q1 вчера завтра ² ١٢"
+    words = text.split()
+    random = Random(1)
+    periods = [period(" ".join(random.choices(words, k=random.randint(1, 4))), NOW) for _ in range(1000)]
+    assert {days[0] <= days[1] for days in periods if days} == {True}
 
 
 @pytest.mark.parametrize(

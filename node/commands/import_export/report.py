@@ -1,29 +1,34 @@
-"""`hamkor report`: one page to look at or print: map, timeline, tables."""
+"""`hamkor report`: the paper on a period's seizures, to print and sign."""
 
 import re
+import shlex
+import sys
 from collections.abc import Callable, Mapping
+from itertools import count
 from pathlib import Path
 from typing import Any, Final
 
-from keys.errors import LocalError
+from keys.errors import LocalError, UsageError
 from keys.files import written_file
 from ledger.records.field_values import names
 from ledger.records.handling import strictest
 from ledger.search.gazetteer import centroid, region_codes, region_name, region_of, substance_name, substance_of
+from ledger.search.periods import period
 from ledger.search.query import parse_query, split_query, with_period
-from node.cli.arguments import Parser, add_own_key, add_why, list_of, runs
+from node.cli.arguments import Parser, add_own_key, add_why, at_terminal, list_of, runs
 from node.client import Node
 from node.clock import wall_ms
 from node.i18n import _, language
 from node.pages.report import render_report
-from node.pages.report_paper import render_paper
+from node.pages.report_paper import nothing_fits, paper_lines, render_paper
 from node.record_state import message, state_word
-from node.render import fit, masked_text, note, print_json, say, when
+from node.render import alarm, fit, masked_text, note, print_json, say, when
 from node.requests.arguments import COUNTED_MAX
 from node.session import Session
 from node.session.answers import agency_titles, answer_map, answer_rows, open_reading
 from node.session.files import check_target
 from node.session.officer_files import officer_of
+from node.session.prompt import line
 from node.session.purpose import tell_masked
 from node.values import gist, label, type_label
 from protocol.codec import Value
@@ -36,8 +41,9 @@ _TOLD_CHARS_MAX: Final = 600
 
 def declare(parser: Parser) -> None:
     """The arguments of `report`."""
-    runs(parser, report, "hamkor report since:2026 -o report.html")
-    list_of(parser, "words", str, "QUERY", nargs="*")
+    runs(parser, report, _("hamkor report last month"))
+    text = _("a period, and words as for find; the annex lists seizures, or what type: names")
+    list_of(parser, "words", str, "QUERY", nargs="*", text=text)
     parser.add_argument(
         "-o", "--output", type=Path, metavar="FILE", help=_("the page (default: one named after the day and hour)")
     )
@@ -49,28 +55,63 @@ def declare(parser: Parser) -> None:
 
 def report(session: Session, *, words: list[str], output: Path | None, sealed: bool = False, full: bool = False) -> int:
     """`report`: one HTML file that needs nothing else."""
-    output = output or Path(f"report-{when(wall_ms()).replace(' ', '-').replace(':', '')}.html")
+    is_new, output = output is None, output or _free_name()
     check_target(output)
-    content = gather_report(session, " ".join(words), sealed=sealed, full=full)
+    query = _ask_period() if not words and at_terminal() and not session.json else " ".join(words)
+    content = gather_report(session, query, sealed=sealed, full=full)
     page = render_report(content, _, language()) if full else render_paper(content)
+    mode = 0o600 if content["marked"] or content["sealed"] else 0o666
     try:
-        with written_file(output, mode=0o600 if content["marked"] or content["sealed"] else 0o666) as file:
+        with written_file(output, mode=mode, fresh=is_new) as file:
             file.write(page.encode())
     except OSError as error:
         raise LocalError("{file} cannot be written: {why}", file=output, why=error) from None
     if session.json:
-        print_json({"file": str(output), "records": len(content["records"])})
-    else:
-        say(_("{file}: {count} records").format(file=output, count=len(content["records"])))
-        tell_masked(content["masked"])
-        if content["cut"]:
-            note(content["cut"])
+        print_json({"file": str(output), "records": content["found"]})
+        return 0
+    is_paper_seen = sys.stdout.isatty() and not full
+    say("\n".join(paper_lines(content)) if is_paper_seen else _("{file}: {count} records").format(
+        file=output, count=content["found"]))  # fmt: skip
+    tell_masked(content["masked"])
+    if content["cut"]:
+        note(content["cut"])
+    if sys.stdout.isatty():
+        say(_("Open it in a browser, and print it there with Ctrl-P:"))
+        say(f"  xdg-open {shlex.quote(str(output))}")
+    if warning := nothing_fits(content):
+        alarm(warning)
+        note(_("For all seizures of a period, type only: hamkor report"))
     return 0
+
+
+def _free_name() -> Path:
+    stem = f"report-{when(wall_ms()).replace(' ', '-').replace(':', '')}"
+    names_ = (Path(f"{stem}-{number}.html" if number > 1 else f"{stem}.html") for number in count(1))
+    return next(path for path in names_ if not path.exists())
+
+
+def _ask_period() -> str:
+    """The words of a period, chosen or typed; "" for all time."""
+    offered = (_("this month"), _("last month"), _("last week"), _("this year"), _("all time"))
+    note(_("For which period? Type a number, or say it: December, 2025, from 1 to 15 March"))
+    note("  " + "  ".join(f"{number} {words}" for number, words in enumerate(offered, 1)))
+    numbered = {str(number): words for number, words in enumerate(offered, 1)}
+    while True:
+        try:
+            typed = line("  [1] > ") or "1"
+        except EOFError:
+            raise UsageError(_("no text was given; nothing was done")) from None
+        typed = numbered.get(typed, typed)
+        if typed.casefold() == offered[-1]:
+            return ""
+        if days := period(typed, wall_ms()):
+            return f"since:{days[0]} until:{days[1]}"
+        note("  " + _("{text} is no period that is known here; try: 01.03.2026 - 15.03.2026").format(text=repr(typed)))
 
 
 def gather_report(session: Session, words: str, *, sealed: bool, full: bool) -> dict[str, Any]:
     """What the pages show. sealed: with sealed records. full: with all that only the working page shows."""
-    words = with_period(words)
+    words = with_period(words, wall_ms())
     scope: dict[str, Value] = session.purpose() | ({} if sealed else {"plain": True})
     with open_reading(session) as node:
         status, titles = answer_map(node.ask("status")), agency_titles(node)
@@ -82,6 +123,10 @@ def gather_report(session: Session, words: str, *, sealed: bool, full: bool) -> 
         requests = answer_rows(answer_map(node.ask("requests", due=True, **scope))["rows"]) if full else []
         doubles = {"repeated": [], "alike": [], "compared": 0} | counted["region"]  # an older node has none of them
         every, repeated = answer_rows(listed["hits"]), set(doubles["repeated"])
+        found = len(every) if full else sum(_counts(hit) and hit["id"] not in repeated for hit in every)
+        if not full and not parse_query(words, wall_ms()).types:
+            listed = _seizures_among(listed, node, words, scope)
+            every = answer_rows(listed["hits"])
         hits = every if full else [hit for hit in every if _counts(hit) and hit["id"] not in repeated]
         seconds = tuple(row["report"] for row in doubles.get("uncounted", ()))
         quoted = hits + [hit for hit in every if hit["id"].startswith(seconds)]  # their marks apply to the paper, too
@@ -105,11 +150,21 @@ def gather_report(session: Session, words: str, *, sealed: bool, full: bool) -> 
         "marked": strictest(*(row["marked"] for row in shown)), "masked": [hit for hit in every if hit.get("masked")],
         "sealed": any(row.get("sealed") for row in shown) or (sealed and bool(cut)), "with_sealed": sealed,
         "readers": _common_readers(set(readers.values()), cut=bool(cut)), "records_total": total, "cut": cut,
+        "found": found,
         "since_ms": query.since_ms, "until_ms": query.until_ms, "selection": _selection(words, titles),
         "maker": f"{officer[1].name}, {titles.get(officer[1].agency, officer[1].agency)}" if officer else "",
         "double": {"same": len(repeated), "possibly": len(pairs), "compared": doubles["compared"]}
         | {name: doubles[name] for name in ("uncounted", "uncompared") if doubles.get(name)},
     }  # fmt: skip
+
+
+def _seizures_among(listed: dict[str, Value], node: Node, words: str, scope: Mapping[str, Value]) -> dict[str, Value]:
+    """A search's answer without other records. If it was cut, these may have pushed seizures out: it is asked again."""
+    hits = answer_rows(listed["hits"])
+    if int(str(listed.get("total", len(hits)))) > len(hits):
+        return answer_map(node.ask("find", words=f"type:seizure {words}", limit=_REPORT_ROWS_MAX, total=True, **scope))
+    seizures: list[Value] = [hit for hit in hits if hit["type"] == "seizure"]
+    return listed | {"hits": seizures, "total": len(seizures)}
 
 
 def _counts(hit: Mapping[str, Any]) -> bool:

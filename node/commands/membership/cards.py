@@ -10,11 +10,12 @@ from keys.signing import SEED_BYTES, SigningKey
 from keys.translatable import told
 from node.cli.arguments import Commands, add_passphrase, command
 from node.i18n import _
-from node.render import print_json, say
+from node.render import note, print_json, say
 from node.session import Session
 from node.session.file_input import begins
 from node.session.files import card_path, read_card, write_key, write_new
 from node.session.misuse import misuse
+from node.session.prompt import can_ask
 from protocol.card import Card, encode_card_file
 from protocol.text_form import to_text
 
@@ -24,23 +25,50 @@ def new_key(
     kdf: str,
 ) -> int:  # fmt: skip
     """Make a key file and its card, and say where they are."""
+    card = make_key(session, path, rank, name, agency, unit, roles, kdf=kdf)
+    if session.json:
+        print_json({"key": card.key.hex(), "key_file": str(path), "card": str(card_path(path))})
+    else:
+        say_card(path)
+    return 0
+
+
+def make_key(
+    session: Session, path: Path, rank: str, name: str, agency: str, unit: str, roles: tuple[str, ...], *, kdf: str
+) -> Card:
+    """Make a key file and its card, and say where the key is."""
     signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
     card = Card(rank, signer.public, name, agency, unit, roles)
     with misuse():
-        card_file = encode_card_file(card, signer)  # refuses bad names before a passphrase is asked for
+        encode_card_file(card, signer)  # refuses bad names before a passphrase is asked for
     for taken in (path, card_path(path)):
         if taken.exists():
             raise KeyFileError("{taken} exists already; nothing was changed: choose another name", taken=taken)
     write_key(path, signer, session.passphrase(name, new=True), card, card_path(path), COSTS[kdf])
-    answer = {"key": signer.public.hex(), "key_file": str(path), "card": str(card_path(path))}
-    if session.json:
-        print_json(answer)
-    else:
+    if not session.json:
         say(_("key of {name}: {path} (keep it; it is never copied)").format(name=card.name, path=path))
-        whom = _("the other founders") if card.rank == "agency" else card.agency
-        say(_("its card: {path} (hand it to {whom}; or send this text)").format(path=card_path(path), whom=whom))
-        say(f"\n{to_text(card_file)}")
-    return 0
+    return card
+
+
+def say_card(key_path: Path) -> None:
+    """Print a key's card as text; at a terminal also the command of whoever certifies it."""
+    path = card_path(key_path)
+    card = read_card(path)
+    whom = _("the other founders") if card.rank == "agency" else card.agency
+    say(_("its card: {path} (hand it to {whom}; or send this text)").format(path=path, whom=whom))
+    say(f"\n{to_text(path.read_bytes())}")
+    if card.rank != "agency" and can_ask():
+        note(_("The key cannot write until {agency} types this, and pastes the text:").format(agency=card.agency))
+        note(f"  hamkor certify --key {card.agency}.key")
+
+
+def card_text(card: Card) -> str:
+    """Whose card it is and what it asks for, as its certifier must see it."""
+    text = _("{rank} {name} of {agency}, unit {unit}").format(
+        rank=_(card.rank), name=card.name, agency=card.agency, unit=card.unit or "-"
+    )
+    roles = ", ".join(_(role) for role in card.roles if role != card.rank)
+    return f"{text}; {_('asks for the roles {roles}').format(roles=roles)}" if roles else text
 
 
 def add_card(named: Commands, example: str) -> None:

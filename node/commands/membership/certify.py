@@ -7,17 +7,18 @@ from pathlib import Path
 from keys.errors import KeyFileError, UsageError
 from keys.keyfile import KeyOwner, read_owner
 from keys.signing import PublicKey, SigningKey
-from node.cli.arguments import Parser, add_signing, list_of, runs
+from node.cli.arguments import Parser, add_signing, at_terminal, list_of, runs
 from node.client import open_node
 from node.client.sealed_access import fetch_people
-from node.commands.membership.cards import roles_of
+from node.commands.membership.cards import card_text, roles_of
 from node.commands.membership.namesakes import with_own_names
 from node.home import Home
 from node.i18n import _
-from node.render import print_json, say
+from node.render import note, print_json, say
 from node.session import Session
 from node.session.files import read_card, read_cards
 from node.session.misuse import misuse
+from node.session.prompt import can_ask
 from protocol.acts import Certify, encode_act
 from protocol.card import Card
 
@@ -25,7 +26,8 @@ from protocol.card import Card
 def declare(parser: Parser) -> None:
     """The arguments of `certify`."""
     runs(parser, certify, "hamkor certify imt-4.card tosheva.card --key scc.key")
-    list_of(parser, "cards", Path, "CARD")
+    text = _("a card's file; without one, or with -, you paste the card's text")
+    list_of(parser, "cards", Path, "CARD", nargs="*" if at_terminal() else "+", text=text)
     parser.add_argument(
         "--key", metavar="FILE", type=Path, required=True, help=_("the agency's root key, or an admin's")
     )
@@ -52,11 +54,15 @@ def certify(
     same_person: bool = False,
 ) -> int:
     """`certify`: one act a card, in the certifier's log in this home."""
-    applicants = read_cards(cards)
+    if not cards:
+        note(_("By telephone, without a text: hamkor invite --key {key}").format(key=key))
+    applicants = read_cards(cards or [Path("-")])
     if name is not None and len(applicants) != 1:
         raise UsageError(_("--name is for one card"))
     applicants = applicants if name is None else [replace(applicants[0], name=name)]
     home = session.home
+    for card in applicants if can_ask() else ():
+        note(_("To be certified: {card}").format(card=card_text(card)))
     signer, owner = session.unlock(key, "agency", "admin")
     acts = [certificate(card, owner, rank, unit, role) for card in applicants]
     with open_node(home) as node:

@@ -252,7 +252,7 @@ def say_moved(losses: Sequence[dict[str, Any]]) -> None:
         return
     table((_("key"), _("rank"), _("who"), _("stays"), _("becomes void"), _("certificate")), [
         (row["key"][:12], _(row["rank"]), row["name"], row["stays"], row["void"],
-         _("stays") if row["certified"] else _("falls"))
+         _("falls") if not row["certified"] else _("is ended") if row["ended"] else _("stays"))
         for row in losses[:_ROWS_SHOWN]
     ])  # fmt: skip
     if len(losses) > _ROWS_SHOWN:

@@ -17,7 +17,10 @@ from keys.signing import SigningKey
 from node.addresses import announced, as_typed, host_and_port, reachable_at
 from node.cli.arguments import Parser, add_signing, runs
 from node.client import Node, open_node
+from node.client.sealed_access import fetch_people
+from node.commands.membership.cards import card_text
 from node.commands.membership.certify import certificate
+from node.commands.membership.namesakes import with_own_names
 from node.commands.membership.new_node import import_invitation
 from node.commands.running.bundles import say_imported
 from node.home import Home, peer_id, whole_address
@@ -91,38 +94,53 @@ def invitation_of(home: Home) -> tuple[Invitation, int]:
     return Invitation(home.charter_file(), buffer.getvalue(), chosen), len(logs)
 
 
-def invite_by_code(session: Session, home: Home, *, key: Path | None) -> int:
+def invite_by_code(session: Session, home: Home, *, key: Path | None, for_officer: bool = False) -> int:
     """Show a code and wait for the machine that types it. The key is opened before anybody is called."""
-    certifier = None if key is None else session.memory.unlocked.get(key) or session.unlock(key, "agency", "admin")
+    certifier = None
+    if key is not None:
+        unlocked = session.memory.unlocked
+        certifier = unlocked[key] = unlocked.get(key) or session.unlock(key, "agency", "admin")
     with open_node(home) as node:
         if not node.running:
             raise BusyError("a code needs a running node: hamkor run; or make a file: hamkor invite -o FILE")
         view: Any = node.ask("visit", state="open", file=encode_invitation(invitation_of(home)[0]))
         try:
-            _tell_code(session, home, view)
+            _tell_code(session, home, view, for_officer=for_officer)
             brought = _guest(node, view["secret"])
             if brought is None:
                 note(_("nobody came; the code has expired"))
                 return 1
             if brought["file"].startswith(b"hamkor invitation "):
                 return _take_certificate(session, home, node, view["secret"], brought)
-            return _settle(session, home, node, view["secret"], brought, certifier, key=key)
+            status = _settle(session, home, node, view["secret"], brought, certifier, key=key)
         except BaseException:
             with suppress(HamkorError):
                 node.ask("visit", secret=view["secret"], state="refused")
             raise
+    card = decode_card_file(brought["file"])
+    is_new_node = not status and card.rank == "node" and certifier is not None and certifier[1].agency == card.agency
+    if is_new_node and can_ask() and not (session.yes or session.json):
+        with suppress(EOFError, KeyboardInterrupt):  # the node stays certified
+            if agreed(_("Stay on the telephone: a second code, for the key of its officer?")):
+                invite_by_code(session, home, key=key, for_officer=True)
+    return status
 
 
-def _tell_code(session: Session, home: Home, view: Any) -> None:
+def _tell_code(session: Session, home: Home, view: Any, *, for_officer: bool) -> None:
     words = to_words(view["secret"])
     hosts = list(own_hosts(home))
     if session.json:
         print_json({"code": words, "hosts": hosts, "left_s": view["left_s"]})
         return
-    say(_("On the new machine, type within {minutes} minutes:").format(minutes=-(-view["left_s"] // 60)))
+    text = _("On the new machine, type within {minutes} minutes:")
+    if for_officer:
+        text = _("The officer types this when asked for it, within {minutes} minutes:")
+    say(text.format(minutes=-(-view["left_s"] // 60)))
     say()
-    say(f"  hamkor setup {(hosts or ['ADDRESS'])[0]} {words}")
+    say(f"  {'' if for_officer else 'hamkor setup '}{(hosts or ['ADDRESS'])[0]} {words}")
     say()
+    if not for_officer and can_ask():
+        say(_("For an officer's key, type hamkor officer new there, and then this address and these words."))
     if len(hosts) > 1:
         say(_("This machine has other addresses too: {hosts}").format(hosts=", ".join(hosts[1:])))
     say(_("Waiting for it ..."))
@@ -153,24 +171,30 @@ def _settle(
     """Show who came, and certify them where that is wanted and can be done here."""
     card = decode_card_file(brought["file"])
     if not session.json:
-        message = _("It is here, from {host}: node {name} of {agency}, unit {unit}")
-        say(message.format(host=brought["from"], name=card.name, agency=card.agency, unit=card.unit or "-"))
+        say(_("It is here, from {host}: {card}").format(host=brought["from"], card=card_text(card)))
     if key is None or certifier is None or certifier[1].agency != card.agency:
         return _leave(session, node, secret, card)
     signer, owner = certifier
+    if card.rank != "node" and session.yes:
+        raise UsageError("--yes certifies nodes only, and this is the card of a person; repeat it without --yes")
     if not session.yes:
         if not can_ask():
             raise UsageError("there is no terminal to confirm the new node on: add --yes")
-        if not agreed(_("Certify it?")):
+        if not agreed(_("Certify it?"), default=set(card.roles) <= {"officer"} and card.rank in ("node", "officer")):
             node.ask("visit", secret=secret, state="refused")
             return 1
+    act = certificate(card, owner)
+    if card.rank != "node":
+        (act,) = with_own_names(fetch_people(home.charter(), node), owner.public, [act], same_person=False)
     with misuse():
-        body = encode_act(certificate(card, owner))
+        body = encode_act(act)
     ids = session.sign(node, signer, key, "act", [("act", body, ())])
     with suppress(HamkorError):  # its time was over meanwhile: the certificate counts all the same
         node.ask("visit", secret=secret, state="done", file=encode_invitation(invitation_of(home)[0]))
     if session.json:
         print_json({"certified": card.key, "name": card.name, "ids": ids})
+    elif card.rank != "node":
+        say(_("{agency} has certified the key of {name}.").format(agency=card.agency, name=act.name))
     else:
         say(_("{agency} has certified {name}; it is let in as soon as it runs").format(
             agency=card.agency, name=card.name))  # fmt: skip

@@ -81,12 +81,8 @@ def replace_machine(session: Session, key: Path, closed: Sequence[Standing]) -> 
         if one.rank == "officer":
             unit = ["--unit", one.unit] if one.unit else []
             say(_("a new key for {name}; under the same name it reads what the old one did:").format(name=one.name))
-            say(
-                "  "
-                + shlex.join(
-                    ["hamkor", "officer", "new", "--name", one.name, "--agency", one.agency, *unit, "-o", "NEW.key"]
-                )
-            )
+            file = [] if can_ask() else ["-o", "NEW.key"]
+            say("  hamkor officer new " + shlex.join(["--name", one.name, "--agency", one.agency, *unit, *file]))
     if all(one.rank != "node" for one in closed):
         return
     say(_("A code for the new machine, at any time: hamkor invite --key {key}").format(key=key))
@@ -94,8 +90,9 @@ def replace_machine(session: Session, key: Path, closed: Sequence[Standing]) -> 
         can_invite = node.running and can_ask() and not session.yes
     if can_invite:
         tell_sent(session)
-        note(_("Here is one now. Ctrl-C ends the wait; the keys stay closed."))
         try:
-            invite_by_code(session, session.home, key=key)
-        except KeyboardInterrupt:
+            if agreed(_("Is the new machine at hand, for a code now?"), default=False):
+                note(_("Ctrl-C ends the wait; the keys stay closed."))
+                invite_by_code(session, session.home, key=key)
+        except (EOFError, KeyboardInterrupt):
             note("")

@@ -15,6 +15,7 @@ from keys.errors import HomeError, LocalError, NetworkMismatchError, UsageError
 from keys.keyfile import COSTS, KdfCost, read_owner
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
 from keys.translatable import told
+from ledger.authority import Authority
 from node.addresses import EVERY_INTERFACE, PORT, address_of, host_and_port
 from node.cli.arguments import add_passphrase
 from node.client import open_node
@@ -176,8 +177,8 @@ def _create_store(home: Home, charter_file: bytes) -> None:
         storage.close()
 
 
-def council_in(invitation: Invitation) -> list[str]:
-    """The agencies in the council, by the signed acts in an invitation."""
+def authority_in(invitation: Invitation) -> Authority:
+    """Who counts, by the signed acts in an invitation."""
     from ledger.entries.ledger import create
     from ledger.storage.lmdb_store import open_lmdb
 
@@ -185,7 +186,7 @@ def council_in(invitation: Invitation) -> list[str]:
         (bundle := Path(folder, "bundle")).write_bytes(invitation.bundle)
         ledger = create(storage, invitation.charter_file)
         ledger.apply(commit_bundle(ledger, str(bundle)))
-        return sorted(ledger.authority.council.members)
+        return ledger.authority
 
 
 def take_in(home: Home, invitation: Invitation, also: Iterable[str] = ()) -> tuple[Value, tuple[str, ...]]:

@@ -4,6 +4,7 @@ from pathlib import Path
 
 from node.cli.arguments import Parser, add_passphrase, at_terminal, command, subcommands
 from node.commands.membership.cards import add_card, new_key, roles_of
+from node.commands.membership.officer_key import ask_for_key, new_key_path, node_place, send_card, waiting_key
 from node.i18n import _
 from node.session import Session
 from node.session.typed_text import text_of
@@ -18,21 +19,30 @@ def declare(parser: Parser) -> None:
         "hamkor officer new --name 'Z. Tosheva' --agency scc --unit imt-4 -o tosheva.key",
     )  # fmt: skip
     sub.add_argument("--name", required=not at_terminal(), help=_("without it, it is asked for"))
-    sub.add_argument("--agency", required=True)
-    sub.add_argument("--unit", default="")
+    sub.add_argument("--agency", required=not at_terminal(), help=_("at a terminal without -o: that of this node"))
+    sub.add_argument("--unit", help=_("at a terminal without -o: that of this node"))
     sub.add_argument(
         "--role", action="append", choices=("coordinator", "auditor", "admin"), default=[],
         help=_("beside writing records"),
     )  # fmt: skip
-    sub.add_argument("-o", "--output", type=Path, required=True, metavar="FILE")
+    sub.add_argument("-o", "--output", type=Path, required=not at_terminal(), metavar="FILE")
     add_passphrase(sub, creates=True)
     add_card(commands, "hamkor officer card tosheva.key")
 
 
 def new_officer(
-    session: Session, *, name: str | None, agency: str, unit: str, role: list[str], output: Path, kdf: str
-) -> int:
-    """`officer new`."""
+    session: Session, *, name: str | None, agency: str | None, unit: str | None, role: list[str], output: Path | None,
+    kdf: str,
+) -> int:  # fmt: skip
+    """`officer new`. Without -o, at a terminal, it goes on to have the key certified."""
+    if output is None and name is None and not session.json and (waiting := waiting_key(session)):
+        return send_card(session, waiting)
+    if agency is None or output is None:
+        own_agency, own_unit = node_place(session)
+        agency = agency or own_agency or text_of([], _("Your agency in short, such as scc?"))
+        unit = own_unit if unit is None else unit
+    if output is None and not session.json:
+        return ask_for_key(session, agency, unit or "", kdf=kdf, name=name, roles=tuple(role))
     name = text_of([] if name is None else [name], _("Your name?"))
     rank = "admin" if "admin" in role else "officer"
-    return new_key(session, output, rank, name, agency, unit, roles_of(rank, role), kdf=kdf)
+    return new_key(session, output or new_key_path(name), rank, name, agency, unit or "", roles_of(rank, role), kdf=kdf)

@@ -8,9 +8,10 @@ agency whose only node has died comes back through any other.
 from io import BytesIO
 from pathlib import Path
 
-from keys.errors import FormatError, LocalError, UsageError
+from keys.errors import FormatError, HamkorError, LocalError, UsageError
 from keys.keyfile import read_owner
 from keys.mark import Mark, mark_path
+from keys.signing import PublicKey
 from node.addresses import address_of
 from node.cli.arguments import Parser, add_clock, list_of, runs
 from node.client.writing import alone_with
@@ -18,22 +19,23 @@ from node.commands.membership.certify import certify_own_node
 from node.commands.membership.new_node import (
     NodePlan,
     add_node_options,
+    authority_in,
     confirm_own_node,
-    council_in,
     new_home,
     own_key,
     refuse_home,
     say_where_it_listens,
     take_in,
 )
+from node.commands.membership.officer_key import ask_for_key
 from node.commands.membership.visit import Visit
 from node.home import Home
-from node.i18n import _
-from node.render import note, print_json, say
+from node.i18n import _, spoken
+from node.render import alarm, note, print_json, say
 from node.service import is_service_home, passphrase_lines, systemctl_line
 from node.session import Session
 from node.session.file_input import handed
-from node.session.prompt import agreed, can_ask, choose, line, needed
+from node.session.prompt import Unranked, agreed, can_ask, choose, line, needed
 from node.session.store import open_reader, write_bundle
 from protocol.charter import Charter, decode_charter_file, verify_charter
 from protocol.invitation import Invitation, decode_invitation, encode_invitation
@@ -85,7 +87,7 @@ def _by_code(session: Session, visit: Visit, *, plan: NodePlan) -> int:
     charter = verify_charter(decode_charter_file(invitation.charter_file))
     if not session.json:
         say(_("Network {name}, of {agencies}").format(name=charter.network, agencies=_names(charter)))
-    home, file = _create_node(session, invitation, visit.addresses(), plan=plan)
+    home, file = _create_node(session, invitation, visit.addresses(), plan=plan, inviter=answer.node)
     if not session.json:
         say(_("Waiting for {host} to confirm ...").format(host=visit.host))
     answer = _wait(visit, file)
@@ -94,13 +96,34 @@ def _by_code(session: Session, visit: Visit, *, plan: NodePlan) -> int:
     if session.json:
         print_json({"home": str(home.path), "key": own_key(home), "card": str(home.card_path), "state": answer.state})
     elif answer.state == "done":
-        say(_("{agency} has certified it. Run it:").format(agency=plan.agency))
-        say_how_to_run(session, plan)
+        _offer_key(session, plan)
     elif answer.state == "refused" and session.key_option is None:
         note(_("the other side said no; the node in {path} is not certified").format(path=home.path))
     else:
         _say_what_to_send(session, file, plan=plan)
     return int(answer.state == "refused")
+
+
+def _offer_key(session: Session, plan: NodePlan) -> None:
+    """Offer to make an officer's key while the agency is on the telephone, and say how to run the node."""
+    is_own = not is_service_home(session.home_path)  # else root is typing, and the key would be root's
+    if not can_ask() or session.yes or session.passphrase_fd is not None or session.key_option or not is_own:
+        say(_("{agency} has certified it. Run it:").format(agency=plan.agency))
+        say_how_to_run(session, plan)
+        return
+    say(_("{agency} has certified it.").format(agency=plan.agency))
+    has_key = False
+    try:
+        if agreed(_("To write, an officer needs a key of their own. Make yours now?")):
+            has_key = not ask_for_key(session, plan.agency or "", plan.unit or "", kdf=plan.kdf)
+    except (EOFError, KeyboardInterrupt):
+        note("")
+    except HamkorError as error:  # the node is made all the same
+        alarm(spoken(error.told))
+    if not has_key:
+        say(_("An officer's key, at any time: hamkor officer new"))
+    say(_("Now run the node:"))
+    say_how_to_run(session, plan)
 
 
 def _wait(visit: Visit, file: bytes) -> Answer:
@@ -121,13 +144,15 @@ def announce(own_host: str, *, plan: NodePlan) -> None:
 
 
 def _create_node(
-    session: Session, invitation: Invitation, also: list[str] | None = None, *, plan: NodePlan
-) -> tuple[Home, bytes]:
+    session: Session, invitation: Invitation, also: list[str] | None = None, *, plan: NodePlan,
+    inviter: PublicKey | None = None,
+) -> tuple[Home, bytes]:  # fmt: skip
     """Ask for what is not given and make the node; returns it, and its card or, with --key, its certificate."""
-    names, key_path = council_in(invitation), session.key_option
+    authority, key_path = authority_in(invitation), session.key_option
+    names, host = sorted(authority.council.members), authority.of(inviter) if inviter else None
     if key_path is not None:
         plan.agency = plan.agency or read_owner(key_path).agency
-    plan.agency = plan.agency or names[choose(_("Which agency does it belong to?"), names)]
+    plan.agency = plan.agency or _ask_agency(names, host.agency if host else "")
     ask_names(plan=plan)
     if not plan.metered and not session.yes and not session.json and can_ask():
         plan.metered = agreed("  " + _("Is each megabyte paid for here?"), default=False)
@@ -137,6 +162,12 @@ def _create_node(
     if not session.json:
         say_where_it_listens(home, plan)
     return home, file
+
+
+def _ask_agency(names: list[str], inviting: str) -> str:
+    """Enter takes the agency whose node gave the code; where that is unknown, none."""
+    offered = sorted(names, key=lambda name: name != inviting) if inviting in names else Unranked(names)
+    return offered[choose(_("Which agency does it belong to?"), offered)]
 
 
 def _certify(session: Session, home: Home, key_path: Path, *, by_code: bool) -> bytes:
@@ -166,7 +197,7 @@ def ask_names(*, plan: NodePlan) -> None:
 def _ask_unit(node_name: str) -> str:
     """A unit's code. Enter takes the node's name: a node of no unit gets nothing that is sealed for its team."""
     offered = node_name.lower() if _is_code(node_name.lower()) else ""
-    question = _("In which unit does it serve?") + (f" [{offered}]" if offered and can_ask() else "")
+    question = _("Which unit is this machine for?") + (f" [{offered}]" if offered and can_ask() else "")
     while True:
         unit = ask_option("unit", question, may_be_empty=True).lower() or offered
         if unit == "-":

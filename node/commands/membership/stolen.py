@@ -1,6 +1,7 @@
 """`hamkor stolen`: what a lost key or machine could read and signed; with --key, close all its keys."""
 
 import shlex
+import sys
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from pathlib import Path
@@ -40,7 +41,7 @@ from node.commands.membership.lost_machine import (
 from node.commands.membership.revoke import key_named
 from node.commands.membership.who import became
 from node.i18n import _
-from node.render import entry_line, note, print_json, say, say_row, table, when
+from node.render import alarm, entry_line, note, print_json, say, say_row, table, when
 from node.requests.masking import hide, record_id_of
 from node.session import Session
 from node.session.purpose import consult, tell_masked
@@ -93,12 +94,17 @@ def stolen(
     if key is not None:
         return _close(session, key, keys, exposed, since_ms, last)
     _report(session, keys, exposed, since_ms, last)
-    if subject.rank == "node" and subject.ended is None and not session.json:
+    if (subject.rank == "node" or _is_brief(subject)) and subject.ended is None and not session.json:
         options = [("--since", since), ("--last", last), *(("--with", one) for one in with_ or ())]
         words = [word for option, value in options if value for word in (option, value)]
-        say(_("To close all keys on that machine with one question:"))
+        say(_("To close all keys on that machine with one question:") if subject.rank == "node" else _("To close it:"))
         say("  " + shlex.join(["hamkor", "stolen", name, *words, "--key", f"{subject.agency}.key"]))
     return 0
+
+
+def _is_brief(subject: Standing) -> bool:
+    """Whether the screen is for a person, who is to close the key with this command and not with `revoke`."""
+    return sys.stdout.isatty() and subject.rank != "agency" and subject.ended is None
 
 
 def _subject(ledger: Ledger, name: str) -> Standing:
@@ -286,9 +292,10 @@ def _command(subject: Standing, last: EntryId | None) -> str:
 
 
 def _say_stolen(answer: dict[str, Any], keys: Sequence[Standing]) -> None:
-    key = answer["key"]
+    key, is_brief = answer["key"], _is_brief(keys[0])
+    digits = key["key"][:12] if is_brief else key["key"]
     say(_("{name}, {rank} of {agency}, key {key}").format(
-        name=key["name"], rank=_(key["rank"]), agency=key["agency"], key=key["key"]))  # fmt: skip
+        name=key["name"], rank=_(key["rank"]), agency=key["agency"], key=digits))  # fmt: skip
     for step in answer["chain"][1:]:
         say("  " + _("certified by ") + f"{step['name']} ({_(step['rank'])}, {step['key'][:12]})")
     for line in became(key):
@@ -296,7 +303,7 @@ def _say_stolen(answer: dict[str, Any], keys: Sequence[Standing]) -> None:
     _say_access(keys, answer["could_read"], answer["sealed"])
     since = when(answer["since_ms"]) if answer["since_ms"] else _("the beginning")
     say(_("It signed {count} entries since {since}.").format(count=answer["signed"], since=since))
-    if answer["by_day"]:
+    if answer["by_day"] and not (is_brief and key["rank"] == "node"):  # a node's own entries tell a person nothing
         rows = [(row["day"], _(row["kind"]), row["count"]) for row in answer["by_day"]]
         table((_("day"), _("kind"), _("entries")), rows)
         for entry in answer["newest"]:
@@ -307,8 +314,11 @@ def _say_stolen(answer: dict[str, Any], keys: Sequence[Standing]) -> None:
     say_moved(answer["void"])
     say_returning(answer["would_return"])
     _say_records(answer)
-    say(_("Nothing was signed. To revoke it this way:"))
-    say("  " + answer["command"])
+    if is_brief:
+        alarm(_("Nothing was signed: whoever has it can still use it."))
+    else:
+        say(_("Nothing was signed. To revoke it this way:"))
+        say("  " + answer["command"])
 
 
 def _say_records(answer: dict[str, Any]) -> None:

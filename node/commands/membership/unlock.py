@@ -40,10 +40,7 @@ def declare(parser: Parser) -> None:
 def unlock(session: Session, *, duration: str | None) -> int:
     """`unlock`: ask for the passphrase, and have a process of this account keep the key until the time is over."""
     for_s = _seconds(duration)
-    path = session.own_key()
-    if path is None:
-        raise UsageError(_("whose key? give it with --key or in HAMKOR_KEY; to make one: hamkor help writing"))
-    path = path.resolve()
+    path = (session.own_key() or session.key[0]).resolve()
     owner = read_owner(path)
     if owner.rank != "officer":
         raise KeyFileError(

@@ -6,6 +6,7 @@ from typing import Any, Final
 
 from ledger.search.query import with_period
 from node.cli.arguments import Parser, add_own_key, add_why, list_of, runs
+from node.clock import wall_ms
 from node.i18n import _
 from node.render import note, print_json, table
 from node.session import Session
@@ -36,7 +37,7 @@ def declare(parser: Parser) -> None:
 def stats(session: Session, *, words: list[str], by: str) -> int:
     """`stats`: seizures by substance, region, month or agency, each event once."""
     with open_reading(session) as node:
-        query = with_period(" ".join(words))
+        query = with_period(" ".join(words), wall_ms())
         answer = answer_map(node.ask("stats", words=query, by=by, twins=True, **session.purpose()))
         answer.pop("repeated", None)
         rows = answer_rows(answer["rows"])

@@ -108,6 +108,7 @@ def _nowhere(session: Session) -> int:
         (_("join one, with a code or an invitation"), "hamkor help joining"),
         (_("write records, as an officer"), "hamkor help writing"),
         (_("check a ledger or a proof in a file"), "hamkor help check"),
+        (_("train teams with a case"), "hamkor exercise"),
     )
     width = max(len(told) for told, _command in wanted) + 2
     for told, command in wanted:

@@ -2,6 +2,7 @@
 
 import sys
 from collections.abc import Mapping
+from pathlib import Path
 from textwrap import wrap
 from typing import Final
 
@@ -37,11 +38,14 @@ By mail: they send what "hamkor invite --text" prints. Type:
 paste it, and send them the text that you get."""),
     "writing": noted("""\
 Make your key; it signs what you write:
-  hamkor officer new --agency scc --unit imt-4 -o my.key
-Send my.card to your agency. There they type:
-  hamkor certify my.card --key scc.key
-Then, on a machine with a node:
-  export HAMKOR_KEY=my.key
+  hamkor officer new
+It asks for your name and a passphrase. Agency: {agency}; unit: {unit}.
+Call your agency. There they type:
+  hamkor invite --key {agency}.key
+and tell you an address and five words, which you type when asked.
+Without a link, send them the text that you get. They paste it into:
+  hamkor certify --key {agency}.key
+Then, in any window:
   hamkor seizure"""),
 }
 
@@ -52,11 +56,17 @@ def declare(parser: Parser) -> None:
     parser.add_argument("about", nargs="*", metavar="GROUP_OR_COMMAND")
 
 
-def tell(*, about: list[str]) -> int:
+def tell(*, about: list[str], home: Path | None = None) -> int:
     """`help`: exit 2 for a word that is neither a command nor a group."""
     topic, text = about[0] if about else "", first_page()
     if topic in COMMANDS:
         parse([*about, "--help"])
+    elif topic == "writing":
+        from node.commands.membership.officer_key import node_place  # not above: other help needs no node
+        from node.session import Session
+
+        agency, unit = node_place(Session(home_option=home))
+        text = _(_BEGINNINGS[topic]).format(agency=agency or _("AGENCY"), unit=unit or "-")
     elif topic in _BEGINNINGS:
         text = _(_BEGINNINGS[topic])
     elif topic in group_names():

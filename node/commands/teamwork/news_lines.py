@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from node.i18n import _
-from node.record_state import days_of, message, sender, state_word
+from node.record_state import days_of, message, report_text, sender, state_word
 from node.render import bold, fit, hanging, masked_text, moment, red, room, say, say_lines, when
 from node.row_lines import row_lines, step_lines
 from node.session.inbox import Gathered, NewsRow, clock_of, lost_sentence, owed_sentence
@@ -44,7 +44,7 @@ def news_line(row: NewsRow, now_ms: int, *, clock: bool = False, named: bool = T
 
 def row_text(row: NewsRow) -> str:
     """All of an alert or a question; the summary of any other record."""
-    return masked_text(row) or message(row) or in_words(row["summary"])
+    return masked_text(row) or message(row) or report_text(row) or in_words(row["summary"])
 
 
 def step_text(step: NewsRow) -> str:
