@@ -65,14 +65,16 @@ def bare(log: str, seq: int) -> Run:
     return Run(one.key, seq, one.prev, (bytes(row),))
 
 
-def other(log: str, first: int, parts: int, end: int, *, spoilt: bool = False) -> Run:
-    """A run that leaves the log at `parts`, by another entry or by a bad signature there."""
+def other(log: str, first: int, parts: int, end: int, *, spoilt: bool = False, at_ms: int | None = None) -> Run:
+    """A run that leaves the log at `parts`, by another entry or by a bad signature there. at_ms: its dates."""
     story = Script()
+    story.now_ms = at_ms
     story.entries[log] = _story()[0].entries[log][:parts]
     (story.spoilt if spoilt else story.write)(log, "note", encode({"other": True}))
     for _ in range(parts + 1, end):
         story.write(log, "note", encode({}))
-    return Run(signer(log).public, first, entry(log, first).prev, tuple(row for _, row in story.entries[log][first:]))
+    sent = story.entries[log][first:]
+    return Run(signer(log).public, first, sent[0][0].prev, tuple(row for _, row in sent))
 
 
 def digest() -> bytes:

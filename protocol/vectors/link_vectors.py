@@ -6,9 +6,9 @@ The expected messages and times are written out here; no code computes them. `li
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
-from protocol.entry import EntryId, NetworkId
+from protocol.entry import EntryId, NetworkId, open_row
 from protocol.frame import History
-from protocol.message import Ack, Digest, Have, Ids, NodeCall, Ping, Pong, Probe, Routes, Want
+from protocol.message import Ack, Digest, Fork, Have, Ids, NodeCall, Ping, Pong, Probe, Routes, Want
 from protocol.vectors.link_scene import ANY, Scene, bare, cast, digest, entry, head, hello, other, run
 from protocol.vectors.vector_cast import NETWORK, T0, Case, filler
 
@@ -29,6 +29,15 @@ def _admission() -> Iterator[Case]:
     yield one.pushes("B", [run("u", 0, 1), run("x", 3, 4)], 16).never("B", "bye").case(u=0, x=4)
     one = Scene("a bad last signature refuses the whole frame").link("B")
     yield one.pushes("B", [run("x", 3, 4), other("z", 3, 9, 10, spoilt=True)], 16).gets("B", "bye", 2).case(x=3, z=5)
+    one = Scene("a run that is dated before the held entry that it extends is refused").link("B")
+    yield one.pushes("B", other("x", 3, 3, 4, at_ms=T0), 16).gets("B", "bye", 2).case(x=3)
+    one = Scene("another entry proves a fork however it is dated").link("BC")
+    yield one.pushes("B", other("x", 2, 2, 3, at_ms=T0)).gets("C", "fork").case(x=2)
+    one = Scene("a run whose prev differs is set aside, and a probe follows").link("B")
+    yield one.pushes("B", other("x", 3, 1, 4)).gets("B", "probe").never("B", "bye fork").case(x=3)
+    one = Scene("a run that is sent does not end on a bad signature").link("B")
+    one.pushes("B", other("x", 3, 3, 5, spoilt=True)).at(1).link("C").sends("C", Want(((_X, 0, 4),)))
+    yield one.gets("C", "frame").gets("C", "frame", count=0, says=[["x", 0, 4]]).case(x=5)
 
 
 def _opening() -> Iterator[Case]:
@@ -132,6 +141,16 @@ def _forks() -> Iterator[Case]:
     one.at(1).sends("B", Ids(_X, ((0, entry("x", 0).id), (1, strange), (2, strange))))
     one.gets("B", "want", says=[["x", 1, 129]]).at(2).pushes("B", other("x", 1, 1, 3)).gets("C", "fork")
     yield one.at(4).link("D").sends("D", Have((head("x", 3),))).gets("D", "fork").case(x=1)
+    branch = other("x", 1, 1, 2)
+    sides = sorted((entry("x", 1), open_row(branch.rows[0], branch.place)), key=lambda side: side.id)
+    first, second = ((side.header, side.signature) for side in sides)
+    one = Scene("a proof that comes is stored, and sent on").link("BC").sends("B", Fork(first, second, (), ()))
+    yield one.gets("C", "fork").at(1).sends("B", Fork(first, second, (), ())).never("C", "fork").case(x=1)
+    one = Scene("a proof that does not hold is not sent on").link("BC")
+    yield one.sends("B", Fork(first, (second[0], first[1]), (), ())).never("C", "fork").case(x=3)
+    one = Scene("a peer that knows only a later fork is sent the proof").link("B").pushes("B", branch).at(1).link("CD")
+    one.sends("C", Have((replace(head("x", 2), forked=True),))).sends("D", Have((replace(head("x", 1), forked=True),)))
+    yield one.gets("C", "fork").never("D", "fork").case(x=1)
     one = Scene("a probe is answered with the ids that are held").link("B").sends("B", Probe(_X, (0, 2, 3)))
     yield one.gets("B", "ids", says=[0, 2]).case()
 

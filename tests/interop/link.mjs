@@ -11,7 +11,7 @@ const MIB = 1 << 20;
 const BUDGETS = { messages: 60_000, requests: 6000, unknown: 16 * MIB, early: 8192, beyond: 2048, branches: 16, held: 300_000 };
 const REQUESTS = ["digest", "ranges", "want", "probe", "routes", "call"];
 const ANSWERED = ["frame", "want", "digest", "ping"];
-const ITEMS = { hello: 4, digest: 1, same: 1, ranges: 2, have: 1, want: 1, frame: 2, ack: 1, probe: 2, ids: 2, ping: 1, pong: 1, bye: 1, routes: 2, call: 3 };
+const ITEMS = { hello: 4, digest: 1, same: 1, ranges: 2, have: 1, want: 1, frame: 2, ack: 1, probe: 2, ids: 2, fork: 4, ping: 1, pong: 1, bye: 1, routes: 2, call: 3 };
 
 const unhex = (digits) => Buffer.from(digits, "hex");
 
@@ -147,7 +147,7 @@ export class LinkedNode {
     const { store } = this;
     const wants = [];
     for (const [log, size, id, forked] of heads.filter(([key]) => store.hasStanding(key))) {
-      if (store.forks.has(log) && !forked) this.send(link, ...store.forks.get(log));
+      if (store.forks.has(log) && (!forked || size > store.size(log))) this.send(link, ...store.forks.get(log));
       else if (size > store.size(log) && !this.wanted.has(log)) wants.push([log, store.size(log), size]);
       else if (size <= store.size(log) && !same(id, store.entry(log, size - 1).id)) {
         this.send(link, "probe", unhex(log), [...Array(size).keys()].slice(-64));
@@ -205,6 +205,7 @@ export class LinkedNode {
     if (link === undefined) return;
     for (const log of found.repeated) this.pushedAgain(link, log);
     for (const [log, seq] of found.gaps) this.learn(link, [[log, seq, null, false]]);
+    this.learn(link, found.parted);
     this.spend(link, "early", found.early);
     this.spend(link, "branches", found.branches);
     this.spend(link, "held", found.held);
@@ -345,6 +346,9 @@ const HANDLERS = {
   },
   routes(link, _links, changes) {
     this.routes?.hear(link, changes);
+  },
+  fork(_link, ...proof) {
+    if (this.store.prove(["fork", ...proof])) this.links.forEach((one) => this.send(one, "fork", ...proof));
   },
   probe(link, key, seqs) {
     const held = seqs.filter((seq) => seq < this.store.size(hex(key)));

@@ -3,7 +3,7 @@
 
 import { check, compare, encode, hex, same } from "./codec.mjs";
 import { sha256 } from "./crypto.mjs";
-import { isSigned, readFrame, readRow } from "./entries.mjs";
+import { isSigned, readFork, readFrame, readRow } from "./entries.mjs";
 import { unpack } from "./ledger.mjs";
 
 const u64 = (number) => Buffer.from(number.toString(16).padStart(16, "0"), "hex");
@@ -74,12 +74,22 @@ export class Store {
   run(log, first, end, whole) {
     let entries = (this.logs.get(log) ?? []).slice(first, end);
     if (whole && entries.some(({ body }) => body === null)) entries = entries.slice(0, entries.findIndex(({ body }) => body === null));
+    entries = entries.slice(0, entries.findLastIndex((entry) => isSigned(entry, this.network)) + 1);
     return entries.length ? [entries[0].key, first, entries[0].prev, entries.map(rowOf)] : null;
+  }
+
+  /** Take in the proof of a fork, or raise Refused. Says whether it is new. */
+  prove(message) {
+    const [[{ key, seq }]] = readFork(message, this.network);
+    if (this.forks.has(hex(key)) && this.size(hex(key)) <= seq) return false;
+    this.forks.set(hex(key), message);
+    this.logs.set(hex(key), (this.logs.get(hex(key)) ?? []).slice(0, seq));
+    return true;
   }
 
   /** Take in a frame, or raise Refused and write nothing. Says what became of its runs. */
   admit(frame) {
-    const found = { added: [], late: [], bare: [], gaps: [], repeated: [], forks: [], early: 0, beyond: 0, held: 0, branches: 0 };
+    const found = { added: [], late: [], bare: [], gaps: [], parted: [], repeated: [], forks: [], early: 0, beyond: 0, held: 0, branches: 0 };
     const logs = new Map(this.logs);
     for (const run of runsOf(frame)) this.admitRun(run, logs, found);
     this.logs = logs;
@@ -96,6 +106,8 @@ export class Store {
     if (isSought && first === chain.length) return void found.branches++; // the branch itself is not kept here
     if (first >= most) return void found.beyond++;
     if (first > chain.length) return void (found.early++, found.gaps.push([log, first]));
+    if (first > 0 && !same(run[0].prev, chain[first - 1].id)) return void found.parted.push([log, first, run[0].prev, false]);
+    if (first === chain.length) check(run[0].time >= (chain.at(-1)?.time ?? 0), "time");
     const other = run.find(({ seq, id }) => seq < chain.length && !same(id, chain[seq].id));
     const fresh = run.filter(({ seq }) => seq >= chain.length && seq < most);
     if (other || fresh.length) check(holds(run.at(-1)), "signature");
