@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping
 from typing import Final
 
 from node.i18n import _
-from node.values import item_told, label, unit_text, value_text
+from node.values import amount_shown, code_label, item_told, label, value_text
 from protocol.codec import Value
 
 _DERIVED: Final = frozenset({"mass_g", "mass_from"})  # they follow from the amount
@@ -27,7 +27,11 @@ def change_lines(before: Mapping[str, Value], after: Mapping[str, Value]) -> Ite
         elif now is None:
             yield f"{label(name)}: " + _("{value} taken out").format(value=value_text(was))
         else:
-            yield f"{label(name)}: {_from_to(value_text(was), value_text(now))}"
+            yield f"{label(name)}: {_from_to(_shown(name, was), _shown(name, now))}"
+
+
+def _shown(name: str, value: Value) -> str:
+    return code_label(name, value) if name == "net_mass_g" else value_text(value)
 
 
 def _from_to(was: str, now: str) -> str:
@@ -45,8 +49,11 @@ def _items(was: list[Value], now: list[Value]) -> Iterator[str]:
             continue
         different = {name for name in (*old, *item) if old.get(name) != item.get(name)} - _DERIVED
         if different == {"amount"}:
-            name = item_told(item).partition(f" {item['amount']} ")[0]
-            yield f"{name} {old['amount']} → {item['amount']} {unit_text(str(item['unit']))}"
+            unit = str(item["unit"])
+            before, after = (amount_shown(str(one["amount"]), unit) for one in (old, item))
+            if before == f"{old['amount']} {after.removeprefix(str(item['amount'])).strip()}":
+                before = str(old["amount"])  # the unit is said once
+            yield f"{item_told({'substance': item['substance']})} {before} → {after}"
         elif different & {"substance", "form", "unit", "amount"}:
             yield f"{item_told(old)} → {item_told(item)}"
         else:

@@ -24,6 +24,14 @@ class Each(argparse.Action):
         setattr(namespace, self.dest, [*(getattr(namespace, self.dest) or []), *more])
 
 
+class Words(argparse.Action):
+    """An option whose value may have blanks without quotes, as in `--seal A 004411`; for nargs="+"."""
+
+    def __call__(self, _parser: Any, namespace: argparse.Namespace, given: Any, *_rest: Any) -> None:
+        """Join the words."""
+        setattr(namespace, self.dest, " ".join(given))
+
+
 class Parser(argparse.ArgumentParser):
     """Errors are one sentence, and say where help is; options are written in full."""
 

@@ -122,28 +122,47 @@ class Unranked(tuple[str, ...]):
     __slots__ = ()
 
 
+class Likeliest(tuple[str, ...]):
+    """Options in a fixed order, so that each keeps its number. at: the one that Enter takes."""
+
+    at: int
+
+    def __new__(cls, options: Sequence[str], at: int) -> "Likeliest":
+        """The options, and the index of the likeliest."""
+        made = super().__new__(cls, options)
+        made.at = at
+        return made
+
+
+def _numbered(options: Sequence[str]) -> list[str]:
+    mark = ")" if any(option[:1].isdigit() for option in options) else ""  # "1 2 kg" would read as one number
+    return [f"{number}{mark} {option}" for number, option in enumerate(options, 1)]
+
+
 def choose(question: str, options: Sequence[str]) -> int:
     """Which of the options is meant, by its number; Enter is the first. Raises UsageError where nobody can be asked."""
     if (prompter := PROMPTER.get()) is not None:
         return prompter.choose(question, options)
-    listed = "  ".join(f"{number} {option}" for number, option in enumerate(options, 1))
+    listed = "  ".join(_numbered(options))
     if not can_ask():
         raise UsageError(_("{question} It may be any of: {options}").format(question=question, options=listed))
     if len(question) + len(listed) > room() - 16:
         note(f"  {question}")
-        whole = "  ".join(f"{number} {option}".replace(" ", "\xa0") for number, option in enumerate(options, 1))
+        whole = "  ".join(option.replace(" ", "\xa0") for option in _numbered(options))
         for part in wrap(whole, room() - 8):  # between the options only
             note("    " + part.replace("\xa0", " "))
         question = listed = ""
     ranked = not isinstance(options, Unranked)
+    usual = options.at if isinstance(options, Likeliest) else 0
+    end = f" [{usual + 1}] > " if ranked else " > "
     while True:
-        answer = line("  " + "  ".join(part for part in (question, listed) if part) + (" [1] > " if ranked else " > "))
+        answer = line("  " + "  ".join(part for part in (question, listed) if part) + end)
         if not answer:
             if ranked:
-                return 0
+                return usual
             note("  " + _("type a number from 1 to {count}").format(count=len(options)))
             continue
-        if answer.isdigit() and 1 <= int(answer) <= len(options):
+        if answer.isdecimal() and 1 <= int(answer) <= len(options):
             return int(answer) - 1
         found = [at for at, option in enumerate(options) if option.casefold().startswith(answer.casefold())]
         if len(found) == 1:

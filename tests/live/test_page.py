@@ -107,7 +107,7 @@ def test_fifty_lines_mean_the_same_as_on_the_terminal(
     ]  # fmt: skip
     session = Session(home_option=units.nodes["tosheva"].home.path, key_option=units.key("tosheva"))
     for time, place, plate, person, item in zip(cycle(times), cycle(places), cycle(plates), cycle(people), items):
-        typed = iter([time, place, plate, "", person, "", item, "", "", ""])
+        typed = iter([time, place, plate, "", person, "", item, "", "", "", ""])
         monkeypatch.setattr(questionnaire, "line", lambda *_, typed=typed: next(typed))
         questions, answers = questions_of("seizure", wall_ms()), Answers("seizure", kept=False)
         questionnaire.ask_all(session, questions, answers, again=True)

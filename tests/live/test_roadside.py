@@ -75,7 +75,7 @@ def test_correction_outlives_wrong_passphrases(sit, office):
     record = office.write(0, "add", "case", "title=Termez", by=0)
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("node.session.goes_on", lambda: False)
-        assert "is kept" in sit(0, "fix", record, typed=["Termiz"], secrets="abc", status=4)
+        assert "is kept" in sit(0, "fix", record, typed=["1", "Termiz"], secrets="abc", status=4)
     assert "Termez → Termiz" in sit(0, "fix", record)
     assert office.json(0, "show", record)["fields"]["title"] == "Termiz"
 
@@ -119,10 +119,9 @@ def test_sealed_records_are_announced_and_can_cancel_a_plain_alert(sit, office):
     assert "with your key" not in sit(0, secrets=())
 
 
-def test_form_takes_the_short_id_that_screens_show(sit, office, monkeypatch):
-    monkeypatch.setattr("node.commands.records.new.line", lambda _prompt: "")
+def test_form_takes_the_short_id_that_screens_show(sit, office):
     case = office.write(0, "add", "case", "title=Denov", by=0)
-    screen = sit(0, "new", "evidence", typed=["E-1", "bag", "", "", case[:7]])
+    screen = sit(0, "new", "evidence", typed=[case[:7], "bag", "E-1"])
     assert case not in screen
     assert office.json(0, "show", id_in(screen))["fields"]["record"] == case
 

@@ -174,7 +174,7 @@ def test_no_word_and_no_command_is_broken_at_the_edge_of_a_terminal(monkeypatch:
 def test_drugs_in_a_summary_are_told_in_the_readers_language() -> None:
     try:
         use("ru")
-        assert in_words("heroin 24.350 kg, opium 5 g, Sariosiyo 5 km") == "героин 24.350 кг, опий 5 г, Sariosiyo 5 km"
+        assert in_words("heroin 24.350 kg, opium 5 g, Sariosiyo 5 km") == "героин 24 кг 350 г, опий 5 г, Sariosiyo 5 km"
         use("en")
         assert in_words("heroin 24.350 kg") == "heroin 24.350 kg"
     finally:

@@ -1,6 +1,7 @@
 """Writing question by question: what is typed becomes the record, and none of it is lost before it is sent."""
 
 import json
+import re
 import sys
 from pathlib import Path
 
@@ -9,12 +10,15 @@ import pytest
 from keys.errors import BusyError
 from keys.keyfile import KeyOwner, create_key_file
 from keys.signing import SigningKey
+from node import i18n
 from node.cli import main
 from node.commands.records import add, new
 from node.commands.records import questionnaire as questions
+from node.commands.records.forms import questions_of
 from node.session import Session
 from node.session import prompt as asking
 from node.session.editor import Typed
+from protocol.schema import type_names
 from tests.cluster import CHEAP
 
 SEIZURE = [
@@ -36,12 +40,12 @@ class Desk:
         self.prompts: list[tuple[str, str]] = []
         self.sent: list[dict] = []
         self.refuse = False
-        for module in (questions, new, asking):
+        for module in (questions, asking):
             monkeypatch.setattr(module, "line", self.line)
         for module in (new, asking):
             monkeypatch.setattr(module, "can_ask", lambda: True)
         monkeypatch.setattr(questions, "known", lambda *_: "")
-        monkeypatch.setattr(questions, "_offered", lambda *_: {})
+        monkeypatch.setattr(questions, "offered", lambda *_: {})
         monkeypatch.setattr(new, "whole_ids", lambda _args, _type, fields: fields)
         monkeypatch.setattr(new, "write_records", self.write)
 
@@ -163,21 +167,45 @@ def test_nothing_is_asked_where_all_was_said(desk):
 
 
 def test_any_type_is_asked_for_by_its_schema(desk):
-    assert desk.run("Aliyev Vali", "", "", "1985", "UZZ", kind="person") == 130
-    assert ("Citizenship" in desk.prompts[-1][0] or "ISO 3166-1" in desk.prompts[-1][0], desk.prompts[-1][1]) == (
-        True,
-        "UZZ",
-    )
-    assert desk.run("", "UZ", *[""] * 9, kind="person") == 0
+    assert desk.run("Aliyev Vali", "", "1985", "", "", "", "5", "UZZ", kind="person") == 130
+    assert (desk.prompts[-1][0].startswith("Citizenship?"), desk.prompts[-1][1]) == (True, "UZZ")
+    assert desk.run("", "5", "UZ", "", kind="person") == 0
     assert desk.sent == [{"names": [{"name": "Aliyev Vali"}], "date_of_birth": "1985", "citizenship": "UZ"}]
 
 
 def test_parts_of_a_field_are_asked_for_one_by_one(desk):
-    typed = ["search", "2026-03-14 22:00", "2026-03-15 06:00", "38.41", "67.96", "", "2000", "imt-4"]
-    assert desk.run(*typed, *[""] * 9, kind="operation") == 0
+    typed = ["search", "2026-03-14 22:00", "2026-03-15 06:00", "38.41", "67.96", "2000"]
+    assert desk.run(*typed, "", "", kind="operation") == 0
     (sent,) = desk.sent
     assert sent["window"] == {"from": "2026-03-14T22:00:00+05:00", "to": "2026-03-15T06:00:00+05:00"}
     assert sent["area"] == {"point": {"latitude": "38.41", "longitude": "67.96"}, "radius_m": 2000}
+    assert sent["lead_unit"] == "imt-4"
+
+
+def test_one_enter_goes_on_after_a_refused_line(desk):
+    desk.run("22:40", "Denov", "01A777BC", "white Nexia (old)", "")
+    assert ["Another vehicle" in prompt for prompt, _typed in desk.prompts[-3:]] == [True, True, False]
+    assert desk.prompts[-1][0].startswith("People?")
+
+
+def test_enter_does_not_make_hashish_a_plant(desk):
+    assert desk.run("22:40", "Denov", "", "", "hashish 400 g", *[""] * 5) == 0
+    assert desk.sent[0]["items"][0]["form"] == "unspecified"
+
+
+def test_a_number_that_was_misread_is_asked_about_again_when_it_is_typed_again(desk):
+    typed = "geroin 2,410 g kukun"
+    assert desk.run("22:40", "Denov", "", "", typed, "1", "", "", "", "3", typed, "2", "") == 0
+    assert desk.sent[0]["items"][0]["mass_g"] == "2410"
+
+
+@pytest.mark.parametrize("code", ["en", "ru", "uz"])
+def test_no_question_is_a_format_and_none_is_asked_twice(code):
+    i18n.use(code)
+    for name in type_names():
+        titles = [i18n._(question.title) for question in questions_of(name, 0)]
+        assert len(set(titles)) == len(titles), name
+        assert [title for title in titles if re.search(r"ISO|E\.164|_|\d", title)] == []
 
 
 def test_editor_comes_back_with_the_mistake_marked(desk, monkeypatch, tmp_path):

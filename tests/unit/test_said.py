@@ -49,6 +49,10 @@ def test_there_are_no_thousandths_of_a_tablet():
         ("1200 tramadol tabletka", "tramadol", "tablet", "1200", "tablet"),
         ("1,200 таблеток трамадол", "tramadol", "tablet", "1200", "tablet"),
         ("ko‘knor poyasi 4 tup", "poppy_straw", "plant", "4", "plant"),
+        ("40 tablets of tramadol", "tramadol", "tablet", "40", "tablet"),
+        ("40 ta tramadol tabletkasi", "tramadol", "tablet", "40", "tablet"),
+        ("40 таблеток трамадола", "tramadol", "tablet", "40", "tablet"),
+        ("гашиш 400 г смола", "hashish", "unspecified", "400", "g"),
         ("opiy 250 g kukun", "opium", "powder", "250", "g"),
     ],
 )
@@ -59,7 +63,7 @@ def test_substance_is_read_as_people_say_it(text, substance, form, amount, unit)
 
 @pytest.mark.parametrize(
     ("text", "told"),
-    [("geroin 24,350 kg kukun", "24.350 kg"), ("gashish 3,2 kg", "plant"), ("tramadol 30 dona", "package"),
+    [("geroin 24,350 kg kukun", "24 kg 350 g"), ("gashish 3,2 kg", "plant"), ("tramadol 30 dona", "package"),
      ("geroin 24,35 kukun", "kg"), ("cocaina 1 kg kukun", "cocaine")],
 )  # fmt: skip
 def test_what_may_be_two_things_is_asked_about(text, told):

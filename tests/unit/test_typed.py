@@ -2,6 +2,7 @@
 
 from contextlib import suppress
 from datetime import datetime
+from decimal import Decimal
 from random import Random
 
 import pytest
@@ -18,6 +19,7 @@ from node import i18n
 from node.commands.records.fit_to_type import fill_record, fill_step
 from node.commands.records.parse_words import checked_item, item_of, place_of, plate_of, time_of
 from node.session import prompt
+from node.values import amount_text
 from protocol.schema import record_problems
 from tests.unit.test_filling import ITEM, NOW, OWNER, nobody, seizure  # NOW: Friday, 2026-12-18 18:20
 from tests.unit.test_names import Index
@@ -120,7 +122,7 @@ def test_enter_takes_the_drug_that_is_named():
     assert item_of("гашиш плитка 200 г", lambda *_: 0)["substance"] == "hashish"
 
 
-@pytest.mark.parametrize(("text", "grams"), [("2 кг 350 гр", "2350"), ("2kg 50g", "2050"), ("2,350 кг", "2350")])
+@pytest.mark.parametrize(("text", "grams"), [("2 кг 350 гр", "2350"), ("2kg 50g", "2050"), ("2,35 кг", "2350")])
 def test_a_weight_means_the_same_everywhere(text, grams):
     i18n.use("ru")
     assert seizure(items=f"героин {text} порошок")["items"][0]["mass_g"] == grams
@@ -128,10 +130,30 @@ def test_a_weight_means_the_same_everywhere(text, grams):
     assert fill_step("evidence", "take", {"net_mass_g": text}, NOW) == {"net_mass_g": grams}
 
 
-def test_a_file_does_not_share_the_language_of_who_imports_it():
-    i18n.use("ru")
-    with pytest.raises(UsageError, match="2350"):
-        fill_record("seizure", {"items": [ITEM | {"amount": "2,350"}]}, OWNER, NOW, nobody, typed=False)
+@pytest.mark.parametrize("code", ["en", "ru", "uz"])
+@pytest.mark.parametrize("typed", [True, False])
+def test_three_digits_after_a_comma_are_asked_about_in_every_language(code, typed):
+    i18n.use(code)
+    for items in ([ITEM | {"amount": "2,410"}], "geroin 2,410 g kukun"):
+        with pytest.raises(UsageError, match="2410"):
+            fill_record("seizure", {"items": items}, OWNER, NOW, nobody, typed=typed)
+
+
+@pytest.mark.parametrize(
+    ("code", "amount", "unit", "text"),
+    [("uz", "2.410", "g", "2 g 410 mg"), ("ru", "2.050", "kg", "2 кг 50 г"), ("ru", "2410.5", "g", "2410,5 г"),
+     ("en", "2.000", "kg", "2 kg"), ("en", "0.840", "kg", "0.840 kg"), ("en", "40", "tablet", "40 tablets")],
+)  # fmt: skip
+def test_an_amount_is_shown_so_that_it_reads_one_way(code, amount, unit, text):
+    i18n.use(code)
+    assert amount_text(amount, unit) == text
+
+
+@given(st.sampled_from(i18n.LANGUAGES), st.decimals(0, 1200, places=3), st.sampled_from(["kg", "g", "mg", "l", "ml"]))
+def test_an_amount_that_is_shown_is_read_back_without_a_question(code, amount, unit):
+    i18n.use(code)
+    item = item_of(f"geroin {amount_text(str(amount), unit)} kukun", nobody)
+    assert (Decimal(item["amount"]), item["unit"]) == (amount, unit)
 
 
 @pytest.mark.parametrize("text", ["70\u00a0В\u00a0403\u00a0КА", "\u200e70\u202fB\u2011403 KA\u200b", "7О В 4О3 КА"])

@@ -8,10 +8,10 @@ from typing import Final, cast
 
 from keys.errors import FormatError, UsageError
 from keys.keyfile import KeyOwner
-from node.cli.arguments import Parser, add_fields_from, list_of, runs
+from node.cli.arguments import Parser, add_fields_from, at_terminal, list_of, runs
 from node.clock import wall_ms
 from node.commands.access.plain_text_rules import Readers, add_hit, add_readers, is_sealed, refuse_editor
-from node.commands.records.fields import edited_fields, given_fields
+from node.commands.records.fields import edited_fields, given_fields, parse_fields
 from node.commands.records.fit_to_type import fill_record
 from node.commands.records.record_ids import whole_ids
 from node.commands.records.write import check, editor_hints, tell_ids, write_record, write_records
@@ -35,7 +35,8 @@ def declare(parser: Parser) -> None:
         "hamkor add seizure seized_at=now region=Surxondaryo 'items[0].substance=geroin'"
         " 'items[0].form=powder' 'items[0].amount=2.5' 'items[0].unit=kg'",
     )
-    parser.add_argument("type", help=_("such as seizure, intel, alert, rfi; see: hamkor types"))
+    nargs = "?" if at_terminal() else None
+    parser.add_argument("type", nargs=nargs, help=_("such as seizure, intel, alert, rfi; see: hamkor types"))
     list_of(
         parser, "fields", str, "FIELD=VALUE", nargs="*",
         text=_("name=text, a.b=text, a[0]=text, a[]=text (one more item), a:=JSON; - reads JSON"),
@@ -48,9 +49,15 @@ def declare(parser: Parser) -> None:
 
 
 def add(
-    session: Session, *, type_: str, fields: list[str], readers: Readers = None, file: str | None, edit: bool
+    session: Session, *, type_: str | None, fields: list[str], readers: Readers = None, file: str | None, edit: bool
 ) -> int:
     """`add`: one record, or many from a file; nothing is written when any is wrong."""
+    if at_terminal() or type_ is None:
+        from node.commands.records.new import chosen_type, new  # not above: programs call `add` many times
+
+        type_, fields = chosen_type(type_, fields)
+        if not (file or edit or fields == ["-"] or session.json) and _lacks_fields(session, type_, fields):
+            return new(session, fields=fields, photo=[], type_=type_, readers=readers)
     type_schema(type_)
     owner = session.key[1]
     if _is_table(file=file, fields=fields):
@@ -78,6 +85,12 @@ def add(
 
     tell_known(session, [values for values, _draft in records])
     return tell_ids(session, write_records(session, type_, records, readers=readers))
+
+
+def _lacks_fields(session: Session, type_name: str, words: list[str]) -> bool:
+    """Whether the command line leaves out a required field that the program cannot fill in."""
+    there = {*parse_fields(words), *fill_record(type_name, {}, session.key[1], 0)}
+    return not there.issuperset(type_schema(type_name)["required"])
 
 
 def _is_table(*, fields: list[str], file: str | None) -> bool:

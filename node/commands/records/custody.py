@@ -5,12 +5,14 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from keys.errors import UsageError
+from keys.keyfile import KeyOwner
 from ledger.records.workflow import differences
 from node.commands.records.write import Target
 from node.i18n import _
 from node.session import Session
 from node.session.answers import answer_map, answer_rows
 from node.session.purpose import ask_to_write
+from node.values import amount_shown
 from protocol.codec import Value
 
 
@@ -40,12 +42,16 @@ def _unit_of(author: Mapping[str, Any]) -> str:
     return str(author["unit"] or author["agency"])
 
 
+def is_holder(owner: KeyOwner, holding: Sequence[Mapping[str, Any]]) -> bool:
+    """Whether the officer or their unit is among the `holders`."""
+    return any(one["key"] == owner.public.hex() or _unit_of(one) == (owner.unit or owner.agency) for one in holding)
+
+
 def check_holder(session: Session, target: Target) -> None:
     """Raise UsageError unless the officer's unit holds the exhibit."""
-    owner = session.key[1]
     origin = answer_map(answer_map(session.ask("show", prefix=target.record.hex()))["author"])
     holding = holders(origin, moves_of(session, target))
-    if not any(one["key"] == owner.public.hex() or _unit_of(one) == (owner.unit or owner.agency) for one in holding):
+    if not is_holder(session.key[1], holding):
         problem = _("{unit} ({name}) holds this exhibit. To pass it on, first take it over: hamkor evidence take {id}")
         last = holding[-1]
         raise UsageError(problem.format(unit=_unit_of(last), name=last["name"], id=target.record.hex()[:7]))
@@ -63,5 +69,6 @@ def difference_lines(given: Mapping[str, Value], taken: Mapping[str, Value]) -> 
             _("{grams} g LESS: given {given} g, taken {taken} g") if grams < 0
             else _("{grams} g MORE: given {given} g, taken {taken} g")
         )  # fmt: skip
-        lines.append(line.format(grams=f"{abs(grams):f}", given=given["net_mass_g"], taken=taken["net_mass_g"]))
+        masses = {"grams": f"{abs(grams):f}", "given": given["net_mass_g"], "taken": taken["net_mass_g"]}
+        lines.append(line.format(**{name: amount_shown(str(mass)) for name, mass in masses.items()}))
     return lines

@@ -252,7 +252,7 @@ class _Plan:
             if isinstance(value, str) and not _CANONICAL.fullmatch(value):
                 ask = self._fitting.about(f"{self._where}.{name}".lstrip("."))
                 wanted = "g" if name.endswith("_g") else str(unit or "") if name == "amount" else ""
-                number, named = amount_written(value, wanted, ask, typed=self._fitting.typed) or (value, wanted)
+                number, named = amount_written(value, wanted, ask) or (value, wanted)
                 if named == wanted:
                     fitted[name] = number
                 elif name == "amount":
@@ -287,7 +287,7 @@ class _Plan:
         """Fit one list item. For an object, the user may give just its one required part, or a whole phrase."""
         needed: list[str] = self._schema.get("required", []) if isinstance(value, str) else []
         if "substance" in needed:
-            return item_of(str(value), self._fitting.about(self._where), typed=self._fitting.typed)
+            return item_of(str(value), self._fitting.about(self._where))
         return self.value({needed[0]: value} if len(needed) == 1 else value)
 
 

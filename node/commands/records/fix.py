@@ -11,10 +11,11 @@ from node.change_text import change_lines
 from node.cli.arguments import Parser, add_key, add_why, list_of, runs
 from node.clock import wall_ms
 from node.commands.records.amend import amend
+from node.commands.records.amounts import leaps_are_meant
 from node.commands.records.fields import amended_fields
 from node.commands.records.fit_to_type import fit
 from node.commands.records.forms import Answers, Question, questions_of
-from node.commands.records.questionnaire import ask_all
+from node.commands.records.questionnaire import review
 from node.commands.records.write import Target, shown_target, write_changes
 from node.i18n import _
 from node.render import note
@@ -30,7 +31,7 @@ _LIST: Final = re.compile(r"([A-Za-z_]\w*)([+-])=(.*)", re.DOTALL)
 
 def declare(parser: Parser) -> None:
     """The arguments of `fix`."""
-    runs(parser, fix, "hamkor fix 3fa9c1d 'suspects+=Karimov Olim' 'items[0].amount=24.410'")
+    runs(parser, fix, "hamkor fix 3fa9c1d 'suspects+=Karimov Olim' 'items[0].amount=24.41'")
     parser.add_argument("id", help=_("the first digits of its id"))
     list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_("as for hamkor add; without any it is asked for"))
     parser.add_argument("--unset", action="append", metavar="FIELD", help=_("take a field away; may be repeated"))
@@ -46,6 +47,10 @@ def fix(session: Session, *, id_: str, fields: list[str], unset: list[str] | Non
     target = shown_target(session, id_=id_)
     if fields or unset:
         changed = changes(target.type, fields, target.values) | dict.fromkeys(unset or [])
+        if can_ask() and target.type in type_names():
+            weighed = {name: changed[name] for name in ("items", "net_mass_g") if changed.get(name) is not None}
+            changed |= fit(type_schema(target.type), weighed, wall_ms())
+            changed = changed if leaps_are_meant(target.values, changed) else {}
     elif can_ask() and target.type in type_names():
         return _fix_by_questions(session, target)
     else:
@@ -59,11 +64,15 @@ def _fix_by_questions(session: Session, target: Target) -> int:
     changed = unsigned(session, about)
     if isinstance(changed, dict):
         _tell(target, changed)
-    if not isinstance(changed, dict) or not agreed(_("This correction was not sent. Send it now?")):
+    if not (
+        isinstance(changed, dict)
+        and agreed(_("This correction was not sent. Send it now?"))
+        and leaps_are_meant(target.values, changed)
+    ):
         keep_unsigned(session, about, None)
         changed = _ask_changes(session, target)
     with kept_until_signed(session, about, changed, secret=target.is_secret or not changed):
-        return _write(session, target, changed)
+        return _write(session, target, changed, is_told=True)
 
 
 def _tell(target: Target, changed: Mapping[str, Value]) -> None:
@@ -72,10 +81,11 @@ def _tell(target: Target, changed: Mapping[str, Value]) -> None:
         note(text)
 
 
-def _write(session: Session, target: Target, changed: Mapping[str, Value]) -> int:
+def _write(session: Session, target: Target, changed: Mapping[str, Value], *, is_told: bool = False) -> int:
     if not changed:
         raise UsageError(_("nothing was changed; nothing was written"))
-    _tell(target, changed)
+    if not is_told:
+        _tell(target, changed)
     return write_changes(session, target, "amend", changed)
 
 
@@ -150,8 +160,17 @@ def _ask_changes(session: Session, target: Target) -> dict[str, Value]:
     type_name, now = target.type, target.values
     questions = [question for question in questions_of(type_name, wall_ms()) if question.name != "photos"]
     answers = current_answers(type_name, now, questions)
+
+    def tell() -> None:
+        if so_far := differences(now, answers.fields(questions)):
+            _tell(target, so_far)
+        else:
+            note(_("Type the number of the line that you want to correct. The earlier text stays in the history."))
+
     try:
-        ask_all(session, questions, answers, again=True)
+        review(session, questions, answers, tell, is_new=False)
+        while not leaps_are_meant(now, answers.fields(questions)):
+            review(session, questions, answers, tell, is_new=False)
     except (KeyboardInterrupt, EOFError):
         so_far = differences(now, answers.fields(questions))
         with kept_until_signed(session, target.record.hex(), so_far, secret=target.is_secret or not so_far):

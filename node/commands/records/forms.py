@@ -1,6 +1,7 @@
 """The questions for each record type: written out for a seizure, derived from the schema for the rest."""
 
 import copy
+import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -9,19 +10,33 @@ from pathlib import Path
 from typing import Any, Final
 
 from keys.errors import UsageError
+from ledger.records.lookalikes import LOOKALIKES
+from ledger.search.folding import fold
 from node.clock import wall_ms
+from node.commands.records.amounts import amount_written
 from node.commands.records.fields import put_field
 from node.commands.records.fit_to_type import AS_WRITTEN, fit
 from node.commands.records.parse_words import checked_item, place_of, place_text, plate_of, time_of
+from node.commands.records.question_words import code_explained, example_of, question_for
 from node.i18n import _, noted
 from node.session.prompt import choose
-from node.values import item_told, value_text
+from node.values import amount_text, code_label, item_told, value_text
 from protocol.codec import Value
 from protocol.schema import resolve, step_schemas, type_schema
 
 _NEVER_ASKED: Final = frozenset({
     "handling", "links", "tags", "import_id", "import_file", "position", "counting_agency", "participating_agencies",
+    "counts",
 })  # fmt: skip
+_FIRST: Final = {  # what is asked at once, in this order, before the other required fields; the rest is offered
+    "intel": ("narrative", "source_grade", "info_grade"),
+    "evidence": ("record", "object", "exhibit_no", "seal_no", "net_mass_g", "place"),
+    "person": ("names", "date_of_birth", "phones", "vehicles", "narrative"),
+    "alert": ("to", "instruction", "targets"),
+    "rfi": ("to", "question"),
+    "seizure": ("seized_at", "place", "vehicles", "suspects", "items", "narrative", "photos"),
+}
+MAY_BE_A_DAY: Final = ("seized_at", "activity_at", "at")  # it gets its hour when the record is filled
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,6 +51,15 @@ class Question:
     about: str = ""  # plate, phone or name: earlier records of it are shown at once
     needed: bool = False
     allowed: str = ""  # the words to choose from, if there are such
+    example: str = ""
+
+    def understood(self, value: Value) -> str:
+        """An answer in the reader's words."""
+        if self.name == "net_mass_g":
+            return amount_text(str(value), "g")
+        if self.name == "photos":
+            return Path(str(value)).name
+        return code_explained(self.name, str(value)) if self.allowed else self.show(value)
 
 
 @dataclass(slots=True)
@@ -74,6 +98,12 @@ class Answers:
             words["items" + AS_WRITTEN] = [{"text": line} for line in typed]
         return words
 
+    def is_given(self, question: Question) -> bool:
+        """Whether the command line has answered a question."""
+        return question.name.partition(".")[0] in self.given or (
+            self.type == "seizure" and question.name == "place" and "region" in self.given
+        )
+
     def photos(self) -> list[Path]:
         """Files to attach."""
         return [Path(str(path)) for path in self.values.get("photos", [])]
@@ -91,20 +121,31 @@ def questions_of(type_name: str, now_ms: int) -> list[Question]:
             Question("suspects", noted("People?"), str, many=True, about="name"),
             Question("items", noted("What, how much?"), items, item_told, many=True, needed=True),
             Question("narrative", noted("Circumstances? (where hidden, who found)"), str),
+            _question(type_name, type_schema(type_name), "phones", "", now_ms, needed=False),
             Question("photos", noted("Photos?"), photo_of, many=True),
         ]  # fmt: skip
     schema = type_schema(type_name)
     photos = Question("photos", noted("Photos?"), photo_of, many=True)
-    return [*_from_schema(schema, "", now_ms, needed=True), photos]
+    return [*_from_schema(type_name, schema, "", now_ms, needed=True), photos]
+
+
+def asked_first(type_name: str, questions: Sequence[Question]) -> list[Question]:
+    """The questions that a terminal asks one after the other: what the type requires, and its text."""
+    by_name = {question.name: question for question in questions}
+    needed = [question.name for question in questions if question.needed]
+    names = [*_FIRST[type_name], *needed] if type_name in _FIRST else [*needed, "narrative"]
+    return [by_name[name] for name in dict.fromkeys(names) if name in by_name]
 
 
 def step_questions(type_name: str, step: str) -> list[Question]:
     """The questions for a step on a record of a type; none where the type has no such step."""
     schema = step_schemas(type_name).get(step)
-    return [*_from_schema(schema, "", wall_ms(), needed=True)] if schema else []
+    return [*_from_schema(type_name, schema, "", wall_ms(), needed=True)] if schema else []
 
 
-def _from_schema(schema: Mapping[str, Any], prefix: str, now_ms: int, *, needed: bool) -> Iterator[Question]:
+def _from_schema(
+    type_name: str, schema: Mapping[str, Any], prefix: str, now_ms: int, *, needed: bool
+) -> Iterator[Question]:
     """A question for each field, nested ones too, the required ones first."""
     required = schema.get("required", ())
     for name in sorted(schema["properties"], key=lambda name: name not in required):
@@ -112,32 +153,82 @@ def _from_schema(schema: Mapping[str, Any], prefix: str, now_ms: int, *, needed:
         if name in _NEVER_ASKED or name.endswith(AS_WRITTEN):
             continue
         if full.get("properties"):
-            yield from _from_schema(full, f"{prefix}{name}.", now_ms, needed=needed and name in required)
+            yield from _from_schema(type_name, full, f"{prefix}{name}.", now_ms, needed=needed and name in required)
         else:
-            yield _question(schema, name, prefix, now_ms, needed=needed and name in required)
+            yield _question(type_name, schema, name, prefix, now_ms, needed=needed and name in required)
 
 
-def _question(schema: Mapping[str, Any], name: str, prefix: str, now_ms: int, *, needed: bool) -> Question:
+def _question(
+    type_name: str, schema: Mapping[str, Any], name: str, prefix: str, now_ms: int, *, needed: bool
+) -> Question:
     full = resolve(schema["properties"][name])
     many = full.get("type") == "array"
     one: Mapping[str, Any] = full.get("items", {}) if many else schema["properties"][name]
     kind = str(one.get("$ref", "")).rpartition("/")[2]
     about = kind if kind in ("plate", "phone") else "name" if name in ("names", "suspects", "persons") else ""
 
-    def read(text: str) -> Value:
-        found = fit(schema, {name: [text] if many else text}, now_ms, within=prefix.rstrip("."))[name]
-        return found[0] if many and isinstance(found, list) and found else found
+    codes: Sequence[str] = resolve(one).get("enum", ())
 
-    title = _(str(full.get("description", name)))
-    allowed = " ".join(resolve(one).get("enum", ()))
+    def read(text: str) -> Value:
+        if name == "net_mass_g":
+            return grams_of(text)
+        fitted = fit(schema, {name: [text] if many else text}, now_ms, within=prefix.rstrip("."))
+        found = fitted[name]
+        found = found[0] if many and isinstance(found, list) and found else found
+        if codes and found not in codes:
+            return _code_of(name, codes, text)
+        if name in MAY_BE_A_DAY and name + AS_WRITTEN in fitted:
+            return str(found)[:10]
+        return found if re.search(resolve(one).get("pattern", ""), str(found)) else _otherwise(kind, text, found)
+
     return Question(
-        prefix + name, f"{title[:1].upper()}{title[1:]}?", read, _shown, many=many, about=about, needed=needed,
-        allowed=allowed,
+        prefix + name, question_for(type_name, prefix + name), read, str if codes else partial(_shown, kind),
+        many=many, about=about, needed=needed, allowed=" ".join(codes), example=example_of(kind),
     )  # fmt: skip
 
 
-def _shown(value: Value) -> str:
-    return str(next(iter(value.values()), "")) if isinstance(value, dict) else str(value)
+def _code_of(name: str, codes: Sequence[str], text: str) -> str:
+    """The code that is meant by its number in the menu, a Cyrillic letter like it, or the reader's word for it."""
+    if text.isdecimal() and 1 <= int(text[:9]) <= len(codes):
+        return codes[int(text) - 1]
+    if (letter := text.translate(LOOKALIKES).upper()) in codes:
+        return letter
+    stem = fold(text)[: max(4, len(fold(text)) - 1)]  # «срочно» is «срочный»
+    for words in (code_label, code_explained) if len(text) > 2 and stem else ():
+        found = [code for code in codes if any(fold(part).startswith(stem) for part in words(name, code).split(" – "))]
+        if len(found) == 1:
+            return found[0]
+    wrong = _("{text} is none of these; type a number from 1 to {count}")
+    raise UsageError(wrong.format(text=repr(text), count=len(codes)))
+
+
+def _otherwise(kind: str, text: str, fitted: Value) -> Value:
+    """What else a text may mean that does not fit its field. Raises UsageError in plainer words than the schema's."""
+    if kind == "region":
+        return place_of(text, choose)["region"]
+    if kind == "plate":
+        return plate_of(text)
+    if kind == "country":
+        raise UsageError(_("{text} is no country that is known here; type its name").format(text=repr(text)))
+    if kind == "phone":
+        raise UsageError(_("{text} is no phone number; one looks like 90 123 45 67").format(text=repr(text)))
+    return fitted
+
+
+def grams_of(text: str) -> str:
+    """The grams of a mass as it is typed; "2.410" is asked about like "2,410". Raises UsageError."""
+    found = amount_written(text.strip(), "g", choose)
+    if found is None:
+        raise UsageError(_("{text} is no mass; write 2410.5 or 2 kg 410 g").format(text=repr(text)))
+    return found[0]
+
+
+def _shown(kind: str, value: Value) -> str:
+    if isinstance(value, dict):
+        return str(next(iter(value.values()), ""))
+    if kind == "amount":
+        return amount_text(str(value))
+    return code_label(kind, value) if kind in ("region", "time") else str(value)
 
 
 def photo_of(text: str) -> Value:
@@ -160,6 +251,5 @@ def told(answers: Answers, questions: Sequence[Question]) -> str:
                 [_("files: {names}").format(names=", ".join(path.name for path in answers.photos()))] if values else []
             )
         elif values:
-            show = item_told if question.name == "items" else question.show
-            parts.append(", ".join(show(value) for value in values))
+            parts.append(", ".join(map(question.show, values)))
     return "; ".join(parts)

@@ -1,35 +1,44 @@
 """`hamkor new`: write any record, question by question."""
 
+import re
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from textwrap import wrap
+from typing import Final
 
-from keys.errors import HamkorError, KeyFileError
+from keys.errors import HamkorError, KeyFileError, UsageError
 from keys.keyfile import KeyOwner
-from node.cli.arguments import Parser, add_key, list_of, runs
+from node.cli.arguments import Parser, add_key, at_terminal, list_of, runs
 from node.clock import wall_ms
 from node.commands.access.plain_text_rules import Readers, add_hit, add_readers, is_sealed
 from node.commands.records.fields import parse_fields
 from node.commands.records.fit_to_type import fill_record
+from node.commands.records.form_summary import show_summary
 from node.commands.records.forms import Answers, Question, photo_of, questions_of, told
-from node.commands.records.questionnaire import BACK, ask_all, drafts_of, drop, keep
+from node.commands.records.questionnaire import drafts_of, drop, fill_in, keep, review
 from node.commands.records.record_ids import whole_ids
 from node.commands.records.write import check, tell_ids, write_records
 from node.i18n import _, spoken
-from node.render import alarm, bold, note, room, short_ids, when
+from node.render import alarm, note, room, short_ids, when
 from node.session import Session
+from node.session.answers import agency_titles
 from node.session.misuse import misuse
-from node.session.prompt import agreed, can_ask, line, yes_or_no
+from node.session.prompt import Unranked, agreed, can_ask, choose, needed
+from node.values import type_label
 from protocol.body import encode_record
 from protocol.codec import Value
-from protocol.schema import record_problems
+from protocol.schema import record_problems, type_names
+
+_USUAL: Final = ("intel", "seizure", "person", "vehicle", "phone", "document", "location", "evidence")  # offered first
 
 
 def declare(parser: Parser) -> None:
     """The arguments of `new`."""
     runs(parser, new, "hamkor new person")
-    parser.add_argument("type", help=_("such as person, vehicle, intel; see: hamkor types"))
+    nargs = "?" if at_terminal() else None
+    parser.add_argument("type", nargs=nargs, help=_("such as person, vehicle, intel; see: hamkor types"))
     list_of(
         parser,
         "fields",
@@ -58,74 +67,103 @@ def _resume_draft(session: Session, questions: Sequence[Question], *, type_: str
     return None
 
 
-def new(session: Session, *, fields: list[str], photo: list[Path], type_: str, readers: Readers = None) -> int:
+def chosen_type(type_name: str | None, fields: list[str]) -> tuple[str, list[str]]:
+    """(type, fields) of a command line. At a terminal, a type that is missing is asked for."""
+    if type_name is not None and "=" in type_name and at_terminal():
+        fields, type_name = [type_name, *fields], None
+    if type_name is None:
+        names = list(dict.fromkeys([*_USUAL, *type_names()]))
+        type_name = names[choose(_("What do you want to write?"), Unranked(map(type_label, names)))]
+    return type_name, fields
+
+
+def new(session: Session, *, fields: list[str], photo: list[Path], type_: str | None, readers: Readers = None) -> int:
     """`seizure`, `new`: ask, show what was understood, sign and send. Fields on the line are not asked for."""
     owner, now_ms = session.key[1], wall_ms()
+    type_, fields = chosen_type(type_, fields)
     given = parse_fields(fields)
-    questions = questions_of(type_, now_ms)
     filled = fill_record(type_, given, owner, now_ms)
     if not can_ask() or (given and not record_problems(type_, filled)):
         return _send(session, type_, filled, [path.resolve() for path in photo], readers=readers)
-    is_secret = is_sealed(filled, readers=readers)
-    who_reads = _who_reads(session, type_, filled, readers)  # a wrong name shows before anything is typed
-    answers = (None if given or is_secret else _resume_draft(session, questions, type_=type_)) or Answers(
-        type_, given=filled if given else {}, began_ms=now_ms
-    )
-    answers.given = {name: value for name, value in answers.given.items() if name != "counting_agency"}
+    answers = Answers(type_, given=filled if given else {}, began_ms=now_ms)
     if photo:
         answers.lines["photos"] = [str(path) for path in photo]
         answers.values["photos"] = [photo_of(str(path)) for path in photo]
+    return write_form(session, answers, readers=readers)
+
+
+def write_form(session: Session, answers: Answers, *, readers: Readers = None) -> int:
+    """Ask for what these answers lack, show all, sign and send. Where nothing is given yet, a draft is offered."""
+    type_, questions = answers.type, questions_of(answers.type, answers.began_ms)
+    wrong = record_problems(type_, answers.given)
+    check([one for one in wrong if re.split(r"[.\[]", one.field)[0] in answers.given], type_)  # no question mends it
+    is_open = not is_sealed(answers.given, readers=readers)
+    may_resume = is_open and not answers.given and "record" not in answers.values
+    if may_resume and (draft := _resume_draft(session, questions, type_=type_)):
+        answers = replace(draft, lines=draft.lines | answers.lines, values=draft.values | answers.values)
+    elif is_open and type_ == "intel" and not session.yes:
+        readers = _ask_readers(session, answers)
+    answers.given = {name: value for name, value in answers.given.items() if name != "counting_agency"}
+    is_secret = is_sealed(answers.given, readers=readers)
+    who_reads = _who_reads(session, type_, answers.given, readers)  # a wrong name shows before anything is typed
+    hint = _("For some only: Ctrl-C, then hamkor {command} --to WHO").format(command=_again(session, answers))
+    note(who_reads if is_secret or type_ == "intel" else f"{who_reads}\n{hint}")
     _note_whole(
         _("Enter: what is in [ ], else nothing.  =: what is in ( ).  <: back.  Ctrl-C: stop; a sealed one is not kept.")
         if is_secret
         else _("Enter: what is in [ ], else nothing.  =: what is in ( ).  <: back.  Ctrl-C: stop; it is kept.")
     )
-    again = False
-    while True:
+    try:
+        fill_in(session, questions, answers, readers=readers)
+        session.memory.readers_shown = who_reads
+        if session.yes:
+            show_summary(questions, answers, with_given=True)
+        else:
+            review(session, questions, answers, partial(_note_whole, who_reads), readers=readers)
+        return _finish(session, answers, questions, session.key[1], readers=readers)
+    except (KeyboardInterrupt, EOFError):
+        note("")
+        keep(session, answers, readers=readers)
+        if (answers.lines or answers.typed) and not is_secret:
+            note(_("Kept; to go on: hamkor {command}").format(command=_again(session, answers)))
+        return 130
+
+
+def _ask_readers(session: Session, answers: Answers) -> Readers:
+    """Who may read it; None: every agency."""
+    with session.node() as node:
+        titles = agency_titles(node)
+    names = [code if title == code else f"{code} ({title})" for code, title in titles.items()]
+    only = [_("only {who}").format(who=name) for name in names]
+    options = Unranked([_("every agency"), *only, _("only units or people that I name")])
+    while at := choose(_("Who may read it, besides your unit?"), options):
+        readers = [[*titles][at - 1] if at <= len(titles) else needed(_("Their names, with commas between?"))]
         try:
-            ask_all(session, questions, answers, again=again, readers=readers)
-            note("-" * min(room(), 62))
-            _note_whole(told(answers, questions), strong=True)
-            _note_whole(who_reads)
-            session.memory.readers_shown = who_reads
-            if not session.yes and not _is_right():
-                again = True
-                continue
-            return _finish(session, answers, questions, owner, readers=readers)
-        except (KeyboardInterrupt, EOFError):
-            note("")
-            keep(session, answers, readers=readers)
-            if (answers.lines or answers.typed) and not is_sealed(answers.given, readers=readers):
-                note(_("Kept; to go on: hamkor {command}").format(command=_again(session, answers)))
-            return 130
+            _who_reads(session, answers.type, answers.given, readers)
+        except UsageError as error:
+            alarm("  " + spoken(error.told))
+        else:
+            return readers
+    return None
 
 
 def _who_reads(session: Session, type_name: str, fields: Mapping[str, Value], readers: Readers) -> str:
     if not is_sealed(fields, readers=readers):
-        return _("Every agency will read it. For some only, begin again with --to WHO.")
+        return _("Every agency will read it.")
     from node.commands.access.seal import readers_sentence  # imported late: few forms are sealed
 
     return readers_sentence(session, type_name, fields, readers)
 
 
-def _note_whole(text: str, *, strong: bool = False) -> None:
+def _note_whole(text: str) -> None:
     """Text for the person, on as many lines as it needs."""
     for part in wrap(short_ids(text), room()):
-        note(bold(part) if strong else part)
+        note(part)
 
 
 def _again(session: Session, answers: Answers) -> str:
     """The command that goes on with a form."""
-    return f"new {answers.type}" if session.command == "new" else session.command
-
-
-def _is_right() -> bool:
-    """Whether to sign; False: to change something."""
-    while True:
-        said = line(_("Sign and send? [Enter: yes, <: change, Ctrl-C: later] ")).casefold()
-        meaning = False if said == BACK else yes_or_no(said) if said else True
-        if meaning is not None:
-            return meaning
+    return "seizure" if session.command == "seizure" else f"new {answers.type}"
 
 
 def _finish(
@@ -163,6 +201,8 @@ def _send(
     ids = write_records(session, type_name, [(fields, ("record", body, ()))], readers=readers)
     sent()
     status = tell_ids(session, ids)
+    if type_name == "evidence" and at_terminal() and not session.json:
+        session.memory.last_words.append(_("To hand it over: hamkor evidence give {id}").format(id=ids[0].hex()[:7]))
     for path in photos:
         from node.commands.records.attach import attach_file  # not above: few records have any
 

@@ -27,8 +27,8 @@ from ledger.search.moments import Tense, moments, typed_moments
 from ledger.search.selectors import plain_gaps, plate_key, plates
 from node.commands.records.amounts import COUNTED, NUMBER, in_one_unit, number_written
 from node.i18n import _, language, noted
-from node.session.prompt import Choose, Unranked, choose
-from node.values import unit_text, value_text
+from node.session.prompt import Choose, Likeliest, Unranked, choose
+from node.values import amount_text, unit_text, value_text
 from protocol.codec import Value
 
 UNITS: Final = ("g", "kg", "mg", "l", "ml", "tablet", "plant", "package")
@@ -37,18 +37,21 @@ _PIECES: Final = frozenset(fold(word) for word in (
 ))  # fmt: skip  # pieces of what? the words for units take them all for tablets
 _FORMS: Final = {
     "powder": "powder kukun kukuni кукун порошок порошка",
-    "tablet": "tablet tablets tabletka tabl таблетка таблетки таблеток табл таб kapsula капсула капсулы capsule",
+    "tablet": "tablet tablets tabletka tabletkasi tabletkalari tabl таблеткаси таблетка таблетки таблеток табл таб "
+              "kapsula капсула капсулы capsule",
     "crystal": "crystal crystals kristall kristal кристалл кристаллы кристаллов",
     "liquid": "liquid suyuq suyuqlik суюқ жидкость жидкий раствор eritma",
     "plant": "plant o‘simlik ўсимлик o‘t растение трава листья",
     "blotter": "blotter marka марка марки марок",
-    "unspecified": "unspecified",  # as in most tables
+    "unspecified": "unspecified resin smola smolasi смола смолы plitka плитка",  # the types have no code for resin
 }
+_GENITIVES: Final = {"а": "", "ы": "а", "я": "й"}  # «400 г гашиша», «марихуаны», «опия»
+_FILLERS: Final = ("of",)  # "40 tablets of tramadol"
 _FORM_NAMES: Final = (noted("powder"), noted("crystal"), noted("liquid"), noted("blotter"), noted("unspecified"))
 _UNIT_NAMES: Final = (noted("kg"), noted("g"), noted("mg"))  # the others are forms, or words of the report
 _FORM_OF_UNIT: Final = {"tablet": "tablet", "plant": "plant", "l": "liquid", "ml": "liquid"}
 _USUAL: Final = {  # offered first where no form was said
-    "hashish": "plant", "cannabis": "plant", "poppy": "plant", "poppy_straw": "plant", "khat": "plant",
+    "cannabis": "plant", "poppy": "plant", "poppy_straw": "plant", "khat": "plant",
     "ephedra": "plant", "methamphetamine": "crystal", "alpha_pvp": "crystal", "lsd": "blotter", "mdma": "tablet",
     "heroin": "powder", "cocaine": "powder", "amphetamine": "powder", "mephedrone": "powder", "tramadol": "tablet",
 }  # fmt: skip
@@ -104,8 +107,11 @@ def _pieces(text: str, choose: Choose) -> str:
     return options[choose(_("{text} of what?").format(text=text), Unranked(map(unit_text, options)))]
 
 
-def item_of(text: str, choose: Choose, *, typed: bool = True) -> dict[str, Value]:
-    """One substance: what, how much, in what form. Raises UsageError with what is not understood."""
+def item_of(text: str, choose: Choose, *, earlier: Sequence[Value] = ()) -> dict[str, Value]:
+    """One substance: what, how much, in what form. Raises UsageError with what is not understood.
+
+    earlier: the items that it corrects. Where no form is said, the drug keeps the one that it has there.
+    """
     text, joined = in_one_unit(text)
     found = list(NUMBER.finditer(text))
     if len(found) != 1:
@@ -116,27 +122,32 @@ def item_of(text: str, choose: Choose, *, typed: bool = True) -> dict[str, Value
     known = _forms()
     said = {known.get(fold(word.strip(".,;:"))) for word in (*before, *after)}
     unit, used = _unit(after, number[0], [form for form in COUNTED if form in said], choose)
-    rest = [word.strip(".,;:") for word in (*before, *after[used:])]
+    rest = [word.strip(".,;:") for word in (*before, *after[used:]) if word.casefold() not in _FILLERS]
     forms = {known[fold(word)] for word in rest if fold(word) in known}
     name = " ".join(word for word in rest if fold(word) not in known).strip(" ,;:-")
     substance = _substance(name, text, choose)
     form = forms.pop() if len(forms) == 1 else _FORM_OF_UNIT.get(unit, "") if not forms else ""
-    if not form:
-        asked = _("{name}: in what form?").format(name=substance_name(substance, language()))
-        forms_here = sorted(_FORMS, key=lambda one: one != _USUAL.get(substance, "unspecified"))
-        form = forms_here[choose(asked, [_(one) for one in forms_here])]
-    amount = number[0].replace(" ", "") if joined else number_written(number[0], unit, choose, typed=typed)
+    had = {str(one.get("form")) for one in earlier if isinstance(one, dict) and one.get("substance") == substance}
+    amount = number[0].replace(" ", "") if joined else number_written(number[0], unit, choose)
     if amount is None:
         raise UsageError(_("{number} is no number; write 24.35 or 1250").format(number=number[0]))
+    form = form or (had.pop() if len(had) == 1 and not forms else _asked_form(substance, choose))
     return {"substance": substance, "form": form, "amount": amount, "unit": unit}
 
 
-def checked_item(text: str, choose: Choose) -> dict[str, Value]:
+def _asked_form(substance: str, choose: Choose) -> str:
+    codes = list(_FORMS)
+    names = [_("resin, other, or not known") if code == "unspecified" else _(code) for code in codes]
+    asked = _("{name}: in what form?").format(name=substance_name(substance, language()))
+    return codes[choose(asked, Likeliest(names, codes.index(_USUAL.get(substance, "unspecified"))))]
+
+
+def checked_item(text: str, choose: Choose, earlier: Sequence[Value] = ()) -> dict[str, Value]:
     """Like `item_of`, for a form: it asks before it takes half a tonne or more."""
-    item = item_of(text, choose)
+    item = item_of(text, choose, earlier=earlier)
     if item["unit"] == "kg" and Decimal(str(item["amount"])) >= _DOUBTED_KG:
         units = ("kg", "g")
-        options = Unranked(f"{item['amount']} {unit_text(unit)}" for unit in units)
+        options = Unranked(amount_text(str(item["amount"]), unit) for unit in units)
         item["unit"] = units[choose(_("That is very much. Which is right?"), options)]
     return item
 
@@ -164,6 +175,8 @@ def _substance(name: str, text: str, choose: Choose) -> str:
         raise UsageError(_("{text}: which substance?").format(text=repr(text)))
     found = substance_of(name)
     spelled = _spellings()
+    if name[-1] in _GENITIVES and (named := spelled.get(fold(name[:-1] + _GENITIVES[name[-1]]))):
+        return spelled.get(fold(name), named)
     if found is not None and get_close_matches(
         fold(name), [word for word in spelled if spelled[word] == found], 1, 0.9
     ):

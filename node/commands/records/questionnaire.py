@@ -1,10 +1,13 @@
 """Writing a record question by question: `hamkor seizure`, `hamkor new TYPE`, `hamkor fix ID`.
 
+The first questions are asked in turn; then a numbered summary lets the officer change or add any line.
 Each answer is checked at once, and kept in a draft (`node/session/officer_files.py`) until the record is in the ledger.
 A sealed record leaves no draft, which would put it on the disk in plain.
 """
 
-from collections.abc import Iterator, Sequence
+import re
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from typing import Any, Final
 
 from keys.errors import HamkorError, UsageError
@@ -12,24 +15,31 @@ from node.commands.access.plain_text_rules import Readers, is_sealed
 from node.commands.records.already_known import known
 from node.commands.records.fields import put_field
 from node.commands.records.fit_to_type import derive
-from node.commands.records.forms import Answers, Question
-from node.commands.records.parse_words import place_text
+from node.commands.records.form_summary import show_summary
+from node.commands.records.forms import MAY_BE_A_DAY, Answers, Question, asked_first
+from node.commands.records.offers import implied, menu, offered
+from node.commands.records.parse_words import checked_item
+from node.commands.records.question_words import code_explained
 from node.commands.records.record_ids import whole_ids
-from node.i18n import _, spoken
-from node.render import alarm, note, short_ids
-from node.render import fit as cut
+from node.i18n import _, noted, spoken
+from node.render import alarm, note, room, short_ids
 from node.session import Session
-from node.session.answers import answer_map, answer_rows
 from node.session.officer_files import own_file, read_own, write_own
-from node.session.prompt import line
-from node.values import item_told
+from node.session.prompt import choose, line, yes_or_no
+from node.values import code_label
 from protocol.codec import Value
 from protocol.schema import record_problems
 
 BACK: Final = "<"
 _TAKE: Final = "="
 _DRAFTS_MAX: Final = 20
+_DAY: Final = re.compile(r"\d{4}-\d{2}-\d{2}")
 _TITLE: Final = 16  # letters
+_ANSWER_CHARS_MIN: Final = 24  # with less room after a question, the answer gets a line of its own
+_ANOTHER: Final = {
+    "plate": noted("Another vehicle's plate?"), "name": noted("Another person?"), "phone": noted("Another phone?"),
+    "names": noted("Another spelling of the name?"), "items": noted("Another drug?"), "photos": noted("Another file?"),
+}  # fmt: skip
 
 
 def ask_all(
@@ -37,68 +47,124 @@ def ask_all(
 ) -> None:
     """Ask the unanswered questions, saving a draft after each. again: ask all, offering the earlier answers."""
     at = 0
-    offered = {} if again else _offered(session, answers)
+    offers = {} if again else offered(session, answers)
     while at < len(questions):
         question = questions[at]
-        open_one = (
-            again
-            or question.name == answers.unfinished
-            or (question.name not in answers.values and not _is_given(question, answers))
+        open_one = not answers.is_given(question) and (
+            again or question.name == answers.unfinished or question.name not in answers.values
         )
-        if open_one and not _ask(session, question, answers, offered.get(question.name, ""), readers=readers):
+        if open_one and not _ask(session, question, answers, offers.get(question.name, ""), readers=readers):
             again, at = True, max(0, at - 1)
             continue
         at += 1
         keep(session, answers, readers=readers)
 
 
-def _is_given(question: Question, answers: Answers) -> bool:
-    return question.name.partition(".")[0] in answers.given or (
-        answers.type == "seizure" and question.name == "place" and "region" in answers.given
-    )
+def fill_in(session: Session, questions: Sequence[Question], answers: Answers, *, readers: Readers = None) -> None:
+    """Ask the first questions of a new record. What the program knows by itself is only shown, in the summary."""
+    known_already = implied(session, answers).keys() - {"exhibit_no"}  # which is on the bag already, most of the time
+    first = [question for question in asked_first(answers.type, questions) if question.name not in known_already]
+    left_open = [question for question in questions if question.name == answers.unfinished and question not in first]
+    ask_all(session, [*first, *left_open], answers, readers=readers)
+    _take_implied(session, questions, answers)
 
 
-def _ask(session: Session, question: Question, answers: Answers, offered: str, *, readers: Readers = None) -> bool:
-    """Ask one question, line by line; False: back to the one before."""
+def _take_implied(session: Session, questions: Sequence[Question], answers: Answers) -> None:
+    found = implied(session, answers)
+    for question in questions:
+        if question.name in found and question.name not in answers.values and not answers.is_given(question):
+            value = question.read(found[question.name])
+            answers.lines[question.name], answers.values[question.name] = [question.show(value)], [value]
+
+
+def review(
+    session: Session, questions: Sequence[Question], answers: Answers, below: Callable[[], None], *,
+    is_new: bool = True, readers: Readers = None,
+) -> None:  # fmt: skip
+    """Show the summary and let the officer change its lines, until they want to sign. below: prints what follows it."""
+    while True:
+        places = show_summary(questions, answers, with_given=is_new)
+        below()
+        while True:
+            said = line(_("Sign and send? [Enter: yes, a number: change, Ctrl-C: later] ")).casefold()
+            meaning = False if said == BACK else yes_or_no(said) if said else True
+            if meaning is not None or (said.isdecimal() and 1 <= int(said[:9]) <= len(places)):
+                break
+            note("  " + _("type a number from 1 to {count}").format(count=len(places)))
+        if meaning:
+            return
+        region = implied(session, answers).get("region")
+        if meaning is None:
+            _change(session, *places[int(said) - 1], answers)
+        else:
+            ask_all(session, asked_first(answers.type, questions), answers, again=True, readers=readers)
+        if region and answers.values.get("region") == [region] and implied(session, answers).get("region") != region:
+            answers.values.pop("region")  # it followed from a place that is changed
+            answers.lines.pop("region")
+            _take_implied(session, [one for one in questions if one.name == "region"], answers)
+        if is_new:
+            _take_implied(session, questions, answers)
+        keep(session, answers, readers=readers)
+
+
+def _change(session: Session, question: Question, at: int, answers: Answers) -> None:
+    """Let the officer edit one line of the answers to a question; past the last, add some."""
+    name = question.name
+    lines, values = answers.lines.get(name, []), answers.values.get(name, [])
+    old = values[at : at + 1]
+    # Not as it was typed: "2,410" typed once more would keep the reading that is to be corrected.
+    shown = lines[at : at + 1] if name == "record" else [question.show(value) for value in old]
+    one = Answers(answers.type, {name: shown}, answers.values | {name: old}, kept=False)
+    if old:
+        note("  " + _("Edit the line, then Enter. Ctrl-U empties it."))
+    question = replace(question, needed=question.needed and values == old)
+    if _ask(session, question, one, "", once=bool(old)) and one.values[name] != old:
+        answers.lines[name] = [*lines[:at], *one.lines[name], *lines[at + 1 :]]
+        answers.values[name] = [*values[:at], *one.values[name], *values[at + 1 :]]
+
+
+def _ask(
+    session: Session, question: Question, answers: Answers, offer: str, *, readers: Readers = None, once: bool = False
+) -> bool:
+    """Ask one question, line by line; False: back to the one before. once: ask for no further line."""
     before, values = answers.lines.get(question.name, []), answers.values.get(question.name, [])
     lines: list[str] = []
     read: list[Value] = []
     left, wrong = list(before), ""  # earlier lines to review; a line that was not understood
     if question.name == answers.unfinished and answers.typed:
         left.append(answers.typed)
-    title = cut(_(question.title), 40)
-    if question.allowed:
-        note("  " + _("one of: {words}").format(words=question.allowed))
+    picks = menu(session, question, answers)
+    has_menu = _show_menu(question, picks)
     while True:
         shown = wrong or (left.pop(0) if left else "")
-        hint = _hint(question, offered) if not lines and not before else ""
-        said = line(f"{title if not lines else '':<{_TITLE}}{hint} > ", shown)
+        hint = _hint(question, offer) if not lines and not before else ""
+        start = _another(question) if lines and shown == wrong else "" if has_menu else _title(question) + hint
+        said = _prompt(start, code_label(question.name, shown) if question.allowed and not wrong else shown)
         if said == BACK:
             return False
-        said = offered if (not said and hint and question.needed) or (said == _TAKE and offered) else said
-        wrong = ""
-        if not said and shown and question.many:
+        said = offer if (not said and hint and question.needed) or (said == _TAKE and offer) else said
+        if not said and shown and question.many and (left or not (wrong or once)):
+            wrong = ""
             continue  # this line was taken out; the others stay
+        wrong = ""
         if not said:
             if lines or not question.needed:
                 break
             alarm("  " + _("this is needed"))
             continue
-        parts = parts_of(question, said)
+        parts = [_picked(part, picks) for part in parts_of(question, said) if part]
         for at, part in enumerate(parts):
-            if not part:
-                continue
             answers.unfinished, answers.typed = question.name, "; ".join(parts[at:])  # to read it may take a question
             try:
-                value = values[before.index(part)] if part in before else _read(session, question, answers.type, part)
+                stood = part in before
+                value = values[before.index(part)] if stood else _read(session, question, answers, part, values)
                 check_answer(question, answers.type, value)
             except HamkorError as error:
                 alarm("  " + spoken(error.told))
-                if said == shown:
-                    note("  " + _("to leave it out, empty the line"))
+                note("  " + _("Edit the line, then Enter. Ctrl-U empties it."))
                 wrong = "; ".join(parts[at:])  # what came after it is not lost
                 break
-            lines.append(part)
+            lines.append(str(value) if question.allowed else short_ids(part) if picks else part)
             read.append(value)
             if question.many:  # each line is kept at once; those that stood there before, too
                 there = [one for one in left if one in before]
@@ -106,18 +172,51 @@ def _ask(session: Session, question: Question, answers: Answers, offered: str, *
                 answers.values[question.name] = [*read, *(values[before.index(one)] for one in there)]
                 answers.typed = "; ".join(parts[at + 1 :])
                 keep(session, answers, readers=readers)
-            _say_known(session, question, value, part, is_new=part not in before)
-        if not question.many and lines:
+            _say_known(session, question, value, said if picks else part, is_new=not stood)
+        if (once or not question.many) and lines and not wrong:
             break
     answers.lines[question.name], answers.values[question.name] = lines, read
     answers.unfinished = answers.typed = ""
     return True
 
 
-def _read(session: Session, question: Question, type_name: str, text: str) -> Value:
+def _title(question: Question) -> str:
+    example = f" ({_('such as: {example}').format(example=question.example)})" if question.example else ""
+    return _(question.title) + example
+
+
+def _another(question: Question) -> str:
+    asked = _ANOTHER.get(question.name) or _ANOTHER.get(question.about)
+    return f"  {_(asked) if asked else _('Another?')} {_('(Enter: no)')}"
+
+
+def _prompt(start: str, typed: str) -> str:
+    """Read a line after a question, which is never cut."""
+    if len(start) > room() - _ANSWER_CHARS_MIN:
+        note(start)
+        start = ""
+    return line(f"{start:<{_TITLE}} > " if start else "  > ", typed)
+
+
+def _show_menu(question: Question, picks: Sequence[tuple[str, str]]) -> bool:
+    """Print a question with its numbered answers; False where it has none."""
+    texts = [code_explained(question.name, code) for code in question.allowed.split()] or [text for _one, text in picks]
+    if texts:
+        note(_title(question) + (" " + _("(a number, or type it)") if picks else ""))
+    for number, text in enumerate(texts, 1):
+        is_keyed = text[1:4] == " – "  # a grade is picked by its own letter or digit
+        note(f"   {text}" if is_keyed else f"{number:>4} {text}")
+    return bool(texts)
+
+
+def _picked(text: str, picks: Sequence[tuple[str, str]]) -> str:
+    return next((one for number, (one, _shown) in enumerate(picks, 1) if text == str(number)), text)
+
+
+def _read(session: Session, question: Question, answers: Answers, text: str, earlier: Sequence[Value]) -> Value:
     """The value of an answer. The first digits of an id, as screens show them, become the whole id."""
-    value = question.read(text)
-    return value if question.many else whole_ids(session, type_name, {question.name: value})[question.name]
+    value = checked_item(text, choose, earlier) if question.name == "items" else question.read(text)
+    return value if question.many else whole_ids(session, answers.type, {question.name: value})[question.name]
 
 
 def parts_of(question: Question, text: str) -> list[str]:
@@ -125,19 +224,15 @@ def parts_of(question: Question, text: str) -> list[str]:
     return [part.strip() for part in text.replace("\n", ";").split(";")] if question.many else [text]
 
 
-def understood(question: Question, value: Value) -> str:
-    """An answer as it was understood."""
-    return item_told(value) if question.name == "items" else question.show(value)
-
-
-def _hint(question: Question, offered: str) -> str:
+def _hint(question: Question, offer: str) -> str:
     """The hint for a default: in [ ] if Enter takes it, in ( ) if = does."""
-    return "" if not offered else f" [{offered}]" if question.needed else f" (= {offered})"
+    return "" if not offer else f" [{offer}]" if question.needed else f" (= {offer})"
 
 
 def check_answer(question: Question, type_name: str, value: Value) -> None:
     """Raise UsageError where the value does not fit the type's schema."""
-    if question.name in ("photos", "seized_at"):  # their readers have checked them; a day gets its hour later
+    is_day = question.name in MAY_BE_A_DAY and bool(_DAY.fullmatch(str(value)))  # it gets its hour later
+    if is_day or question.name in ("photos", "seized_at"):  # their readers have checked them
         return
     fields: dict[str, Value] = {}
     if question.name == "place" and isinstance(value, dict):
@@ -151,26 +246,11 @@ def check_answer(question: Question, type_name: str, value: Value) -> None:
 
 def _say_known(session: Session, question: Question, value: Value, typed: str, *, is_new: bool) -> None:
     """Print the parsed value if it differs from the typed one, or the earlier records of it."""
-    text = short_ids(understood(question, value))
+    text = short_ids(question.understood(value))
     if question.about and is_new:  # else a record that is corrected would find itself
         note("    " + known(session, question.about, text))
     elif text != typed and question.name != "photos":
         note("    = " + text)
-
-
-def _offered(session: Session, answers: Answers) -> dict[str, str]:
-    """The suggested answers: now, the officer's last place, and the plate they last searched for."""
-    if answers.type != "seizure":
-        return {}
-    found = {"seized_at": _("now")}
-    owner = session.key[1]
-    hits = answer_rows(answer_map(session.ask("find", words=f'type:seizure by:"{owner.name}"', limit=1))["hits"])
-    if hits and not (hits[0].get("masked") or hits[0].get("retracted") or "import_id" in hits[0]["fields"]):
-        fields = hits[0]["fields"]
-        found["place"] = place_text(fields)
-        found["vehicles"] = next(iter(fields.get("vehicles") or ()), "")
-    plate = read_own(own_file(session, "seen")).get("plate")
-    return found | ({"vehicles": plate} if isinstance(plate, str) else {})
 
 
 def read_drafts(session: Session) -> dict[str, Value]:

@@ -14,10 +14,11 @@ from node.commands.access.plain_text_rules import Readers, is_sealed
 from node.commands.access.seal import readers_sentence
 from node.commands.records.addressees import ADDRESSED
 from node.commands.records.already_known import known_as
+from node.commands.records.amounts import leaps_are_meant
 from node.commands.records.fit_to_type import fill_record
 from node.commands.records.fix import current_answers, differences
 from node.commands.records.forms import Answers, Question, questions_of, told
-from node.commands.records.questionnaire import drafts_of, drop, keep, understood
+from node.commands.records.questionnaire import drafts_of, drop, keep
 from node.commands.records.write import target_of, write_changes, write_record
 from node.commands.teamwork.op import check_window, verdict_sentence
 from node.i18n import _
@@ -66,7 +67,7 @@ def read_line(call: PageCall) -> Response:
     line = read(Answers(type_name), question, call.field("text"), call.field("chosen"))
     if line.is_open and not call.field("finished"):
         return JSONResponse({"html": ""})
-    meanings = [understood(question, value) for _text, value in line.parts]
+    meanings = [question.understood(value) for _text, value in line.parts]
     known = {text: known_as(call.session, question.about, text) for text in meanings if question.about}
     return JSONResponse({"html": render("reading", line=line, meaning="; ".join(meanings), known=known)})
 
@@ -134,7 +135,7 @@ def correct(call: PageCall) -> Response:
 
     def sign() -> None:
         changed = differences(before.fields(questions), after.fields(questions))
-        if not changed:
+        if not changed or not leaps_are_meant(seen.values, changed):
             raise UsageError(_("nothing was changed; nothing was written"))
         target = replace(target_of(call.session, seen.record.hex()), live=seen.live, values=seen.values)
         write_changes(call.session, target, "amend", changed)

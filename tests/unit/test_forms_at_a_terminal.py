@@ -1,0 +1,104 @@
+"""Intelligence, a correction and an exhibit, by somebody who knows only the first word of each command."""
+
+import shlex
+import sys
+from contextlib import chdir
+
+import pytest
+
+from node.cli import main
+from tests.sealed_town import Town
+
+SEIZURE = "add seizure seized_at=now region=Buxoro 'items=heroin 2.35 kg powder; opium 5 g powder'"
+
+
+@pytest.fixture(scope="module")
+def town(tmp_path_factory):
+    with chdir(tmp_path_factory.mktemp("forms")):
+        Town().found()
+        yield Town()
+
+
+@pytest.fixture
+def sit(town, monkeypatch, capsys):
+    """Runs a command at a terminal, where exactly these lines are typed; gives the screen."""
+
+    def run(command, *typed, by="Karimov", status=0):
+        lines = list(typed)
+
+        def line(prompt, _there=""):
+            sys.stderr.write(f"{prompt}\n")
+            return lines.pop(0)
+
+        with monkeypatch.context() as patch:
+            for stream in (sys.stdin, sys.stderr):
+                patch.setattr(stream, "isatty", lambda: True, raising=False)
+            for module in ("session.prompt", "commands.records.questionnaire", "commands.teamwork.exhibit_questions"):
+                patch.setattr(f"node.{module}.line", line)
+            patch.setattr("getpass.getpass", lambda _prompt: "a long pass phrase 1")
+            patch.setenv("HAMKOR_KEY", f"{by}.key")
+            ended = main(["--home", "mia-hq", *shlex.split(command)])
+        screen = capsys.readouterr()
+        assert (ended, lines) == (status, []), screen.err
+        return screen
+
+    return run
+
+
+def fields(town, screen, by="Karimov"):
+    return town.json(f"show {screen.out.split()[0]}", by)["fields"]
+
+
+def test_intelligence_for_one_agency_takes_a_text_and_two_grades(town, sit):
+    screen = sit("--lang ru new", "1", "3", "Синяя фура", "В", "2", "7", "срочно", "9", "Термез", "9", "14.03.2025", "")
+    sent = fields(town, screen, "Tosheva")
+    assert sent.pop("report_no").startswith("mia-hq/")
+    assert sent == {
+        "narrative": "Синяя фура", "source_grade": "B", "info_grade": "2", "precedence": "priority", "place": "Термез",
+        "region": "UZ-SU", "reporting_unit": "mia-hq", "activity_at": "2025-03-14T00:00:00+05:00",
+        "activity_at_as_written": "2025-03-14",
+    }  # fmt: skip
+    assert screen.err.index("Tosheva") < screen.err.index("Что известно?")
+    assert "Umarov" not in screen.err
+    assert town.json(f"show {screen.out.split()[0]}", "Tosheva")["sealed"]
+
+
+def test_add_asks_for_what_it_lacks_and_a_region_follows_its_place(town, sit):
+    screen = sit("add location", "Termiz", "", "1", "Buxoro", "")
+    assert fields(town, screen) == {"address": "Buxoro", "region": "UZ-BU"}
+    assert fields(town, sit("add vehicle make=MAN", "01 A 777 BC", "", "")) == {"make": "MAN", "plate": "01A777BC"}
+
+
+@pytest.mark.parametrize("command", ["new", "add", "add intel", "evidence", "evidence give", "evidence take 1234"])
+def test_without_a_terminal_nothing_is_asked(town, command):
+    assert town.run(command, "Karimov")[0] == 2
+
+
+def test_a_correction_keeps_the_form_and_a_thousandfold_one_is_asked_about(town, sit):
+    record = town.json(SEIZURE, "Karimov")["ids"][0]
+    assert "975-fold" in sit(f"fix {record} items[0].amount=2.410 items[0].unit=g", "", status=2).err
+    screen = sit(f"--lang uz fix {record}", "3", "geroin 2,410 g", "1", "", "", "3", "geroin 2,410 g", "2", "")
+    assert "2 g 410 mg. Farq 975 baravar" in screen.err
+    items = town.json(f"show {record}")["fields"]["items"]
+    assert [(item["mass_g"], item["form"]) for item in items] == [("2410", "powder"), ("5", "powder")]
+
+
+def test_an_exhibit_is_registered_given_and_taken_by_questions(town, sit):
+    seizure = town.json(SEIZURE.replace("2.35", "7").replace("Buxoro", "Navoiy"), "Karimov")["ids"][0]
+    exhibit = fields(town, sit("evidence", "1", "1", "2", "E-1", "A 004411", "2410,5", "", ""))
+    assert (exhibit["record"], exhibit["object"], exhibit["net_mass_g"]) == (seizure, "opium 5 g powder", "2410.5")
+    sit(f"evidence give {seizure}", "", "scc", "", "", "")
+    assert "no exhibit waits" in sit("evidence take", by="Aliyev", status=2).err
+    assert "2.5 g LESS" in sit("evidence take --seal А 004411", "", "some", "2.408", "2", "", by="Tosheva").err
+    (row,) = town.json("evidence list")["rows"]
+    sit(f"evidence give --to lab --mass 2408 --seal B7 {row['short']}", by="Tosheva")
+    first, second = town.json("evidence list")["rows"][0]["moves"]
+    assert (first["give"]["to"], first["difference_g"], first["seal_differs"]) == ("scc-hq", "-2.5", False)
+    assert second["give"]["seal_no"] == "B7"
+
+
+def test_a_seizure_without_an_exhibit_leads_to_registering_one(town, sit):
+    seizure = town.json(SEIZURE.replace("2.35", "90").replace("Buxoro", "Xorazm"), "Karimov")["ids"][0]
+    sit(f"evidence give {seizure} --to lab", "", "1", "", "C 1", "90 kg", "", "", "", "", "")
+    (move,) = next(row for row in town.json("evidence list")["rows"] if row["seal_no"] == "C 1")["moves"]
+    assert (move["give"]["to"], move["give"]["net_mass_g"]) == ("lab", "90000")
