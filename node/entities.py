@@ -19,3 +19,9 @@ def entities_in(fields: Mapping[str, object]) -> Iterator[tuple[str, str, str, s
             name = item.get("name") if isinstance(item, dict) else item
             if isinstance(name, str) and name:
                 yield field, kind, tie, name
+
+
+def people_in(fields: Mapping[str, object]) -> list[str]:
+    """The persons, and then the phones."""
+    found = [(kind, name) for _field, kind, _tie, name in entities_in(fields)]
+    return [*dict.fromkeys(name for wanted in ("Person", "Phone") for kind, name in found if kind == wanted)]

@@ -7,18 +7,20 @@ In a pipe a record is one line, for programs that count or search lines.
 """
 
 import sys
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
 from node.clock import wall_ms
+from node.entities import people_in
 from node.i18n import _
 from node.record_state import clock_time, days_of, message, report_text, sender, state_sentences
 from node.render import bold, fit, gist, hanging, masked_text, place_of, red, room, say_lines, type_shown, when
-from node.values import step_sentence
+from node.values import code_label, step_sentence
 
 _Row = Mapping[str, Any]
 _TEXT_CHARS_MIN: Final = 30  # with less room a summary is wrapped, not cut
 _PLACE_CHARS: Final = 24
+_PEOPLE_MAX: Final = 6
 
 
 def row_lines(row: _Row, text: str, now_ms: int, indent: int = 0) -> list[str]:
@@ -40,8 +42,18 @@ def step_lines(step: _Row, now_ms: int, indent: int) -> list[str]:
     return hanging(start, state + step_sentence(step["type"], step["fields"]), indent + 2)
 
 
-def hit_line(hit: _Row) -> None:
-    """Print a hit: id, the day when it happened, by whom, type, what it is about, what is unsettled."""
+def people_text(people: Sequence[str], shown: str) -> str:
+    """The persons and phones of a record that the text `shown` lacks."""
+    rest = [name for name in people if name not in shown]
+    more = [_("and {count} more").format(count=len(rest) - _PEOPLE_MAX)] if len(rest) > _PEOPLE_MAX else []
+    return "; ".join([*rest[:_PEOPLE_MAX], *more])
+
+
+def hit_line(hit: _Row, query: str = "") -> None:
+    """Print a hit: id, the day when it happened, by whom, type, what it is about, what is unsettled.
+
+    A terminal also gets its people, its region, and the place where it has what `query` looked for.
+    """
     now_ms, terminal = wall_ms(), sys.stdout.isatty()
     day, day_written = days_of(hit)
     marks = row_marks(hit)
@@ -50,7 +62,7 @@ def hit_line(hit: _Row) -> None:
     region = str((hit.get("fields") or {}).get("region", ""))
     start = "  ".join((
         day if terminal else when(hit["time_ms"]), f"{fit(place_of(hit), _PLACE_CHARS):<13}",
-        f"{type_shown(hit):<7}", *([f"{region:<5}"] if region or not terminal else []), "",
+        f"{type_shown(hit):<7}", *([] if terminal else [f"{region:<5}"]), "",
     ))  # fmt: skip
     whole = message(hit) or report_text(hit)
     text, left = masked_text(hit) or whole or gist(hit), room() - len(hit["short"]) - 2 - len(start)
@@ -60,11 +72,22 @@ def hit_line(hit: _Row) -> None:
     elif not whole and left >= _TEXT_CHARS_MIN:
         text = fit(text, left)
     say_lines(row_lines(hit, start + text, now_ms))
+    if terminal:
+        say_lines(line for detail in _details(hit, query, text) for line in hanging("    ", detail, 6))
     for step in hit.get("remarks") or () if terminal else ():
         say_lines(step_lines(step, now_ms, 4))
     if terminal and hit.get("remarks_more"):
         more = _("and {count} more: {command}").format(count=hit["remarks_more"], command=f"hamkor show {hit['short']}")
         say_lines([f"    {more}"])
+
+
+def _details(hit: _Row, query: str, shown: str) -> list[str]:
+    from node.matched_text import matched_text  # not above: a pipe needs none of it
+
+    fields = hit.get("fields") or {}
+    region = code_label("region", fields["region"]) if fields.get("region") else ""
+    first = " · ".join(filter(None, (people_text(people_in(fields), shown), region)))
+    return [*filter(None, (first, matched_text(query, fields, f"{shown} {first}")))]
 
 
 def row_marks(hit: _Row) -> list[str]:

@@ -195,6 +195,11 @@ def add_id(parser: argparse.ArgumentParser, name: str = "id") -> None:
     parser.add_argument(name, help=_("the first digits of its id"))
 
 
+def add_id_or_choice(parser: argparse.ArgumentParser) -> None:
+    """The same, which may be left out at a terminal: the command then offers the records that fit."""
+    parser.add_argument("id", nargs="?" if at_terminal() else None, help=_("the first digits of its id"))
+
+
 def add_more_fields(parser: argparse.ArgumentParser) -> None:
     """Fields beside those that have options, and the key to sign with."""
     list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_("more fields; see: hamkor types"))

@@ -14,6 +14,7 @@ from keys.errors import StorageError
 from keys.files import replace_file
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
+from ledger.records.view import entry_view
 from node.home import Home
 from node.requests.arguments import Request
 from node.requests.sources import Sources
@@ -24,6 +25,7 @@ from protocol.limits import SEQ_MAX
 
 log = logging.getLogger("hamkor")
 _UNCOUNTED: Final = frozenset({"keys", "readers"})  # kinds that only accompany what a person wrote
+_NAMED_MAX: Final = 8
 _READ_MAX: Final = 200  # entries of a log that are looked at for their kinds
 
 
@@ -69,24 +71,33 @@ class UnsentEntries:
             log.info("outbox not saved", extra={"error": str(error)})
 
     def view(
-        self, sources: Sources, linked: Collection[PublicKey] = (), holders: Collection[PublicKey] = ()
-    ) -> dict[str, Value]:
-        """The answer to "sent": how many entries wait, and the other nodes. holders: of the entry asked about."""
+        self, sources: Sources, linked: Collection[PublicKey] = (), holders: Collection[PublicKey] = (), *,
+        named: bool = False,
+    ) -> dict[str, Value]:  # fmt: skip
+        """The answer to "sent": how many entries wait, and the other nodes. holders: of the entry asked about.
+
+        named: add "first", the ids and types of the oldest that wait. Nothing of their content.
+        """
         with suppress(StorageError):  # without the index, only what was confirmed over links counts
             for key in self.unconfirmed():
                 for node in sources.index.attesting(key) - {sources.me}:
                     self.confirm(key, sources.index.attested_size(node, key, SEQ_MAX))
-        count = 0
+        count, waiting = 0, list[Entry]()
         for key, span in self.unconfirmed().items():
             rows = self._ledger.log_entries(key, span.start, min(len(span), _READ_MAX))
             count += len(span) - sum(row.entry.kind in _UNCOUNTED for row in rows)
+            waiting += [row.entry for row in rows if row.entry.kind not in _UNCOUNTED]
         authority = self._ledger.authority
         nodes: list[Value] = [
             {"name": standing.name, "unit": authority.unit_of(key), "agency": standing.agency, "holds": key in holders}
             for key in sorted(linked) if (standing := authority.of(key)) is not None
         ]  # fmt: skip
         unit = authority.unit_of(sources.me) if sources.me is not None else ""
-        return {"unsent": count, "linked": nodes, "not_heard": sources.absent(), "unit": unit}
+        answer: dict[str, Value] = {"unsent": count, "linked": nodes, "not_heard": sources.absent(), "unit": unit}
+        if named:
+            views = (entry_view(self._ledger, one) for one in sorted(waiting, key=lambda one: one.time_ms)[:_NAMED_MAX])
+            answer["first"] = [{name: view[name] for name in ("short", "kind", "type")} for view in views]
+        return answer
 
 
 def entry_asked(ledger: Ledger, request: Request) -> Entry | None:

@@ -3,10 +3,11 @@
 The index knows which records are open, so the oldest of them is found behind any number of newer ones.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any, Final
 
 from ledger.records.field_values import names
+from ledger.search.folding import fold
 from node.requests.arguments import Request, ids_in
 from node.requests.sources import Sources
 from node.requests.workflows import ROWS_MAX
@@ -16,7 +17,11 @@ _OPEN: Final = {"alert": "unacknowledged", "rfi": "unanswered"}  # type -> its s
 
 
 def waiting(sources: Sources, request: Request) -> Value:
-    """Open alerts and questions to or from `unit`, or written by the key `by`. `exhibits`: also those that it holds."""
+    """Open alerts and questions to or from `unit`, or written by the key `by`.
+
+    `exhibits`: also those that it holds. `given`: also those given to one of these names, and not taken;
+    marked ones only for a purpose.
+    """
     unit, boards, authority = str(request.get("unit") or ""), sources.boards, sources.ledger.authority
     voices, now_ms = sources.index.voices(sources.ledger), sources.clock()
     ours = {key for key in authority.standings if key == request.get("by") or (unit and authority.unit_of(key) == unit)}
@@ -35,6 +40,12 @@ def waiting(sources: Sources, request: Request) -> Value:
     if request.get("exhibits") is True:
         exhibits = map(boards.exhibit_row, boards.documents(boards.ids("evidence")))
         from_us += [row for row in exhibits if row["marked"] or holder(row) == unit]
+    if takers := names(request.get("given")):
+        exhibits = map(boards.exhibit_row, boards.documents(boards.ids("evidence", "pending")))
+        to_us += [
+            row for row in exhibits
+            if (request.get("why") or not row["marked"]) and given_to(row, takers) and row not in from_us
+        ]  # fmt: skip
     return {"rows": to_us[:ROWS_MAX] + from_us[:ROWS_MAX], "total": len(to_us) + len(from_us), "now_ms": now_ms}
 
 
@@ -64,6 +75,17 @@ def units_owing(row: Mapping[str, Any], *, marked_too: bool = True) -> list[str]
         for unit in later["to"]
     }  # fmt: skip
     return [unit["unit"] for unit in row["units"] if unit["acknowledged_ms"] is None and unit["unit"] not in relieved]
+
+
+def pending_gives(row: Mapping[str, Any]) -> list[dict[str, Any]]:
+    """The steps by which an exhibit was given and is not taken yet."""
+    return [move["give"] for move in row.get("moves") or () if move["take"] is None]
+
+
+def given_to(row: Mapping[str, Any], takers: Iterable[str]) -> list[dict[str, Any]]:
+    """Those of them that name one of these units or officers."""
+    wanted = {fold(name) for name in takers if name}
+    return [give for give in pending_gives(row) if fold(str(give.get("to"))) in wanted]
 
 
 def holder(row: Mapping[str, Any]) -> str:

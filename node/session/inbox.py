@@ -12,10 +12,10 @@ from typing import Any, Final, cast
 from keys.errors import UsageError
 from node.client import Node
 from node.i18n import _
-from node.record_state import has_ended
+from node.record_state import clock_time, has_ended, sender
 from node.render import time_left
 from node.requests.arguments import LIMIT_MAX
-from node.requests.waiting import units_owing
+from node.requests.waiting import given_to, units_owing
 from node.session import Session
 from node.session.answers import answer_map, answer_rows
 from node.session.officer_files import (
@@ -52,6 +52,7 @@ class Gathered:
     others: list[NewsRow] = field(default_factory=list)
     units: list[str] = field(default_factory=list)  # that wrote, the latest first
     awaited: list[NewsRow] = field(default_factory=list)  # our alerts and questions that some unit owes a word
+    exhibits: list[NewsRow] = field(default_factory=list)  # given to us and not taken, new or not
     same: list[list[NewsRow]] = field(default_factory=list)  # [ours, theirs]: seizures that another agency calls one
     lost: list[NewsRow] = field(default_factory=list)  # others' records that went, and the officer's steps with them
     unlisted: int = 0  # rows beyond what the node lists
@@ -69,13 +70,13 @@ def gathered(
     own_after = min(after, last_look(session, _key_of(status) + _OWN)[0])
     unopened = unopened_at_last_look(session, _key_of(status))
     closed, keyless = _closed(node, asker["by"], status) if (officer or unopened) and not since else ([], unopened)
-    late = unopened - keyless
+    late, takers = unopened - keyless, own_names(session, unit)
     personal = [one for one in closed if officer and (one > own_after or one in late)][-_CLOSED_MAX:]
     answer = answer_map(node.ask("news", after=after, since=since, closed=[*personal], limit=limit, **asker))
     inbox = Gathered(None if since else since_ms, int(str(answer["now_ms"])), answer)
     rows = answer_rows(answer["rows"])
     inbox.lost = answer_rows(answer.get("lost_steps", []))
-    waiting = waiting_for(node, unit, asker)
+    waiting = waiting_for(node, unit, asker | {"given": [*takers]})
     inbox.unlisted = unlisted(answer) + unlisted(waiting)
     if session.memory.own_rows is None:
         inbox.closed = cast("int", answer.get("closed", 0))
@@ -96,7 +97,11 @@ def gathered(
         rows = [row for row in rows if row["type"] != "inject"]
     fresh = {row["id"]: row | {"steps": [step for step in row["steps"] or () if _has_words(step)]} for row in rows}
     for row in answer_rows(waiting["rows"]):
-        if unit in units_owing(row):
+        if row["type"] == "evidence":
+            inbox.exhibits += (
+                [fresh.pop(row["id"], {}) | row | {"gives": given_to(row, takers)}] if row["moves"] else []
+            )
+        elif unit in units_owing(row):
             ours = [one for one in row["units"] if one["unit"] == unit]
             group = inbox.alerts if row["type"] == "alert" else inbox.questions
             group.append(fresh.pop(row["id"], {}) | row | {"waits": True, "units": ours})
@@ -136,6 +141,7 @@ def mark_read(session: Session, status: Mapping[str, Value], inbox: Gathered) ->
     keep_unopened(session, _key_of(status), set(sorted(inbox.unopened)[-_CLOSED_MAX:]))
     looked(session, _key_of(status), cursor, inbox.now_ms)
     waiting = [bytes.fromhex(row["id"]) for row in (*inbox.alerts, *inbox.questions) if row.get("waits")]
+    waiting += [bytes.fromhex(row["id"]) for row in inbox.exhibits]
     if not inbox.closed and own.isdisjoint(waiting):
         looked(session, _key_of(status) + _OWN, cursor, inbox.now_ms)
 
@@ -146,6 +152,12 @@ def own_unit(session: Session, status: Mapping[str, Value]) -> str:
     return (officer[1].unit if officer else "") or (str(me["unit"] or me["name"]) if isinstance(me, dict) else "")
 
 
+def own_names(session: Session, unit: str) -> list[str]:
+    """The names under which an exhibit may be given to this officer: the unit's, the agency's and their own."""
+    officer = officer_of(session)
+    return [unit, *((officer[1].agency, officer[1].name) if officer else ())]
+
+
 def clock_of(row: NewsRow, now_ms: int) -> str:
     """How long is left for the first answer that is missing."""
     open_ones = [one for one in row["units"] if one["state"] not in ("replied", "refused")]
@@ -153,13 +165,23 @@ def clock_of(row: NewsRow, now_ms: int) -> str:
 
 
 def owed_sentence(row: NewsRow, now_ms: int) -> str:
-    """For the sender of an alert or a question: which units have not acknowledged or answered it."""
+    """For the sender of an alert or a question: which units have not acknowledged or answered it, and which have."""
     owing = [unit for unit in row["units"] if unit["unit"] in units_owing(row)]
     if row["type"] == "rfi":
         units = [f"{unit['unit']} ({time_left(unit, now_ms)})" for unit in owing]
         return _("no answer yet from {units}").format(units=", ".join(units))
-    units = [unit["unit"] + ("" if unit["delivered_ms"] else f" ({_('not received yet')})") for unit in owing]
-    return _("NOT ACKNOWLEDGED by {units}").format(units=", ".join(units))
+    sentence = _("NOT ACKNOWLEDGED by {units}").format(units=", ".join(_how_far(unit, now_ms) for unit in owing))
+    done = [
+        f"{unit['unit']} ({clock_time(unit['acknowledged_ms'], now_ms)})"
+        for unit in row["units"] if unit["acknowledged_ms"] is not None
+    ]  # fmt: skip
+    return f"{sentence}; {_('acknowledged by {units}').format(units=', '.join(done))}" if done else sentence
+
+
+def _how_far(unit: NewsRow, now_ms: int) -> str:
+    if unit["read_ms"]:
+        return f"{unit['unit']} ({_('read')} {clock_time(unit['read_ms'], now_ms)})"
+    return str(unit["unit"]) + ("" if unit["delivered_ms"] else f" ({_('not received yet')})")
 
 
 def lost_sentence(row: NewsRow) -> str:
@@ -178,6 +200,8 @@ def _sort_in(inbox: Gathered, row: NewsRow, watched: Mapping[str, str], unit: st
         inbox.alerts.append(row)
     elif row["type"] == "rfi" and ours and (any(step["type"] in _ANSWERS for step in steps) or row.get("masked")):
         inbox.answers.append(row)
+    elif row["type"] == "rfi" and row["for_us"] and any(sender(step) == sender(row) for step in steps):
+        inbox.answers.append(row)  # who asked has answered back
     elif row["mine"] and (steps or row.get("masked")):
         inbox.mine.append(row)
     elif row["id"] in watched:

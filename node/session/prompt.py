@@ -41,6 +41,11 @@ def can_ask() -> bool:
     return PROMPTER.get() is not None or (sys.stdin.isatty() and sys.stderr.isatty())
 
 
+def can_type() -> bool:
+    """Whether somebody can answer in words: at a terminal, and not with the buttons of a `Prompter`."""
+    return PROMPTER.get() is None and can_ask()
+
+
 def line(prompt: str, typed: str = "") -> str:
     """Read a line after a prompt. typed: the initial text, to be edited. Raises EOFError at the end of input."""
     if not (sys.stdin.isatty() and sys.stdout.isatty()):  # the answer goes elsewhere: the question does not

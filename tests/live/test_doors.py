@@ -147,7 +147,8 @@ def questions(marked: Marked) -> dict[str, list[dict[str, Value]]]:
         "agencies": [{}], "seizure_facts": [{"days": [*range(20_000, 21_000)]}], "seizure_briefs": [{"records": ids}],
         "seizure_questions": [{"agency": agency, "alike": True} for agency in ("mia", "scc")],
         "gone": [{"ids": ids}], "review": [{"agency": "*"}],
-        "waiting": [{"unit": "imt-1", "by": key, "exhibits": True}], "progress": [{"records": ids}],
+        "waiting": [{"unit": "imt-1", "by": key, "exhibits": True}, {"unit": "imt-1", "given": ["imt-1", WORD]}],
+        "progress": [{"records": ids}], "imported_by_0_1": [{}],
         "news": [{"after": -1}, {"since": "30d"}],
     }  # fmt: skip
 
@@ -245,6 +246,7 @@ def ways(marked: Marked, folder: Path) -> dict[str, list[tuple[object, ...]]]:
         "rfi new": [("--to=unit-1", "x")], "rfi ack": [(rfi,)], "rfi reply": [(rfi, "x")], "rfi refuse": [(rfi, "x")],
         "rfi delay": [(rfi, "x", "--until=+2d")], "rfi list": [(), ("--json",)], "rfi due": [(), ("--json",)],
         "alert send": [("--to=unit-1", "x"), ("--cancel", ids["alert"], "x")], "alert ack": [(ids["alert"],)],
+        "alert cancel": [(ids["alert"], "x")],
         "alert list": [(), ("--json",)], "sop publish": [("--title=x", "--version-of=1")],
         "sop ack": [(ids["sop"],)], "sop list": [(), ("--json",)],
         "evidence give": [(ids["evidence"], "--to=unit-1", "--seal=1", "--mass=1")],

@@ -84,7 +84,8 @@ def test_sent_is_said_only_when_another_node_holds_it(sit, office):
     with office.apart():
         screen = sit(1, "alert", "send", "--to=unit-0", "Two men fled")
         assert re.search(r"NOT SENT: no link since [\d -]*\d\d:\d\d\. Telephone", screen)
-        assert re.search(r"NOT SENT YET: 1;.*NOT ACKNOWLEDGED by unit-0 \(not received yet\)", sit(1))
+        unsent = f"NOT SENT YET: 1;.* alert {id_in(screen)} "
+        assert re.search(rf"{unsent}.*NOT ACKNOWLEDGED by unit-0 \(not received yet\)", sit(1))
     until(lambda: office.nodes[1].ask("sent")["unsent"] == 0, HANGS_S, "it goes by itself")
     sit(0, "news")
     assert f"Two men fled hamkor alert ack {id_in(screen)}" in sit(0)
@@ -129,3 +130,49 @@ def test_form_takes_the_short_id_that_screens_show(sit, office):
 def test_correction_by_enter_alone_signs_nothing(sit):
     record = id_in(sit(0, "add", "seizure", "seized_at=14.03.2025 22:40", "region=Buxoro", "items=heroin 2 kg powder"))
     assert "nothing was changed" in sit(0, "fix", record, status=2)
+
+
+def test_nothing_found_says_at_once_that_the_link_is_dead(sit, office):
+    assert sit(0, "find", "91 555 66 77", status=1).startswith("nothing on record here")
+    office.nodes[1].process.send_signal(signal.SIGSTOP)
+    try:
+        until(lambda: "NO LINK since" in sit(0, "find", "91 555 66 77", status=1), HANGS_S, "it says so")
+        assert office.nodes[0].status()["peers"] == 1, "long before the link is ended"
+        assert "linked to 0 of 1" in sit(0, secrets=())
+        assert "NO LINK since" in sit(0, "handover")
+        assert "NO LINK" not in "".join(office.run(0, "find", "91 555 66 77")[1:])
+    finally:
+        office.nodes[1].process.send_signal(signal.SIGCONT)
+    until(lambda: "NO LINK" not in sit(0, "find", "91 555 66 77", status=1), HANGS_S, "it answers again")
+
+
+def test_answer_back_goes_to_who_answered_and_stands_on_their_first_screen(sit, office):
+    screen = sit(0, "ask", typed=["UNIT 1", "Whose Damas?"])
+    assert "To unit-1. Every agency can read it. For these units only: hamkor ask unit-1 --sealed" in screen
+    asked = id_in(screen)
+    assert "erases" not in sit(1, "reply", asked, "Ours")
+    sit(1, "news")
+    assert sit(0, "reply", asked, "Which road?").startswith("To unit-1, on:")
+    office.indexed(1)
+    assert f"reply: Which road? to answer back: hamkor reply {asked}" in sit(1, secrets=())
+    sit(0, "reply", asked, "Our source is Vali", "--sealed", "--yes")
+    office.indexed(1)
+    assert "Our source is Vali" in sit(1, "show", asked)
+
+
+def test_alert_is_begun_by_questions_and_cancelled_by_its_own_command(sit, office):
+    first = id_in(sit(1, "alert", typed=["unit-0", "Stop 30A111AA"]))
+    assert f"to cancel it: hamkor alert cancel {first}" in sit(1, secrets=())
+    sit(1, "alert", "cancel", first, "Found")
+    office.indexed(0)
+    assert sit(0, "find", "30A111AA").startswith("NO LONGER IN FORCE: 1 (alert CANCELLED)")
+
+
+def test_exhibit_and_people_stand_in_news_and_handover(sit, office):
+    exhibit = id_in(sit(0, "add", "evidence", "exhibit_no=7", "object=bag"))
+    sit(0, "add", "seizure", "seized_at=22:40", "region=Buxoro", "items=opium 2 kg liquid", "suspects=Sobirov Anvar")
+    sit(0, "evidence", "give", exhibit, "--to=Unit 1", "--seal=A1", "--mass=5")
+    office.indexed(1)
+    for words in (("news",), ("handover",)):
+        assert re.search(f"(?=.*Sobirov Anvar).*NOT TAKEN YET hamkor evidence take {exhibit}", sit(1, *words)), words
+    assert "Sobirov Anvar · Bukhara Region to read all of it: hamkor show" in sit(1, "find", "Собиров")

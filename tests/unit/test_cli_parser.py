@@ -50,7 +50,7 @@ def test_issue_commands_are_all_there() -> None:
         |receipts|consultations|as-of|prove|verify|unlock|lock|erase|erased
         |review due|review keep|review erase|review terms
         |seizure|new|news|handover|ask|reply|fix|help|setup|found|unlink|text|completion|copy"""
-    wanted += "|hit|hits|desk"
+    wanted += "|alert cancel|hit|hits|desk"
     assert {f"hamkor {name.strip()}" for name in wanted.split("|")} == set(COMMANDS)
 
 

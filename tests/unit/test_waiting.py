@@ -150,3 +150,15 @@ def test_rows_have_the_day_when_it_happened(world):
     world.write(OTHER, record("seizure", seized_at="2025-01-11T20:00:00Z"), record("case", title="x"))
     for rows in (world.news()["rows"], ask(world, "find", words="unit:hq")["hits"]):
         assert [days_of(row) for row in rows] == [("1970-01-01", ""), ("2025-01-12", "1970-01-01")]
+
+
+def test_exhibit_waits_for_whom_it_was_given_until_it_is_taken(world):
+    def given(*takers):
+        return [bytes.fromhex(row["id"]) for row in ask(world, "waiting", unit="imt-4", given=[*takers])["rows"]]
+
+    exhibit, marked = world.write(OTHER, record("evidence"), record("evidence", handling={"tlp": "AMBER"}))
+    seal = {"seal_no": "A1", "net_mass_g": "5"}
+    give, _ = world.write(OTHER, *(step(one, "give", to="IMT-4", **seal) for one in (exhibit, marked)))
+    assert (given("imt-4"), given("imt-5"), waits(world)) == ([exhibit], [], [])
+    world.write(MINE, step(exhibit, "take", give=give.hex(), **seal))
+    assert given("imt-4") == []

@@ -20,7 +20,7 @@ from node.render import note
 from node.requests.reader_names import list_text, reader_text
 from node.session import Session
 from node.session.answers import answer_rows
-from node.session.prompt import can_ask, confirmed
+from node.session.prompt import can_ask, can_type, confirmed
 from node.session.sealed import seal, told_readers
 from protocol.codec import Value
 from protocol.compartment import Definition, Grantee, definition
@@ -44,6 +44,7 @@ def write_sealed(
         node.ask("prepare", key=signer.public, kind="sealed")  # fails early if the key may not write
         sealed = fetch(session.home, node)
         directory = directory_of(sealed, node, signer.public)
+        readers = _as_meant(session, node, directory, readers)
         groups: dict[Definition, list[int]] = {}
         for number, (fields, _draft) in enumerate(records):
             where = _readers_for(directory, type_name, fields, readers=readers)
@@ -69,8 +70,18 @@ def readers_sentence(session: Session, type_name: str, fields: Mapping[str, Valu
     """Who will read a sealed record, before any passphrase is asked for. Raises UsageError for a wrong name."""
     with session.node() as node:
         sealed = fetch(session.home, node, ())
-        where = _readers_for(directory_of(sealed, node, session.key[1].public), type_name, fields, readers=readers)
+        directory = directory_of(sealed, node, session.key[1].public)
+        where = _readers_for(directory, type_name, fields, readers=_as_meant(session, node, directory, readers))
     return _("who will be able to read it: {readers}").format(readers=told_readers(sealed, where))
+
+
+def _as_meant(session: Session, node: Node, directory: Directory, readers: Readers) -> Readers:
+    """At a terminal, readers as people say them: "customs", or «mia и sss». What fits none or several is asked."""
+    if not isinstance(readers, list) or not can_type() or session.yes or session.json:
+        return readers
+    from node.commands.access.spoken_readers import readers_meant  # not above: programs need none of it
+
+    return [name for typed in readers for name in readers_meant(session, node, directory, typed)]
 
 
 def _readers_for(

@@ -27,6 +27,7 @@ from node.requests.arguments import COUNTED_MAX
 from node.session import Session
 from node.session.answers import agency_titles, answer_map, answer_rows, open_reading
 from node.session.files import check_target
+from node.session.freshness import tell_freshness
 from node.session.officer_files import officer_of
 from node.session.prompt import line
 from node.session.purpose import tell_masked
@@ -81,6 +82,7 @@ def report(session: Session, *, words: list[str], output: Path | None, sealed: b
     if warning := nothing_fits(content):
         alarm(warning)
         note(_("For all seizures of a period, type only: hamkor report"))
+    tell_freshness(session)
     return 0
 
 

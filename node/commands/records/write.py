@@ -23,6 +23,7 @@ from node.session import Session
 from node.session.answers import answer_map
 from node.session.misuse import digits, misuse
 from node.session.officer_files import own_file, read_own, write_own
+from node.session.prompt import agreed, can_type
 from node.session.purpose import ask_to_write, asked
 from protocol.body import encode_record, encode_step, parse_step
 from protocol.codec import Value
@@ -35,7 +36,7 @@ from protocol.schema import Problem, record_problems, resolve, step_problems, ty
 if TYPE_CHECKING:
     from node.client.sealed_access import Mine
 
-_FINDINGS: Final = ("attach", "comment", "reply")  # steps whose writer may have no other copy
+_FINDINGS: Final = ("attach", "comment")  # steps whose writer may have no other copy
 _WARNED: Final = "warned of erasure"  # in the officer's file
 
 
@@ -76,8 +77,9 @@ def tell_ids(session: Session, ids: Sequence[EntryId]) -> int:
     if session.json:
         print_json({"ids": list(ids)})
     else:
+        line = _("Written; its id is {id}") if sys.stdout.isatty() else "{id}"
         for known in ids[:20]:
-            say(known.hex()[:10])
+            say(line.format(id=known.hex()[:10]))
         if len(ids) > 20:
             say(_("and {count} more").format(count=len(ids) - 20))
     return 0
@@ -175,8 +177,21 @@ def write_step(
 ) -> int:
     """Write one step on a record, and print its id."""
     if step == "give":
+        if can_type() and not (session.json or session.yes) and isinstance(to := fields.get("to"), str):
+            fields = {**fields, "to": _receiver(session, to)}
         session.memory.addressees.update(names(fields.get("to")))
     return tell_ids(session, write_steps(session, target, [step_draft(target, step, fields, refs)]))
+
+
+def _receiver(session: Session, typed: str) -> str:
+    """The unit that a word such as "customs" means, if the person agrees: it may as well be an officer's name."""
+    from node.commands.records.named_units import UnitNames  # not above: programs need none of it
+
+    with session.node() as node:
+        units = UnitNames(node).certain(typed)
+    if len(units) != 1 or units[0] == typed:
+        return typed
+    return units[0] if agreed(_("Does {name} mean {unit}?").format(name=f"«{typed}»", unit=units[0])) else typed
 
 
 def step_draft(target: Target, step: str, fields: Mapping[str, Value], refs: tuple[EntryId, ...] = ()) -> Draft:

@@ -2,14 +2,16 @@
 
 import os
 import re
+from itertools import takewhile
 from pathlib import Path
-from typing import Final
+from typing import Final, cast
 
 from keys.errors import UsageError
 from node.cli.dispatch import dispatch
 from node.cli.front import near
 from node.cli.parser import parse
 from node.cli.table import COMMANDS
+from node.client import Node
 from node.clock import wall_ms
 from node.home import SETTINGS
 from node.i18n import _
@@ -21,6 +23,7 @@ from node.session.officer_files import officer_of, own_file, read_own, write_own
 from node.session.prompt import can_ask, choose
 
 _LINES_MAX: Final = 60
+_NAMED_MAX: Final = 8  # commands that fit one line
 _ID: Final = re.compile(r"(?=.*\d)[0-9a-f]{7,64}")  # what may be an id, and is no name
 
 
@@ -34,11 +37,13 @@ def here(session: Session) -> int:
     from node.commands.teamwork.news_lines import beside, first_lines
     from node.requests.status_facts import needs_somebody
     from node.session.answers import open_reading
+    from node.session.freshness import freshness
     from node.session.inbox import Gathered, gathered
 
     officer = officer_of(session)
     session.memory.asks_to_open = False
     with open_reading(session) as node:
+        warning, silent = freshness(session, node)
         unsent = unsent_sentence(node)
         answer = node.ask("status")
         drop_leftovers(session, node)
@@ -48,10 +53,12 @@ def here(session: Session) -> int:
         except UsageError:
             found = None  # a node still running an older version has no news
         hits = hit_news(session, node)
+        uncertified = _uncertified_sentence(node, officer[1].public.hex()) if officer else ""
     me = answer["node"]
     name = str(me["name"]) if isinstance(me, dict) and me["name"] else _("node without a name")
-    who = officer[1].name if officer else _("no key yet: hamkor help writing")
+    who = officer[1].name if officer else _("no key yet: hamkor officer new")
     linked, others = links(answer)
+    linked = max(0, linked - silent)
     link = _("linked to {linked} of {all}").format(linked=linked, all=others) if answer["running"] else _("stopped")
     first, more = f"{who} · {link}", f" · {when(wall_ms())[11:]}"
     fits = len(name) + len(first) + len(more) + 3 <= room()
@@ -61,18 +68,26 @@ def here(session: Session) -> int:
         lines.append("  hamkor status")
     elif not answer["running"] or not answer["certified"]:
         lines += hanging("", sentence(answer, start_command(session.home_path)), 2, red)
-    elif others and not linked:
+    elif others and not linked and not warning:
         lines += hanging("", _("NO LINK: new alerts and answers do not reach you"), 2, red)
+    lines += hanging("", warning, 2, red) if warning and answer["running"] else []
+    lines += hanging("", uncertified, 2, red) if uncertified else []
     lines += hanging("", unsent, 2, red) if unsent else []
     lines += [red(beside(f"{_('hits')}: {len(hits)}", "hamkor news", 0))] if hits else []
     due = answer.get("review_due")
     review = [beside(f"{_('to review')}: {due}", "hamkor review", 0)] if due else []
     lines += first_lines(found, min(height(), _LINES_MAX) - len(lines) - len(review)) if found is not None else []
     lines += review
-    commands = _commands(next(iter(found.units if found is not None else ()), _("UNIT")))
-    left = height() - len(lines) - 1  # news come before hints
-    say_lines([*lines, "", *commands[:-1][: left - 1], commands[-1]] if left > 0 else lines)
+    left = height() - len(lines) - 2  # news come before hints; the time zone may be named below
+    say_lines([*lines, "", *_commands(left)] if left > 0 else lines)
     return 0
+
+
+def _uncertified_sentence(node: Node, key: str) -> str:
+    chains = cast("list[list[dict[str, object]]]", node.ask("who", name=key))
+    if any(chain[0]["rank"] != "uncertified" for chain in chains):
+        return ""
+    return _("YOUR KEY IS NOT CERTIFIED YET, so you cannot write. Go on: hamkor officer new")
 
 
 def _may_be_home(path: Path) -> bool:
@@ -85,15 +100,25 @@ def _may_be_home(path: Path) -> bool:
     return True
 
 
-def _commands(unit: str) -> list[str]:
-    return [f"hamkor {command:<23} {what}" for command, what in (
+def _commands(count: int) -> list[str]:
+    """What the officer can do, on at most so many lines. The last one names those that have no room."""
+    commands = (
         (_("find PLATE or NAME"), _("does anybody know them?")),
         ("seizure", _("write a seizure, question by question")),
-        (f"ask {unit}", _("ask another unit")),
+        ("ask", _("ask another unit")),
+        ("alert", _("alert units; also: alert list, alert cancel")),
+        ("new intel", _("intelligence, for one agency or unit only")),
+        ("evidence", _("register, give or take an exhibit")),
         (_("fix ID"), _("correct what you wrote")),
         ("handover", _("end of shift")),
+        ("report", _("a paper for the chief")),
         ("help", _("all commands")),
-    )]  # fmt: skip
+    )  # fmt: skip
+    lines = [f"hamkor {command:<23} {what}" for command, what in commands]
+    if count >= len(lines):
+        return lines
+    rest = [" ".join(takewhile(str.islower, command.split()[:2])) for command, _what in commands[count - 1 :]]
+    return [*lines[: count - 1], "hamkor " + ", ".join(rest[-_NAMED_MAX:])]
 
 
 def _nowhere(session: Session) -> int:

@@ -1,15 +1,17 @@
 """`hamkor alert`: alerts to units, and who has received and read each."""
 
 from ledger.records.field_values import message_of, names
+from node.cli.adapter import Adapter
 from node.cli.arguments import (
     Each,
     Parser,
-    add_id,
+    add_id_or_choice,
     add_key,
     add_more_fields,
     add_sealed,
     add_text,
     add_why,
+    at_terminal,
     command,
     subcommands,
 )
@@ -17,26 +19,35 @@ from node.clock import wall_ms
 from node.commands.access.plain_text_rules import Readers
 from node.commands.records.write import Target, target_of, write_record, write_step
 from node.commands.teamwork.boards import (
+    agrees_to_send,
     check_addressees,
+    chosen_id,
     given_values,
     in_sight,
     read_board,
     tell_answered,
     tell_others,
+    tell_public,
+    units_meant,
+    waiting_rows,
 )
 from node.commands.teamwork.news_lines import row_text
 from node.i18n import _
+from node.record_state import has_ended
 from node.render import note, say_lines, table, when, who_of
 from node.row_lines import row_lines
 from node.session import Session
-from node.session.answers import tell_missing
-from node.session.prompt import can_ask
-from node.session.typed_text import text_of, text_to_sign
+from node.session.answers import answer_map, answer_rows, open_reading, tell_missing
+from node.session.prompt import can_type
+from node.session.typed_text import text_to_sign
 
 
 def declare(parser: Parser) -> None:
     """The subcommands of `alert`."""
     commands = subcommands(parser)
+    if at_terminal():
+        commands.required = False
+        parser.set_defaults(run=Adapter(alert_asked), typed="alert send")
 
     sub = command(
         commands, "send", alert_send, _("alert units"),
@@ -55,8 +66,14 @@ def declare(parser: Parser) -> None:
     add_sealed(sub)
     add_key(sub)
 
+    sub = command(commands, "cancel", alert_cancel, _("end an alert"), "hamkor alert cancel 3fa9c1d 'The car is found'")
+    add_id_or_choice(sub)
+    add_text(sub, "reason")
+    add_sealed(sub)
+    add_key(sub)
+
     sub = command(commands, "ack", alert_ack, _("say that your unit has understood"), "hamkor alert ack 3fa9c1d")
-    add_id(sub)
+    add_id_or_choice(sub)
     add_more_fields(sub)
 
     sub = command(commands, "list", alert_list, _("by unit: delivered, read, acknowledged"), "hamkor alert list")
@@ -69,8 +86,8 @@ def alert_send(
 ) -> int:  # fmt: skip
     """`alert send`: to units; with --update or --cancel, about an earlier one."""
     status = status or ("exercise" if session.home.exercise else "actual")
-    if not (to or update or cancel) and can_ask():
-        to = text_of([], _("To which units?")).replace(",", " ").casefold().split()
+    if to or not (update or cancel):
+        to = units_meant(session, to)
     values = given_values(
         fields, to=list(to), headline=headline, status=status,
         valid_until=until, targets=list(target), kind="alert",
@@ -91,10 +108,42 @@ def alert_send(
         readers = names(values.get("to"))  # without any, nothing is written
     if not instruction:
         check_addressees(session, to)
+    if readers is None:
+        again = f"cancel {cancel[:7]}" if cancel else f"send --update {update[:7]}" if update else "send"
+        tell_public(session, names(values.get("to")), f"alert {again}")
+        if instruction and not agrees_to_send(session):
+            return 1
     question = _("Why is it cancelled?") if cancel else _("What are they to do?")
     with text_to_sign(session, instruction, question, earlier or ",".join(to), secret=secret) as text:
         values = given_values([], instruction=text) | values
-        return write_record(session, "alert", values, to_units=True, readers=readers)
+        ended = write_record(session, "alert", values, to_units=True, readers=readers)
+    if can_type() and not (session.json or cancel) and session.memory.written is not None:
+        note(_("who has read it: {command}").format(command="hamkor alert list"))
+        note(_("to cancel it: {command}").format(command=f"hamkor alert cancel {session.memory.written.hex()[:7]}"))
+    return ended
+
+
+def alert_asked(session: Session) -> int:
+    """`alert` alone, at a terminal: `alert send`, question by question."""
+    return _send(session, [], None, sealed=False)
+
+
+def alert_cancel(session: Session, *, id_: str | None, reason: list[str], sealed: bool) -> int:
+    """`alert cancel`: as `alert send --cancel`."""
+    if id_ is None:
+        with open_reading(session) as node:
+            rows = answer_rows(answer_map(node.ask("alerts", **session.purpose()))["rows"])
+        ours = [row for row in rows if row["author"]["agency"] == session.key[1].agency]
+        in_force = [row for row in ours if row["kind"] != "cancel" and not has_ended(row)]
+        id_ = chosen_id(_("Which alert?"), in_force, _("no alert of your agency is in force"))
+    return _send(session, reason, id_, sealed=sealed)
+
+
+def _send(session: Session, words: list[str], cancel: str | None, *, sealed: bool) -> int:
+    return alert_send(
+        session, instruction=words, to=[], headline=None, status=None, target=[], until=None, update=None,
+        cancel=cancel, sealed=sealed, fields=[],
+    )  # fmt: skip
 
 
 def _tell_earlier(session: Session, before: Target, to: list[str]) -> None:
@@ -110,8 +159,10 @@ def _tell_earlier(session: Session, before: Target, to: list[str]) -> None:
         note(_("the alert also went to {units}, who are not in --to").format(units=", ".join(rest)))
 
 
-def alert_ack(session: Session, *, id_: str, fields: list[str]) -> int:
+def alert_ack(session: Session, *, id_: str | None, fields: list[str]) -> int:
     """`alert ack`."""
+    if id_ is None:
+        id_ = chosen_id(_("Which alert?"), waiting_rows(session, "alert"), _("no alert waits for your unit"))
     target = target_of(session, id_, "alert")
     tell_answered(session, target)
     return write_step(session, target, "ack", given_values(fields))

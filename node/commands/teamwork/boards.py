@@ -2,27 +2,37 @@
 
 import sys
 from collections.abc import Sequence
-from typing import Any
+from contextlib import suppress
+from typing import Any, Final
 
+from keys.errors import UsageError
 from ledger.records.field_values import message_of
 from node.commands.records.addressees import check_units
 from node.commands.records.fields import parse_fields
 from node.commands.records.write import Target, write_record
+from node.commands.teamwork.news_lines import row_text
 from node.i18n import _
-from node.render import field_shown, height, masked_text, note, print_json, red, say_row, table
+from node.record_state import sender
+from node.render import field_shown, fit, height, masked_text, note, print_json, red, room, say_row, table
+from node.requests.waiting import units_owing
 from node.session import Session
 from node.session.answers import (
     answer_map,
     answer_rows,
     cut_sentence,
     open_reading,
+    tell_cut,
     tell_missing,
     tell_nothing,
     tell_unread,
 )
+from node.session.inbox import own_unit, waiting_for
+from node.session.prompt import Unranked, agreed, can_type, choose
 from node.session.purpose import tell_masked
 from node.values import code_label, step_label
 from protocol.codec import Value
+
+_OFFERED_MAX: Final = 12
 
 
 def read_board(session: Session, op: str, **query: Value) -> tuple[dict[str, Value], list[dict[str, Any]]]:
@@ -85,7 +95,62 @@ def tell_answered(session: Session, target: Target) -> None:
         marked = _("marked {mark}").format(mark=target.marked) if target.marked else ""
         text = marked or message_of(target.type, target.values).replace("\n", " ")
         text = f"[{target.state}] {text}" if target.state else text
-        note(_("To {unit}, on: {text}").format(unit=target.unit or target.agency, text=text))
+        units = ", ".join(target.to) if is_own(session, target) else target.unit or target.agency
+        note(_("To {unit}, on: {text}").format(unit=units, text=text))
+
+
+def is_own(session: Session, target: Target) -> bool:
+    """Whether the officer's unit wrote a question or an alert, so that their word on it is for its addressees."""
+    owner = session.key[1]
+    return bool(target.to) and (owner.unit or owner.agency) == (target.unit or target.agency)
+
+
+def units_meant(session: Session, typed: Sequence[str]) -> list[str]:
+    """The units that a person at a terminal means, or is asked for. A program's names stay as they are."""
+    if not can_type() or (typed and (session.json or session.yes)):
+        return [*typed]
+    from node.commands.records.named_units import UnitNames  # not above: programs need none of it
+
+    with session.node() as node:
+        known = UnitNames(node, session.key[1].unit)
+    return known.meant(", ".join(typed))
+
+
+def tell_public(session: Session, units: Sequence[str], command: str) -> None:
+    """At a terminal, say that every agency will read what is about to be typed. command: the one that seals it."""
+    if can_type() and not session.json:
+        if units:
+            note(_("To {units}.").format(units=", ".join(units)))
+        session.memory.readers_shown = _("Every agency can read it. For these units only: {command}")
+        note(session.memory.readers_shown.format(command=f"\n  hamkor {command} --sealed").replace(" \n", "\n"))
+
+
+def agrees_to_send(session: Session) -> bool:
+    """Ask after `tell_public` where nothing else would: the text was given, and the key needs no passphrase."""
+    if not can_type() or session.json or session.yes or session.passphrase_fd is not None:
+        return True
+    with suppress(EOFError):
+        if session.open_signer(session.key[0]) is None or agreed(_("Send it?")):
+            return True
+    note(_("nothing was changed; nothing was written"))
+    return False
+
+
+def chosen_id(question: str, rows: Sequence[dict[str, Any]], nothing: str) -> str:
+    """Which of these alerts or questions a person means. Raises UsageError, saying `nothing`, where there is none."""
+    if not rows:
+        raise UsageError(nothing)
+    options = [fit(f"{row['short']} {sender(row)}: {row_text(row)}", room() - 12) for row in rows[:_OFFERED_MAX]]
+    tell_cut(len(options), len(rows), counted=True, more="")
+    return str(rows[choose(question, options if len(options) == 1 else Unranked(options))]["id"])
+
+
+def waiting_rows(session: Session, type_name: str) -> list[dict[str, Any]]:
+    """The alerts or questions on which the officer's unit owes a word."""
+    with open_reading(session) as node:
+        unit = own_unit(session, answer_map(node.ask("status")))
+        rows = answer_rows(waiting_for(node, unit, session.purpose())["rows"])
+    return [row for row in rows if row["type"] == type_name and unit in units_owing(row)]
 
 
 def check_addressees(session: Session, units: Sequence[str]) -> None:

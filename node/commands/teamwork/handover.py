@@ -2,28 +2,33 @@
 
 import sys
 from collections.abc import Mapping
+from contextlib import suppress
 from pathlib import Path
 from shlex import quote
 from typing import Final, NamedTuple
 
+from keys.unlocked_key import opened
 from node.cli.arguments import Parser, add_passphrase, add_why, runs
 from node.client import Node
 from node.client.delivery import unsent_sentence
+from node.commands.membership.lock import lock
 from node.commands.teamwork.news import start_of
-from node.commands.teamwork.news_lines import news_lines, other_blocks, say_sections
+from node.commands.teamwork.news_lines import exhibit_lines, news_lines, other_blocks, say_sections
 from node.commands.teamwork.op import operation_lines
 from node.i18n import _
-from node.render import alarm, bold, hanging, height, masked_text, note, print_json, say, when
-from node.requests.waiting import holder, units_owing
-from node.row_lines import row_lines
+from node.render import alarm, bold, hanging, height, note, print_json, say, when
+from node.requests.waiting import given_to, holder, units_owing
 from node.session import Session
 from node.session.answers import answer_map, answer_rows, cut_sentence, open_reading, tell_missing
-from node.session.inbox import NewsRow, owed_sentence, own_unit, unlisted, waiting_for
+from node.session.freshness import freshness
+from node.session.inbox import NewsRow, owed_sentence, own_names, own_unit, unlisted, waiting_for
 from node.session.officer_files import officer_of
+from node.session.prompt import agreed, can_ask
 from node.session.purpose import tell_masked
 from protocol.codec import Value
 
 _CHANGED_MAX: Final = 12  # of a shift, on a screen
+_FRAME_LINES: Final = 5  # the heading, and what stands below the list
 
 
 def declare(parser: Parser) -> None:
@@ -48,13 +53,15 @@ class ShiftSummary(NamedTuple):
     since_ms: int
     unlisted: int
     cuts: list[str]
+    to_take: list[NewsRow]
 
 
 def shift_summary(session: Session, node: Node, status: Mapping[str, Value], since: str) -> ShiftSummary:
     """Ask the node for it."""
     purpose, unit = session.purpose(), own_unit(session, status)
     changed = answer_map(node.ask("news", since=since, **purpose))
-    waiting = waiting_for(node, unit, {"exhibits": True, **purpose})
+    takers = own_names(session, unit)
+    waiting = waiting_for(node, unit, {"exhibits": True, "given": [*takers], **purpose})
     operations = answer_map(node.ask("operations", all=False, **purpose))
     now_ms, rows = int(str(changed["now_ms"])), answer_rows(waiting["rows"])
     alerts, questions = ([row for row in rows if row["type"] == name and units_owing(row)] for name in ("alert", "rfi"))
@@ -66,12 +73,14 @@ def shift_summary(session: Session, node: Node, status: Mapping[str, Value], sin
         [row for row in rows if row["type"] == "evidence" and holder(row) == unit],
         [row for row in answer_rows(changed["rows"]) if row["ours"] or row["for_us"] or row["new"]],
         now_ms, start_of(since, now_ms), unlisted(changed), [*filter(None, cuts)],
+        [row | {"gives": gives} for row in rows if (gives := given_to(row, takers)) and holder(row) != unit],
     )  # fmt: skip
 
 
 def handover(session: Session, *, since: str) -> int:
     """`handover`: one page for the next shift."""
     with open_reading(session) as node:
+        warning = freshness(session, node).warning
         status = answer_map(node.ask("status"))
         summary = shift_summary(session, node, status, since)
         unsent = unsent_sentence(node)
@@ -84,35 +93,49 @@ def handover(session: Session, *, since: str) -> int:
         return 0
     officer = officer_of(session)
     name = f", {officer[1].name}" if officer else ""
-    say(bold(_("{unit}, end of shift, {time}").format(unit=unit or "-", time=when(now_ms)) + name))
+    heading = bold(_("{unit}, end of shift, {time}").format(unit=unit or "-", time=when(now_ms)) + name)
+    say(heading)
     listed = {row["id"] for row in (*alerts, *questions)}
     blocks = list(other_blocks([row for row in changes if row["steps"] or row["id"] not in listed], now_ms))
     shown = blocks[:_CHANGED_MAX] if sys.stdout.isatty() else blocks  # on paper there is room for all
     if rest := len(blocks) - len(shown) + summary.unlisted:
         more = f"hamkor news --since {quote(since)} --limit {len(blocks)}"
         shown = [*shown, ["  " + _("and {count} more: {command}").format(count=rest, command=more)]]
-    say_sections([
+    to_take = [exhibit_lines(row, now_ms) for row in summary.to_take]
+    last = [line for text in (warning, unsent) if text for line in hanging("", text, 2)]
+    fits = say_sections([
         (_("open alerts"), [_open_lines(row, unit, now_ms) for row in alerts]),
         (_("open questions"), [_open_lines(row, unit, now_ms) for row in questions]),
+        *([(_("exhibits to take"), to_take)] if to_take else []),
         (_("operations now"), [operation_lines(row, 2) for row in operations]),
-        (_("exhibits in hand"), [_exhibit_lines(row, now_ms) for row in held]),
+        (_("exhibits in hand"), [exhibit_lines(row, now_ms) for row in held]),
         (_("what changed since {time}").format(time=when(summary.since_ms)), shown),
-    ], height() - 2)  # fmt: skip
+    ], height() - _FRAME_LINES - len(last))  # fmt: skip
     for sentence in summary.cuts:
         note(sentence)
     tell_masked([*alerts, *questions, *held, *changes])
+    if not fits:
+        counts = _("open alerts: {alerts}, open questions: {questions}, exhibits: {exhibits}; the list begins above")
+        say(heading)
+        say(counts.format(alerts=len(alerts), questions=len(questions), exhibits=len(held) + len(summary.to_take)))
+    if sys.stdout.isatty():
+        say(_("Go through this list with the next shift. Nothing was signed or sent."))
     tell_missing(status.get("not_heard"))
-    if unsent:
-        alarm(unsent)
+    for text in filter(None, (warning, unsent)):
+        alarm(text)
+    _offer_lock(session)
     return 0
+
+
+def _offer_lock(session: Session) -> None:
+    """An open key would let the next shift sign in this officer's name."""
+    if sys.stdout.isatty() and can_ask() and (key := opened()) is not None:
+        with suppress(EOFError):
+            if agreed(_("The key of {name} is open. Lock it?").format(name=key.owner.name)):
+                lock(session)
 
 
 def _open_lines(row: NewsRow, unit: str, now_ms: int) -> list[str]:
     if unit in units_owing(row):
         return news_lines(row | {"waits": True}, now_ms, named=False)
     return news_lines(row, now_ms, named=False) + hanging(" " * 6, owed_sentence(row, now_ms), 6)
-
-
-def _exhibit_lines(row: NewsRow, now_ms: int) -> list[str]:
-    seal = _("seal {seal}, {grams} g").format(seal=row["seal_no"] or "-", grams=row["net_mass_g"] or "-")
-    return row_lines(row, masked_text(row) or f"{row['exhibit_no']}  {row['object']}  {seal}", now_ms, 2)

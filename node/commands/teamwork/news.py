@@ -15,6 +15,7 @@ from node.i18n import _
 from node.render import alarm, height, note, print_json, say, when
 from node.session import Session
 from node.session.answers import answer_map, officer_facts, open_reading, tell_cut, tell_unread
+from node.session.freshness import freshness
 from node.session.inbox import gathered, mark_read
 from node.session.leftovers import drop_leftovers
 from node.session.officer_files import last_look, officer_of
@@ -34,6 +35,7 @@ def declare(parser: Parser) -> None:
 def news(session: Session, *, since: str | None, limit: int) -> int:
     """`news`: exit 1 when nothing came. What is shown is not shown again, unless it waits or `--since` asks for it."""
     with open_reading(session) as node:
+        warning = freshness(session, node).warning
         status = answer_map(node.ask("status"))
         drop_leftovers(session, node)
         inbox = gathered(session, node, status, since=since)
@@ -44,6 +46,7 @@ def news(session: Session, *, since: str | None, limit: int) -> int:
         return 0 if inbox.answer["rows"] or hits else 1
     rows = [*inbox.questions, *inbox.answers, *inbox.mine, *(row for _name, row in inbox.watched), *inbox.others]
     alerted = any(row.get("new") or row.get("steps") for row in inbox.alerts)
+    rows += [row for row in inbox.exhibits if "steps" in row]
     came = bool(rows or changes or inbox.happens or inbox.lost or alerted or hits)
     began_ms = start_of(since, inbox.now_ms) if since else inbox.since_ms
     if came:
@@ -55,7 +58,7 @@ def news(session: Session, *, since: str | None, limit: int) -> int:
     others = list(other_blocks([row for row in inbox.others if not row.get("sealed")], inbox.now_ms))
     shown = others[: max(0, limit)]
     first = [(_("hits"), [target_lines(row, inbox.now_ms) for row in hits])] if hits else []
-    say_sections([*first, *pressing_sections(inbox), *([(_("others"), shown)] if shown else [])], height() - 2)
+    say_sections([*first, *pressing_sections(inbox), *([(_("others"), shown)] if shown else [])], height() - 3)
     if hits and not since:
         mark_seen(session, hits)
     tell_cut(len(shown), len(others))
@@ -68,6 +71,8 @@ def news(session: Session, *, since: str | None, limit: int) -> int:
     elif not since and len(shown) == len(others):
         mark_read(session, status, inbox)
     tell_masked([*inbox.alerts, *rows])
+    if warning:
+        alarm(warning)
     return 0 if came else 1
 
 

@@ -6,9 +6,10 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from node.i18n import _
-from node.record_state import days_of, message, report_text, sender, state_word
+from node.record_state import clock_time, days_of, has_ended, message, report_text, sender, state_word
 from node.render import bold, fit, hanging, masked_text, moment, red, room, say, say_lines, when
-from node.row_lines import row_lines, step_lines
+from node.requests.waiting import pending_gives
+from node.row_lines import people_text, row_lines, step_lines
 from node.session.inbox import Gathered, NewsRow, clock_of, lost_sentence, owed_sentence
 from node.values import in_words, step_sentence, type_label
 
@@ -25,6 +26,8 @@ def news_lines(row: NewsRow, now_ms: int, *, clock: bool = False, named: bool = 
     kind = " ".join(filter(None, (type_label(row["type"]) if named else "", day_written and day)))
     text = "".join(f"[{mark}] " for mark in marks) + (f"{kind}: " if kind else "") + row_text(row)
     lines = row_lines(row, f"{moment(row['time_ms'], now_ms)}  {sender(row)}  {text}", now_ms, 2)
+    if sys.stdout.isatty() and (people := people_text(row.get("people") or (), text)):
+        lines += hanging(" " * 6, people, 8)
     if row.get("new") and row.get("narrative") and str(row["narrative"]) not in text:
         lines += hanging(" " * 6, str(row["narrative"]), 8)
     for earlier in row.get("follows") or ():
@@ -34,6 +37,30 @@ def news_lines(row: NewsRow, now_ms: int, *, clock: bool = False, named: bool = 
             lines += step_lines(step, now_ms, 6)
     if row.get("waits"):
         lines.append(" " * 6 + bold(f"hamkor {'alert ack' if row['type'] == 'alert' else 'reply'} {row['short']}"))
+    elif sys.stdout.isatty() and _may_answer_back(row):
+        lines.append(" " * 6 + _("to answer back: {command}").format(command=f"hamkor reply {row['short']}"))
+    return lines
+
+
+def _may_answer_back(row: NewsRow) -> bool:
+    """Whether the other side of a question has had the last word."""
+    if row["type"] != "rfi" or not row.get("steps"):
+        return False
+    by_asker = sender(row["steps"][-1]) == sender(row)
+    return bool(row["for_us"] if by_asker else row["ours"] or row["mine"])
+
+
+def exhibit_lines(row: NewsRow, now_ms: int) -> list[str]:
+    """An exhibit, and to whom it is given. Its "gives" are for this officer, and get the command that takes it."""
+    seal = _("seal {seal}, {grams} g").format(seal=row["seal_no"] or "-", grams=row["net_mass_g"] or "-")
+    lines = row_lines(row, masked_text(row) or f"{row['exhibit_no']}  {row['object']}  {seal}", now_ms, 2)
+    pending = pending_gives(row)
+    for give in pending:
+        text = _("{time}: {unit} gave it to {taker}; NOT TAKEN YET")
+        time = clock_time(give["time_ms"], now_ms)
+        lines += hanging(" " * 6, text.format(time=time, unit=sender(give), taker=give.get("to")), 8)
+        if give in row.get("gives", ()):
+            lines.append(" " * 6 + bold(f"hamkor evidence take {(row if len(pending) == 1 else give)['short']}"))
     return lines
 
 
@@ -56,7 +83,10 @@ def awaited_lines(row: NewsRow, now_ms: int) -> list[str]:
     """Our own alert or question, and who owes a word on it."""
     text = f"{type_label(row['type'])}: {row_text(row)}"
     lines = row_lines(row, fit(text, room() - len(row["short"]) - 4), now_ms, 2)
-    return lines + hanging(" " * 6, owed_sentence(row, now_ms), 6, red if row["type"] == "alert" else str)
+    lines += hanging(" " * 6, owed_sentence(row, now_ms), 6, red if row["type"] == "alert" else str)
+    if row["type"] == "alert" and row.get("kind") != "cancel" and not has_ended(row) and sys.stdout.isatty():
+        lines.append(" " * 6 + _("to cancel it: {command}").format(command=f"hamkor alert cancel {row['short']}"))
+    return lines
 
 
 def inject_lines(row: NewsRow, now_ms: int) -> list[str]:
@@ -90,6 +120,7 @@ def pressing_sections(inbox: Gathered) -> list[tuple[str, list[list[str]]]]:
         (_("alerts to you"), [news_lines(row, now_ms, named=False) for row in inbox.alerts]),
         (_("answers"), [news_lines(row, now_ms, named=False) for row in inbox.answers]),
         (_("questions to you"), [news_lines(row, now_ms, named=False) for row in inbox.questions]),
+        (_("exhibits to take"), [exhibit_lines(row, now_ms) for row in inbox.exhibits]),
         (_("you wait for"), [awaited_lines(row, now_ms) for row in inbox.awaited]),
         (_("sealed for you"), [news_lines(row, now_ms) for row in inbox.others if row.get("sealed")]),
         (_("counted twice"), [_same_lines(inbox.same)] if inbox.same else []),
@@ -152,12 +183,13 @@ def say_gathered(found: Gathered) -> None:
     say_lines(first_lines(found, _FIRST_LINES))
 
 
-def say_sections(sections: Sequence[tuple[str, list[list[str]]]], height: int) -> None:
-    """Print sections. Where they do not fit the screen the most pressing comes last, and so stays in sight."""
+def say_sections(sections: Sequence[tuple[str, list[list[str]]]], height: int) -> bool:
+    """Print sections; returns whether they fit the screen. If not, the most pressing comes last, and stays in sight."""
     count = sum(1 + sum(map(len, blocks)) for _title, blocks in sections)
     for title, blocks in reversed(sections) if count > height else sections:
         say(bold(title))
         say_lines([line for block in blocks for line in block] or ["  -"])
+    return count <= height
 
 
 def beside(text: str, command: str, used: int) -> str:

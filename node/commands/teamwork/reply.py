@@ -1,6 +1,7 @@
 """`hamkor reply`: answer a question that another unit asked."""
 
-from node.cli.arguments import Parser, add_key, add_text, runs
+from node.cli.arguments import Parser, add_id_or_choice, add_key, add_text, runs
+from node.commands.teamwork.boards import chosen_id, waiting_rows
 from node.commands.teamwork.rfi import rfi_reply
 from node.i18n import _
 from node.session import Session
@@ -9,7 +10,7 @@ from node.session import Session
 def declare(parser: Parser) -> None:
     """The arguments of `reply`."""
     runs(parser, reply, "hamkor reply 3fa9c1d 'A. Rahimov, Denov; crossed twice in January'")
-    parser.add_argument("id", help=_("the first digits of its id"))
+    add_id_or_choice(parser)
     add_text(parser, "answer")
     parser.add_argument(
         "--sealed", action="store_true", help=_("only your unit and the one that asked read the answer")
@@ -18,6 +19,9 @@ def declare(parser: Parser) -> None:
     add_key(parser)
 
 
-def reply(session: Session, *, id_: str, answer: list[str], sealed: bool = False) -> int:
+def reply(session: Session, *, id_: str | None, answer: list[str], sealed: bool = False) -> int:
     """`reply`."""
+    if id_ is None:
+        nothing = _("no question waits for your unit; to add to an earlier one: hamkor reply ID")
+        id_ = chosen_id(_("Which question?"), waiting_rows(session, "rfi"), nothing)
     return rfi_reply(session, fields=[], id_=id_, answer=answer, sealed=sealed)

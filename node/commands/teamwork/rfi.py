@@ -17,12 +17,16 @@ from node.cli.arguments import (
 )
 from node.commands.records.write import target_of, write_record, write_sealed_step, write_step
 from node.commands.teamwork.boards import (
+    agrees_to_send,
     check_addressees,
     given_values,
     in_sight,
+    is_own,
     read_board,
     tell_answered,
     tell_others,
+    tell_public,
+    units_meant,
 )
 from node.commands.teamwork.news_lines import row_text
 from node.i18n import _
@@ -94,8 +98,13 @@ def rfi_new(
     sealed: bool, fields: list[str],
 ) -> int:  # fmt: skip
     """`rfi new`."""
+    to = units_meant(session, to)
     if not question:
         check_addressees(session, to)
+    if not sealed:
+        tell_public(session, to, f"ask {','.join(to)}")
+        if question and not agrees_to_send(session):
+            return 1
     with text_to_sign(session, question, _("Question?"), ",".join(to), secret=sealed) as text:
         values = given_values(fields, to=list(to), question=text, urgency=urgency, purpose=purpose, due_at=due)
         return write_record(session, "rfi", values, to_units=True, readers=to if sealed else None)
@@ -127,10 +136,13 @@ def _answer(
     name, question = ("answer", _("Answer?")) if step == "reply" else ("reason", _("Why?"))
     target = target_of(session, id_, "rfi")
     tell_answered(session, target)
+    if step == "reply" and not sealed and target.mine is None:
+        tell_public(session, (), f"reply {target.record.hex()[:7]}")
     with text_to_sign(session, words, question, target.record.hex(), secret=target.is_secret or sealed) as text:
         if sealed and target.mine is None:  # a plain step beside it stops the clock at every node
             asker = f"unit {target.unit}" if target.unit else f"agency {target.agency}"
-            known = write_sealed_step(session, target, step, {name: text, **values}, [asker])
+            readers = [*target.to] if is_own(session, target) else [asker]
+            known = write_sealed_step(session, target, step, {name: text, **values}, readers)
             pointer = _("The answer is sealed: hamkor show {id}").format(id=known.hex()[:10])
             return write_step(session, target, step, {name: pointer})
         return write_step(session, target, step, given_values([], **{name: text}) | values)

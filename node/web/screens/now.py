@@ -31,7 +31,10 @@ def now(call: PageCall) -> Response:
     return call.screen(
         "now", inbox=inbox, alerts=alerts, seized=seized, hits=hits, review_due=call.status.get("review_due"),
         answers=[*(row for row in settled if row["steps"]), *inbox.answers, *inbox.mine],
-        others=[*(row for row in settled if not row["steps"]), *(row for _search, row in inbox.watched), *inbox.others],
+        others=[
+            *(row for row in inbox.exhibits if "steps" in row), *(row for row in settled if not row["steps"]),
+            *(row for _search, row in inbox.watched), *inbox.others,
+        ],
     )  # fmt: skip
 
 
