@@ -362,11 +362,10 @@ def from_mail(raw: bytes, kind: str = "CHARTER") -> bytes:
     for block in blocks:
         between, *more = re.split(rf"(?i)END{gap}HAMKOR{gap}{kind}(?![^\W_])", block)
         letters = "".join(filter(str.isalnum, re.sub("(?m)^.*>", "", between))).upper()
-        need(len(more) == 1 and re.fullmatch("[A-Z2-7]*", letters) and len(letters) % 8 not in (1, 3, 6), "charter")
-        whole = b32decode(letters + "=" * (-len(letters) % 8))
-        need(hashed(whole[:-5])[:5] == whole[-5:], "charter")
-        found.add(whole[:-5])
-    need(len(found) < 2, "charter")
+        if more and re.fullmatch("[A-Z2-7]*", letters) and len(letters) % 8 not in (1, 3, 6):
+            whole = b32decode(letters + "=" * (-len(letters) % 8))
+            found |= {whole[:-5]} if hashed(whole[:-5])[:5] == whole[-5:] else set()
+    need(len(found) == 1 or not blocks, "charter")  # a damaged copy beside a sound one does no harm
     return found.pop() if found else raw
 
 

@@ -7,7 +7,7 @@ their own from then on. The file goes wherever all its noted steps are erased.
 
 import logging
 from collections import deque
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
 from random import Random
 from typing import Any, Final
@@ -25,6 +25,7 @@ from node.files import FileStore
 from node.scrub import erased_files
 from protocol.entry import EntryId
 from protocol.message import Keep, encode_message
+from protocol.version import KEEP, Version
 
 log = logging.getLogger("hamkor")
 _OFFERS_MAX: Final = 256  # that wait; one that finds no room is made again
@@ -32,6 +33,11 @@ _FILES_MAX: Final = 100_000  # a node takes no offers beyond so many sealed file
 _STEPS_MAX: Final = 8  # for one file
 _GAP_S: Final = 1.0  # between looks; `attach` notes its step a moment after that has arrived
 _AGAIN_S: Final = 5.0  # until an indexer is asked again that has not opened everything yet
+
+
+def keeping(peers: Mapping[PublicKey, Version | None]) -> list[PublicKey]:
+    """The peers whose `hello` says that they keep files."""
+    return [key for key, runs in peers.items() if runs is not None and KEEP in runs.can]
 
 
 class SealedCopies:
@@ -127,7 +133,7 @@ class SealedCopies:
         return entry is not None and entry.kind == "sealed" and entry.body is not None
 
     async def note_opened(self, indexing: Indexing) -> None:
-        """Once after the start, note the files here that this node's own key finds: older programs noted none."""
+        """Note the files here that this node's own key finds: after the start, and before a noted file is deleted."""
         while True:
             with suppress(LocalError):  # `status` tells of the index, and of the disk
                 if not await indexing.caught_up():

@@ -86,6 +86,7 @@ def _names() -> list[Case]:
     return [
         *spaces,
         {"name": "an X25519 key", "is": "sealing", "key": READER.public.hex(), "public": public.hex()},
+        {"name": "a key of small order gives none", "is": "sealing", "key": bytes(32).hex(), "public": ""},
         {"name": "a circle's key", "is": "pair", "secret": PAIR.hex(), "space": CIRCLE.hex(),
          "public": circle_pair(PAIR, CIRCLE).public.hex()},
         {"name": "an epoch", "is": "epoch", "secret": EPOCH.hex(), "space": SPACE.hex(),
@@ -290,6 +291,7 @@ def _wrong_sealed() -> list[Case]:
     there = {name: case[name] for name in ("is", "author", "space", "network_id", "secret")}
     texts = {
         "no end mark": (text.ljust(256, b"\x00"), "80"),
+        "another end mark": ((text + b"\x81").ljust(256, b"\x00"), "80"),
         "a padding of ones": ((text + b"\x80").ljust(256, b"\x01"), "zeros"),
         "padded to more than it needs": ((text + b"\x80").ljust(272, b"\x00"), "256"),
         "refs out of order": (_padded(encode(["step", [IDS[1], IDS[0]], b""])), "ascending"),

@@ -107,6 +107,23 @@ def _void_certificates() -> Iterator[Case]:
         yield one.ends(f"the agency of a void certificate erases, though another certified {how}", erased=[record])
 
 
+def _claims() -> Iterator[Case]:
+    """Certificates that make no owner."""
+    one = _Office()
+    one.hire("scc", "author", "officer", "scc")
+    one.order("first", "second")
+    yield one.ends("of two agencies with consent only that owns which gives standing: here scc, by its smaller key")
+    for rank, by, agency in (("admin", "head", "scc"), ("officer", "scc", "mia")):
+        one = _Office()
+        one.hire("scc", "head", "admin", "scc")
+        one.certify("mia", "late", "officer", "mia")
+        record = one.records("late", 1)[0].id
+        one.hire(by, "late", rank, agency)
+        one.order("scc", "other", on=record)
+        what = "an admin's certificate for an admin" if rank == "admin" else "a certificate for another agency"
+        yield one.ends(f"{what} makes no owner, even with consent")
+
+
 def _namesakes() -> Iterator[Case]:
     """An agency under a removed one's code."""
     one = _Office("sss")
@@ -162,4 +179,4 @@ def erasures() -> tuple[str, list[Case], list[Case]]:
         "SPEC.md 14. Bundles of the network in charter.json, with all bodies. `closed` and `erased`: the ids of the"
         " entries that are so on a node that has taken the bundle in."
     )
-    return about, [*_orders(), *_who(), *_void_certificates(), *_namesakes(), *_what()], []
+    return about, [*_orders(), *_who(), *_void_certificates(), *_claims(), *_namesakes(), *_what()], []

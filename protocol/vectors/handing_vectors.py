@@ -9,6 +9,8 @@ from typing import NamedTuple
 
 from keys.sealing import SealingPublic, Secret, carry, seal_secret, sealing_public
 from protocol.compartment import Grantee, Space, circle_space, definition, encode_readers
+from protocol.entry import EntryId
+from protocol.grant import Grant, encode_grant
 from protocol.sealed_body import contents, context_of, seal_content
 from protocol.sealed_keys import Keys, Known, circle_pair, encode_keys, epoch_name, proof_of
 from protocol.vectors.ledger_vectors import signer
@@ -77,11 +79,13 @@ class _Team(Story):
         self.gives(who, key, to, made=(), carries=carries)
         return self.uses(who, key)
 
-    def uses(self, who: str, key: _Key) -> "_Team":
-        """Seal a text under a key."""
+    def uses(self, who: str, key: _Key, *, in_grant: bool = False) -> "_Team":
+        """Seal a text under a key, or the keys of a grant."""
         context = context_of(NETWORK, signer(who).public, key.space)
         body = seal_content(contents("note", (), b"\x80"), key.secret, key.space, context, bytes)
-        self.write(who, "sealed", body, space=key.space)
+        record = EntryId(filler("a record"))
+        kind, body = ("grant", encode_grant(Grant(record, (record,), body, None))) if in_grant else ("sealed", body)
+        self.write(who, kind, body, space=key.space)
         return self
 
     def then(
@@ -110,6 +114,7 @@ def _writing() -> Iterator[Case]:
     one = _Team().makes("ali", _SMALL)
     one.gives("bek", _GREAT, "circle dilya", made=())
     yield one.then("a key that is not in use is not carried", "bek", _SMALL)
+    yield one.uses("bek", _GREAT, in_grant=True).then("a key under a grant is in use", "bek", _SMALL, "", _GREAT)
     one = _Team().makes("dilya", _SMALL, "dilya").makes("ali", _GREAT)
     yield one.then("a good key that does not open is not chosen", "bek", _GREAT)
     one = _Team().makes("ali", _GREAT)

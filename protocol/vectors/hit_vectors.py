@@ -13,6 +13,7 @@ from protocol.entry import EntryId
 from protocol.hit import KEEP, ONCE, SILENT, Inquirer, QuestionBody, Selector, TargetBody, encode_hit
 from protocol.limits import ASKED_MS, BODY_BYTES_MAX, KEPT_MS
 from protocol.question import DeskKey, proof_of_hit
+from protocol.vectors.desk_ledgers import ABOUT, desk_choices
 from protocol.vectors.vector_cast import T0, Case, bad, filler
 
 _FIELD: Final = 2**255 - 19
@@ -28,7 +29,8 @@ _CALLER: Final = ["Tosheva", "imt-4", "+998 90 123 45 67", "a stop", b"word"]
 def hits() -> tuple[str, list[Case], list[Case]]:
     """SPEC.md 20."""
     about = "SPEC.md 20. `is` says what a case shows. All bytes are hexadecimal; `hex` is the result or the body."
-    return about, [*_group(), *_questions(), *_replies(), *_valid_bodies()], [*_refused_bodies()]
+    valid = [*_group(), *_questions(), *_replies(), *_valid_bodies(), *desk_choices()]
+    return about + ABOUT, valid, [*_refused_bodies()]
 
 
 def _group() -> Iterator[Case]:
@@ -142,6 +144,8 @@ def _valid_bodies() -> Iterator[Case]:
         ("target", "of 500 forms, some twice", {"selectors": [*_selectors(125, 4), *_selectors(1, 4)]}),
         ("question", "without blinds", {"blinds": b""}),
         ("answer", "that is a round", {"replies": [[_ID, 0, b""]], "points": [], "fill": bytes(9)}),
+        ("answer", "of 501 rows", {"replies": [[_ID, 1, b""]] * 501}),
+        ("answer", "with 500 proofs in a row", {"replies": [[_ID, 3, bytes(4 * 500)]]}),
         ("heard", "that is a round", {"more": 7, "fill": bytes(9)}),
     ]
     samples = _samples()
@@ -176,6 +180,7 @@ def _refused_bodies() -> Iterator[Case]:
         ("question", "a short box", {"box": bytes(415)}),
         ("answer", "a fifth progress", {"replies": [[_ID, 4, b""]]}),
         ("answer", "half a proof", {"replies": [[_ID, 3, bytes(6)]]}),
+        ("answer", "501 proofs in a row", {"replies": [[_ID, 3, bytes(4 * 501)]]}),
         ("answer", "half a point", {"points": [[_ID, bytes(16), bytes(48)]]}),
         ("answer", "a longer row", {"replies": [[_ID, 3, b"", 0]]}),
         ("heard", "an empty mask", {"responses": [[_ID, "scc", 3, b"", b"word"]]}),

@@ -100,6 +100,7 @@ from protocol.vectors.handing_vectors import handings
 from protocol.vectors.handshake_vectors import handshakes
 from protocol.vectors.hit_vectors import hits
 from protocol.vectors.link_vectors import links
+from protocol.vectors.opened_vectors import openings
 from protocol.vectors.outlook_vectors import outlooks
 from protocol.vectors.proof_vectors import proofs
 from protocol.vectors.readers_vectors import readerships
@@ -878,7 +879,7 @@ FILES: Final[dict[str, Callable[[], tuple[str, list[Case], list[Case]]]]] = {
     "entry": entries, "erasing": erasings, "erasure": erasures, "event": events, "fleet": fleets, "frame": frames,
     "handing": handings, "heads": heads, "hit": hits, "keyfile": key_files, "ledger": all_ledgers,
     "link": links, "mark": marks,
-    "duty": duties, "handshake": handshakes, "outlook": outlooks,
+    "duty": duties, "handshake": handshakes, "opened": openings, "outlook": outlooks,
     "merkle": merkle, "message": messages, "proof": proofs, "readers": readerships, "reading": readings,
     "reconcile": reconcile, "sealed_file": sealed_files, "stick": sticks, "stop": stops,
     "text": texts, "transfer": transfers, "unit": units, "visit": visits, "workflow": workflows,

@@ -34,13 +34,13 @@ class _Compartment(Story):
         self.write("ali", "readers", encode_readers(defined))
         self.space = defined.space(NETWORK)
 
-    def add(self, who: str, reader: Grantee, *saw: EntryId) -> None:
+    def add(self, who: str, reader: Grantee, *saw: EntryId) -> EntryId:
         """Add a reader."""
-        self.write(who, "readers", encode_readers(Addition(self.space, (reader,), tuple(sorted(saw)))))
+        return self.write(who, "readers", encode_readers(Addition(self.space, (reader,), tuple(sorted(saw))))).id
 
-    def remove(self, who: str, reader: Grantee) -> EntryId:
+    def remove(self, who: str, reader: Grantee, *refs: EntryId) -> EntryId:
         """Remove a reader."""
-        return self.write(who, "readers", encode_readers(Removal(self.space, (reader,)))).id
+        return self.write(who, "readers", encode_readers(Removal(self.space, (reader,))), refs).id
 
     def end(self, who: str) -> Known:
         """The place of a log's last entry."""
@@ -79,6 +79,9 @@ def _readers() -> Iterator[Case]:
     yield one.reads("an agency as a whole", _ALL_MIA)
     one = _Compartment(Grantee(_MIA.agency, name="bek"), Grantee(_MIA.agency, name="post"))
     yield one.reads("a person is no node", "bek")
+    one = _Compartment(_MIA_TEAM, Grantee(_MIA.agency, name="chief"))
+    one.hire("mia", "deputy", "admin", "mia", unit="imt-4")
+    yield one.reads("an admin reads in a unit, and as a person", "ali bek post chief deputy")
     one = _Compartment()
     one.pass_(one.removal("scc", {"scc": 1}), "mia", "ncdc")
     one.pass_(admission("scc", "namesake"), "mia", "ncdc")
@@ -113,6 +116,39 @@ def _lists() -> Iterator[Case]:
     yield one.reads("a person leaves", _ALL_MIA)
     one.add("bek", dilya, removal)
     yield one.reads("an addition that names the removal brings the reader back", f"{_ALL_MIA} dilya")
+
+
+def _changers() -> Iterator[Case]:
+    """Whose changes count."""
+    dilya = Grantee(_SCC.agency, name="dilya")
+    one = _Compartment(_MIA, owned=True)
+    one.write("ali", "readers", encode_readers(Addition(one.space, (dilya,), ())), space=filler("a space"))
+    one.add("bek", dilya)
+    one.revoke("mia", "bek", 0)
+    yield one.reads("a change with a space, and a void one, say nothing", "ali chief mia-hq")
+    one.add("chief", dilya)
+    one.revoke("mia", "chief", 1)
+    one.add("mia", _MIA_TEAM)
+    yield one.reads("the owner's root key adds, and so did an admin who has ended", "ali dilya mia-hq post")
+    one.hire("scc", "head", "admin", "scc")
+    one.remove("head", dilya)
+    yield one.reads("an admin of the reader's agency takes the reader out", "ali mia-hq post") | {"writes": True}
+    one = _Compartment(_MIA, _SCC, owned=True)
+    one.pass_(one.removal("mia", {"mia": 5, "ali": 1}), "scc", "ncdc")
+    yield one.reads("nobody writes once the owner has left the council", "dilya") | {"writes": False}
+
+    one = _Compartment(_MIA, owned=True)
+    seen = one.add("ali", dilya)
+    removal = one.remove("ali", dilya, seen)
+    yield one.reads("a removal that names the last addition has crossed none", _ALL_MIA) | {"crossed": []}
+    one.add("bek", dilya)
+    last = one.add("bek", dilya)
+    crossed = {"crossed": [[last.hex(), removal.hex()]]}
+    yield one.reads("a removal has crossed the last addition of another log", _ALL_MIA) | crossed
+    one.add("ali", dilya, removal)
+    refs = sorted(map(bytes.hex, (last, one.entries["ali"][-1][0].id)))
+    removing = {"crossed": [], "removing": [dilya.agency.hex(), "", "dilya"], "refs": refs}
+    yield one.reads("a removal names the last addition in each log", f"{_ALL_MIA} dilya") | removing
 
 
 def _keys() -> Iterator[Case]:
@@ -208,7 +244,9 @@ def _departures() -> Iterator[Case]:
 def readerships() -> tuple[str, list[Case], list[Case]]:
     """SPEC.md 13.1, 13.2, 13.5."""
     about = (
-        "SPEC.md 13.1, 13.2, 13.5. Bundles of the network in charter.json. `people`: the keys that read the compartment"
-        " `space` now; `good`: the names of its good keys. The boxes in these bundles are filler."
+        "SPEC.md 13.1, 13.2, 13.5, 13.9. Bundles of the network in charter.json. `people`: the keys that read"
+        " `space` now; `good`: the names of its good keys. The boxes in these bundles are filler. Some cases"
+        " say whether a reader `writes` there, which [addition, removal] have `crossed`, and the `refs` for `removing`"
+        " a reader."
     )
-    return about, [*_readers(), *_lists(), *_keys(), *_places(), *_departures()], []
+    return about, [*_readers(), *_lists(), *_changers(), *_keys(), *_places(), *_departures()], []

@@ -125,11 +125,13 @@ def _words() -> tuple[list[Case], list[Case]]:
         "a head of 47 bytes": {"heads": head[:-1]}, "65 stretches": {"bodies": _WORD.bodies * 65},
         "a log of 2^53 entries": {"heads": head[:32] + (2**53).to_bytes(8, "big") + head[40:]},
         "a hash of 31 bytes": {"wants": bytes(31)}, "nil for a list": {"took": None},
+        "4,097 wants": {"wants": bytes(32 * 4097)},
     }  # fmt: skip
     refused = {name: _packed(_signed(encode(fields | other))) for name, other in changed.items()} | {
         "signed by another node": _packed(_signed(encode(fields), NODE)),
         "signed for another network": _packed(_signed(encode(fields), network=filler("network"))),
         "a length beyond the end": b"\x00" + (len(word) + 1).to_bytes(4, "big") + word,
+        "a zstd frame that does not state its size": b"\x01" + frame[:4] + b"\x00\x58" + frame[9:] + plain,
         "an unknown encoding": b"\x02" + plain,
     }
     return [

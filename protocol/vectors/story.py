@@ -6,6 +6,7 @@ from protocol.acts import Admit, Certify, Remove
 from protocol.bundle import BundleWriter
 from protocol.card import consent_bytes
 from protocol.charter import Agency
+from protocol.codec import pack, unpack_row
 from protocol.entry import Entry, EntryId
 from protocol.frame import Run, encode_frame
 from protocol.message import Frame
@@ -37,6 +38,13 @@ class Story(CouncilTown):
         if unsent := self.entries[who][self._sent.get(who, 0) :]:
             self._runs.append(Run(entry.key, unsent[0][0].seq, unsent[0][0].prev, tuple(row for _, row in unsent)))
             self._sent[who] = len(self.entries[who])
+        return entry
+
+    def without_body(self, entry: Entry) -> Entry:
+        """Leave the body of the last entry out of the bundle."""
+        kind, time_ms, refs, space, _, signature = unpack_row(self._runs.pop().rows[0])
+        row = pack([kind, time_ms, refs, space, [entry.body_size, entry.body_hash], signature])
+        self._runs.append(Run(entry.key, entry.seq, entry.prev, (bytes(row),)))
         return entry
 
     def branch(self, who: str, count: int) -> None:

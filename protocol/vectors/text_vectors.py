@@ -5,7 +5,8 @@ from typing import Final
 from protocol.card import encode_card_file
 from protocol.spoken_words import to_words
 from protocol.text_form import to_text
-from protocol.vectors.vector_cast import CARDS, ROOTS, Case, bad, filler
+from protocol.vectors.vector_cast import CARDS, NETWORK, ROOTS, Case, bad, filler
+from protocol.vectors.visit_vectors import ABOUT, courses, foundings, wrong_answers
 from protocol.visit import Answer, GuestQuestion, seal_answer, seal_question
 
 _MARK: Final = "CARD\n"
@@ -22,12 +23,13 @@ def visits() -> tuple[str, list[Case], list[Case]]:
     ):
         question = seal_question(secret, GuestQuestion(guest, file), nonce)
         valid.append({
-            "name": name, "secret": secret.hex(), "words": to_words(secret), "question": question.hex(),
+            "name": name, "is": "pair", "secret": secret.hex(), "words": to_words(secret), "question": question.hex(),
             "guest": guest.hex(), "file": file.hex() if file is not None else None,
             "answer": seal_answer(secret, answer, nonce, question).hex(), "state": answer.state,
             "given": answer.file.hex() if answer.file is not None else None,
         })  # fmt: skip
-    return "SPEC.md 19.3. What a machine without a certificate asks, and is answered.", valid, []
+    about = "SPEC.md 19.3. `is` pair: what a machine without a certificate asks, and is answered." + ABOUT
+    return about, [*valid, *courses(), *foundings()], [*wrong_answers()]
 
 
 def texts() -> tuple[str, list[Case], list[Case]]:
@@ -45,6 +47,11 @@ def texts() -> tuple[str, list[Case], list[Case]]:
         "no-break spaces and marks that are not seen": text.replace("\n", "\u00a0\n\u200b").encode(),
         "quoted-printable": text.replace("\n", "=20\n").replace("HAMKOR", "HAM=\nKOR").encode(),
         "saved as UTF-16": text.encode("utf-16"),
+        "UTF-16 with a sign whose bytes are those of letters": text.replace("\n", "\u3036\n").encode("utf-16"),
+        "UTF-16 without its mark": text.encode("utf-16-le"),
+        "40 signs between the words of a mark": text.replace(" ", "_-" * 20).encode(),
+        "quoted twice with initials": "".join(f"AK> BT> {line}\n" for line in lines).encode(),
+        "cut short, and then whole": "\n".join([*lines[:2], text]).encode(),
         "twice, as sent and as quoted": (text + "".join(f">{line}\n" for line in lines)).encode(),
     }  # fmt: skip
     valid: list[Case] = [
@@ -54,6 +61,13 @@ def texts() -> tuple[str, list[Case], list[Case]]:
         {"name": "two cards", "kind": "card", "hex": (text + to_text(second)).encode().hex(),
          "files": [first.hex(), second.hex()]},
         {"name": "none of that kind", "kind": "charter", "hex": text.encode().hex(), "files": []},
+        {"name": "41 signs make no mark", "kind": "card", "hex": text.replace(" ", "-" * 41).encode().hex(),
+         "files": []},
+        {"name": "a longer word makes no mark", "kind": "card", "hex": b"BEGIN HAMKOR CARDS".hex(), "files": []},
+        {"name": "words in capitals, with other signs", "typed": " LUSAB, Babad_zuzuz.", "bytes": "7f000001ffff"},
+        {"name": "words in Cyrillic", "typed": "бадаф гаҳаж хакал манап расат вазиз бобуб",
+         "bytes": "004231054187824ab30de3df0830"},
+        {"name": "a network's words", "network_id": NETWORK.hex(), "words": to_words(NETWORK[:16])},
         {"name": "bytes as words", "words": to_words(bytes([127, 0, 0, 1, 255, 255])), "bytes": "7f000001ffff"},
     ]  # fmt: skip
     swapped = [*lines[:2], lines[3], lines[2], *lines[4:]]
@@ -63,10 +77,15 @@ def texts() -> tuple[str, list[Case], list[Case]]:
         "a line is missing": ("\n".join([*lines[:2], *lines[3:]]), "the check"),
         "two lines changed places": ("\n".join(swapped), "the check"),
         "a letter is missing": (text.replace(_MARK + lines[1][0], _MARK, 1), "the check"),
+        "a card between the marks of a charter": (text.replace(" CARD", " CHARTER"), "the file's kind"),
         "a letter that base32 has not": (text.replace(_MARK, _MARK + "0", 1), "the letters"),
     }
     return (
-        "SPEC.md 19.1, 19.2. The files of a kind that a text holds; words, and the bytes that they are.",
+        "SPEC.md 19.1, 19.2. The files of a kind that a text holds; `words` as they are written or `typed`, and the"
+        " bytes that they are.",
         valid,
-        [bad(name, came.encode(), reason, kind="card") for name, (came, reason) in refused.items()],
+        [
+            bad(name, came.encode(), reason, kind="charter" if "charter" in name else "card")
+            for name, (came, reason) in refused.items()
+        ],
     )

@@ -3,10 +3,10 @@
 from collections.abc import Iterator, Sequence
 from hashlib import sha256
 
-from protocol.codec import encode, pack, unpack_row
-from protocol.entry import Entry, EntryId
-from protocol.frame import Run
+from protocol.codec import encode
+from protocol.entry import EntryId
 from protocol.message import Chunk, Get, Keep, Message, Piece, encode_message
+from protocol.vectors.ledger_vectors import signer
 from protocol.vectors.story import Story
 from protocol.vectors.vector_cast import Case, filler
 
@@ -100,17 +100,8 @@ def _fetching() -> Iterator[Case]:
     yield _fetched("a peer that comes back without pieces is sent no start", one, *begun, older)
 
 
-class _Steps(Story):
-    def without_body(self, entry: Entry) -> Entry:
-        """Leave the body of the last entry out of the bundle."""
-        kind, time_ms, refs, space, _, signature = unpack_row(self._runs.pop().rows[0])
-        row = pack([kind, time_ms, refs, space, [entry.body_size, entry.body_hash], signature])
-        self._runs.append(Run(entry.key, entry.seq, entry.prev, (bytes(row),)))
-        return entry
-
-
 def _keeping() -> Iterator[Case]:
-    story, space = _Steps(), filler("a compartment")
+    story, space = Story(), filler("a compartment")
     story.hire("mia", "ali", "officer", "mia")
     sealed, plain = story.write("ali", "sealed", filler("step"), space=space), story.write("ali", "note", encode({}))
     bare = story.without_body(story.write("ali", "sealed", filler("another step"), space=space))
@@ -128,6 +119,31 @@ def _keeping() -> Iterator[Case]:
         }  # fmt: skip
 
 
+def _offering() -> Iterator[Case]:
+    story, chunks = Story(), [_list(_ONE, _TWO).hex(), _ONE.hex(), _TWO.hex()]
+    for who, rank in (("ali", "officer"), ("giver", "node"), ("lost", "node"), ("peer", "node")):
+        story.hire("mia", who, rank, "mia")
+    story.revoke("mia", "lost", 0)
+    step = story.write("ali", "sealed", filler("step"), space=filler("a compartment")).id
+    file = _hash(_list(_ONE, _TWO))
+    usual: Case = {
+        "is": "offer", "file": file.hex(), "holds": chunks, "step": step.hex(), "taken_from": None,
+        "peer": signer("peer").public.hex(), "peer_can": ["keep", "pieces"], "peer_holds": [],
+    }  # fmt: skip
+    cases: tuple[tuple[str, Case, int], ...] = (
+        ("again and again, to a peer that lacks the file", {}, 2),
+        ("again and again, to a peer that lacks one chunk", {"peer_holds": chunks[:2]}, 2),
+        ("no more once the peer is seen to have all", {"peer_holds": chunks}, 1),
+        ("not to a peer without the word", {"peer_can": ["pieces"]}, 0),
+        ("not by a node that lacks a chunk", {"holds": chunks[:2]}, 0),
+        ("not by a node that knows no step", {"step": None}, 0),
+        ("not by a node that took it from a certified one", {"taken_from": signer("giver").public.hex()}, 0),
+        ("by a node that took it from one that is revoked", {"taken_from": signer("lost").public.hex()}, 2),
+    )
+    for name, change, times in cases:
+        yield story.bundle(f"keep is sent {name}") | usual | change | {"sends": _wire([Keep(file, step)] * times)}
+
+
 def transfers() -> tuple[str, list[Case], list[Case]]:
     """SPEC.md 9.4, 13.7, 18.2."""
     about = (
@@ -138,5 +154,8 @@ def transfers() -> tuple[str, list[Case], list[Case]]:
         " Then the node has sent these `gets`, or so many. In the end it `keeps` the chunks with these hashes. `is`"
         " keep: a node that fetches files unasked holds the bundle `hex`, of the network in charter.json, and is sent"
         " the `message`; the file was `attached_here` or not, the node `has_room` or not. Then it `fetches` it, or not."
+        " `is` offer: a node with the bundle `hex` `holds` these chunks of a sealed `file`, and knows its `step` or"
+        " none; it may have `taken_from` a node by `keep`. Its one `peer` has the words `peer_can`, and"
+        " `peer_holds` these chunks. `sends`: the `keep` messages that the node ever sends, or the first two."
     )
-    return about, [*_serving(), *_fetching(), *_keeping()], []
+    return about, [*_serving(), *_fetching(), *_keeping(), *_offering()], []

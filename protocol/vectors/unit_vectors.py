@@ -58,6 +58,21 @@ def _writing() -> Iterator[Case]:
     yield one.means("an agency that the writer's has not named is left out", _TEAM, *both)
 
     one = _Units()
+    one.hire("ncdc", "gate", "node", "ncdc", unit=_TEAM)
+    one.revoke("scc", "dilya", 0)
+    yield one.means("a node is somebody there, and a revoked officer is not", _TEAM, _circle("mia"), _circle("ncdc"))
+    one.says("mia", _TEAM, "mia scc")
+    yield one.means("an agency that was named is meant though it has nobody there", _TEAM, *both)
+
+    one = _Units()
+    one.hire("scc", "clerk", "officer", "scc", unit="scc-hq")
+    one.hire("scc", "porter", "node", "scc", unit="scc-hq")
+    one.hire("scc", "retired", "officer", "scc", unit="scc-hq")
+    one.revoke("scc", "retired", 0)
+    case = one.means("the readers are shown before anything is signed", "scc-hq", _circle("scc", "scc-hq"))
+    yield case | {"seed": signer("ali").seed.hex(), "shown": ["ali", "clerk", "porter", "post"]}
+
+    one = _Units()
     one.hire("scc", "scc-hq", "node", "scc")
     yield one.means("a unit that is only a node's name is the whole agency", "scc-hq", _circle("scc", ""))
     one.hire("mia", "guest", "officer", "mia", unit="scc-hq")
@@ -88,7 +103,8 @@ def units() -> tuple[str, list[Case], list[Case]]:
     """SPEC.md 13.6."""
     about = (
         "SPEC.md 13.6. Bundles of the network in charter.json. `readers`: [first root key, unit] of each reader that"
-        ' is meant when `author` writes to `unit`; the unit "" is the agency as a whole. `opens`: whether `node`, given'
-        " the key, opens the compartment `space`. The boxes in these bundles are filler."
+        ' is meant when `author` writes to `unit`; the unit "" is the agency as a whole. `shown`: the names that the'
+        " author, whose key has this `seed`, sees before signing; the author's own circle reads too. `opens`: whether"
+        " `node`, given the key, opens the compartment `space`. The boxes in these bundles are filler."
     )
     return about, [*_writing(), *_opening()], []

@@ -6,6 +6,8 @@ from pathlib import Path
 from tempfile import NamedTemporaryFile
 from typing import Any
 
+import pytest
+
 from ledger.entries.ledger import Ledger, create
 from node.bundle_import import Import
 from protocol.bundle import read_bundle
@@ -23,6 +25,12 @@ Case = dict[str, Any]
 
 def valid(family: str) -> list[Case]:
     return json.loads(Path(vector_cast.__file__).with_name(f"{family}.json").read_text())["valid"]
+
+
+def first_by_default(family: str, count: int) -> list[Any]:
+    """The valid cases, of which all but the first ones are left to continuous integration."""
+    cases = valid(family)
+    return [*cases[:count], *(pytest.param(case, marks=[pytest.mark.slow, pytest.mark.ci]) for case in cases[count:])]
 
 
 def name_of(case: Case) -> str:

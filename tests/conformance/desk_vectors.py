@@ -6,20 +6,38 @@ It stands here because nothing in `protocol` may import `ledger`. The scenes go 
 import re
 from collections.abc import Callable, Collection, Iterator
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from random import Random
+from typing import cast
 
 from keys.errors import UsageError
 from keys.sealing import Secret
 from ledger.hits.desks import desk_at
 from ledger.hits.forms import read_selector
+from ledger.hits.letters import round_bytes
 from ledger.hits.papers import Circles, Paper
 from ledger.hits.turns import DeskTurn
 from ledger.search.folding import fold
 from ledger.search.sounds import sounds
 from protocol.desk import DeskBody
 from protocol.entry import EntryId
-from protocol.hit import KEEP, ONCE, SILENT, AnswerBody, DeskReply, Evaluation, HitBody, NamingBody, OrderBody, Progress
+from protocol.hit import (
+    KEEP,
+    ONCE,
+    SILENT,
+    AnswerBody,
+    AskedAs,
+    DeskReply,
+    Evaluation,
+    HeardBody,
+    HitBody,
+    NamingBody,
+    OrderBody,
+    Progress,
+    TargetBody,
+    parse_hit,
+)
 from protocol.question import proof_of_hit
 from protocol.vectors import make_vectors
 from protocol.vectors.vector_cast import Case
@@ -30,8 +48,9 @@ ABOUT = (
     "SPEC.md 20.3, 20.4. A case that `is` a phone, number or person has the `forms` of what was `typed`; none if "
     "refused. In a scene, `desks` and `people` hold from their step on. An entry is `given` or `erased`. At a `turn` "
     "that agency's desk holds all entries so far, and `writes` these, in any order and with their rows in any order; "
-    "ids and a naming's secret are drawn. A `node` `waits_ms` before it writes. Entries are opened: `readers` are "
-    "units, and `body` is joined from hexadecimal texts and numbers, each for so many zeros."
+    "ids and a naming's secret are drawn. A `node` looks when its clock shows `clock_ms`; if something `is_due`, it "
+    "`waits_ms` more before it writes. Entries are opened: `readers` are units, and `body` is joined from hexadecimal "
+    "texts and numbers, each for so many zeros. A `round` for a unit that has so many `kept` targets has `bytes`."
 )
 ROUND_MS = 3_600_000
 NAMES = {key(name): name for code in AGENCIES for own in (*"12345ab", "duty") for name in [f"{code}-{own}"]}
@@ -66,6 +85,7 @@ class Scene(Desks):
     def __init__(self) -> None:
         self.steps: list[Case] = []
         self.order = Random(0)
+        self.turns: dict[str, DeskTurn] = {}
         super().__init__(agencies=("mia", "scc"))
         self.settle()
 
@@ -123,10 +143,12 @@ class Scene(Desks):
         self.papers = [one for one in self.papers if one.id != known]
         self.steps.append({"erased": known.hex()})
 
-    def waits(self, *nodes: str) -> None:
+    def waits(self, *nodes: str, clock_ms: int = 0, is_due: bool = True) -> list[int]:
         for node in nodes:
             papers = self.clerk(node.partition("-")[0], self.papers).papers
-            self.steps.append({"node": node, "waits_ms": DeskTurn(key(node)).wait_ms(papers, 0, is_due=True)})
+            wait_ms = self.turns.setdefault(node, DeskTurn(key(node))).wait_ms(papers, clock_ms, is_due=is_due)
+            self.steps.append({"node": node, "clock_ms": clock_ms, "is_due": is_due, "waits_ms": wait_ms})
+        return [cast("int", step["waits_ms"]) for step in self.steps[-len(nodes) :]]
 
     def last(self, kind: str) -> EntryId:
         return next(one.id for one in reversed(self.papers) if one.kind == kind)
@@ -354,9 +376,93 @@ def nodes(scene: Scene) -> None:
     scene.waits(*names[:4])
 
 
+def waiting_anew(scene: Scene) -> None:
+    """rule 9: a node waits from when it finds something due, and anew after a later entry of the desk"""
+    answer = partial(scene.write, readers=scene.circles("mia", "scc"), body=AnswerBody())
+    assert scene.waits("mia-2", clock_ms=1000) + scene.waits("mia-2", clock_ms=5000) == [10_000, 6000]
+    answer("mia-1")
+    assert scene.waits("mia-2", clock_ms=6000) + scene.waits("mia-2", clock_ms=7000) == [10_000, 9000]
+    scene.now_ms -= 1
+    answer("mia-1")  # an earlier one
+    scene.now_ms += 2
+    answer("scc-1")  # another desk's
+    scene.ask("mia-duty", A)  # an officer's
+    assert scene.waits("mia-2", clock_ms=15_999) + scene.waits("mia-2", clock_ms=17_000) == [1, 0]
+    scene.waits("mia-2", clock_ms=18_000, is_due=False)
+    assert scene.waits("mia-2", clock_ms=19_000) == [10_000]
+
+
+def many_late_proofs(scene: Scene) -> None:
+    """rule 7: 33 late proofs for one question are two rows of a round, ascending"""
+    numbers = [f"A{number:03}" for number in range(33)]
+    scene.ask("mia-a", *numbers)
+    scene.run()
+    scene.ask("scc-a", *numbers, mode=KEEP)
+    scene.run()
+    scene.run(scene.next(ROUND_MS), "scc")
+    written = next(one for one in reversed(scene.papers) if one.kind == "answer")
+    rows = [row.proofs for row in cast("AnswerBody", parse_hit("answer", written.body)).replies]
+    proofs = re.findall(rb"(?s).{4}", b"".join(rows))
+    assert ([len(row) // 4 for row in rows], proofs) == ([32, 1], sorted(proofs))
+
+
+def impostors(scene: Scene) -> None:
+    """20.3: a target by a node or a stranger, and a question or `heard` by an officer, say nothing"""
+    target = TargetBody((read_selector(A),), ONCE, "a stop")
+    for author in ("mia-2", "scc-a"):
+        scene.write(author, scene.readers("mia-a"), target)
+    assert scene.turn("mia") == 0
+    asked = scene.ask("mia-a", B)
+    scene.write("mia-duty", scene.readers("mia-a"), HeardBody((AskedAs(asked, EntryId(bytes(32))),)))
+    assert scene.turn("mia") == 1
+    question = parse_hit("question", scene.papers[-1].body)
+    scene.erase(scene.last("question"))
+    scene.write("mia-duty", scene.circles("mia", "scc"), question)
+    assert scene.turn("scc") == 0
+
+
+def last_heard(scene: Scene, officer: str) -> HeardBody:
+    last = next(one for one in reversed(scene.papers) if one.kind == "heard" and one.readers == scene.readers(officer))
+    return cast("HeardBody", parse_hit("heard", last.body))
+
+
+def order_in_a_round(scene: Scene) -> None:
+    """rule 7: responses go before inquiries, and no row passes one that does not fit"""
+    scene.ask("mia-a", A, mode=KEEP)
+    scene.ask("mia-a", B)
+    scene.run(only="mia")
+    scene.run(scene.now_ms + 1500, "mia")
+    for size in (*[200] * 5, 198, 1):  # the first six would fill the room exactly
+        scene.now_ms += 1
+        scene.ask("mia-b", A, why="y" * size)
+    scene.ask("mia-duty", B, mode=KEEP)
+    scene.run(only="mia")
+    scene.run(scene.next(ROUND_MS), "mia")
+    heard = last_heard(scene, "mia-a")
+    assert (len(heard.responses), len(heard.inquiries), heard.more) == (1, 5, 2)
+
+
+def two_keys(scene: Scene) -> None:
+    """rule 6: a target that was hit under two keys is told the least words first"""
+    scene.ask("mia-b", A, mode=KEEP)
+    target = scene.ask("mia-a", A)
+    scene.turn("mia")
+    scene.world.revoke("mia", key("mia-duty"), 0)
+    scene.set_up(AGENCIES)
+    scene.run(scene.now_ms + 1500, "mia")
+    words = [one.words(one.tag(target)) for one in scene.clerk("mia", scene.papers).papers.keys.values()]
+    assert (len(words), [row.words for row in last_heard(scene, "mia-a").responses]) == (2, [min(words)])
+
+
+def rounds() -> Iterator[Case]:
+    for kept, size in ((0, 2048), (447, 16_352), (448, 16_384), (449, 16_384)):
+        assert round_bytes(kept) == size
+        yield {"name": f"rule 7: the size of a round with {kept} kept", "is": "round", "kept": kept, "bytes": size}
+
+
 SCENES: tuple[Callable[[Scene], None], ...] = (
     keys, salts, late_hit, wrong_proof, own_agency, officers_measure, desks_measure, ends, full_round, new_key,
-    new_desk, nodes,
+    new_desk, nodes, waiting_anew, many_late_proofs, impostors, order_in_a_round, two_keys,
 )  # fmt: skip
 
 
@@ -366,7 +472,7 @@ def played(story: Callable[[Scene], None]) -> Case:
 
 
 def made() -> str:
-    return make_vectors.render(ABOUT, [*selectors(), *map(played, SCENES)], [])
+    return make_vectors.render(ABOUT, [*selectors(), *rounds(), *map(played, SCENES)], [])
 
 
 if __name__ == "__main__":

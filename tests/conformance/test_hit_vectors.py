@@ -10,7 +10,10 @@ from nacl.bindings import crypto_core_ed25519_from_uniform
 from keys.code_names import point_of
 from keys.errors import FormatError
 from keys.sealing import Secret
+from ledger.compartments.people import people
+from ledger.compartments.teams import entries
 from ledger.hits.clerk import Clerk
+from ledger.hits.desks import DESK, desks_of
 from ledger.hits.papers import Paper
 from protocol.desk import encode_desk, parse_desk
 from protocol.entry import EntryId
@@ -27,6 +30,7 @@ from protocol.hit import (
 )
 from protocol.question import DeskKey
 from tests.conformance import desk_vectors
+from tests.conformance.bundles import imported
 from tests.conformance.test_vectors import cases
 from tests.hit_world import Desks, key
 
@@ -97,6 +101,16 @@ class Scene:
         [(_, question)] = self.clerk.due(self.now_ms, bytes)
         assert isinstance(question, QuestionBody)
         return question
+
+
+@pytest.mark.parametrize("case", of_kind("desks"))
+def test_these_desks_hold(case: Any) -> None:
+    ledger = imported(unhex(case["hex"]))
+    assert case["desks"] == {
+        code: {"unit": desk.said.unit, "phone": desk.said.phone, "members": sorted(map(bytes.hex, desk.members)),
+               "nodes": sorted(map(bytes.hex, desk.nodes))}
+        for code, desk in desks_of(people(ledger.authority, ledger.acts), entries(ledger, DESK)).items()
+    }  # fmt: skip
 
 
 @pytest.mark.parametrize("case", of_kind("question"))

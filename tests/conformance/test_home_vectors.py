@@ -1,34 +1,34 @@
-"""`unit.json`, `erasing.json` and `stop.json`: the vectors that need a node with a home."""
+"""`unit.json` and `erasing.json`: the vectors that need a node with a home."""
 
-from collections import defaultdict
-from contextlib import closing
-from functools import partial
+import re
+from contextlib import closing, redirect_stderr
 from hashlib import sha256
-from io import BytesIO
+from io import BytesIO, StringIO
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 
+from keys.errors import UsageError
 from keys.keyfile import COSTS, KeyOwner, create_key_file
 from keys.signing import PublicKey, SigningKey
 from ledger.compartments.shared_node import unshown_spaces
 from ledger.entries.ledger import create
 from node.client import open_node
 from node.client.sealed_access import fetch
+from node.commands.access.seal import write_sealed
 from node.commands.access.typed_readers import directory_of
 from node.files import FileStore
 from node.home import Home, Settings, create_home
+from node.session import Session
 from node.session.store import open_reader, write_bundle
-from node.stick.stop import Stop
-from protocol.frame import decode_frame
-from protocol.stick import PartKind, box_pad, open_stick
-from protocol.stick_word import unpack_words
-from protocol.vectors.vector_cast import NETWORK, NODE
-from tests.conformance.bundles import CHARTER_FILE, Case, entries_in, name_of, valid
+from protocol.body import encode_record
+from protocol.vectors.vector_cast import NODE
+from tests.conformance.bundles import CHARTER_FILE, Case, entries_in, first_by_default, name_of, valid
 
 
 def new_home(folder: Path, key: SigningKey = NODE) -> Home:
-    home = create_home(folder / "home", CHARTER_FILE, Settings())
+    home = create_home(folder / "home", CHARTER_FILE, Settings(listen=("/ip4/127.0.0.1/tcp/0",)))
     create_key_file(home.key_path, key, b"", KeyOwner(key.public, "node", "here", "mia", ""), cost=COSTS["none"])
     with closing(home.open_store()) as storage:
         create(storage, CHARTER_FILE)
@@ -43,10 +43,30 @@ def take_in(home: Home, bundle: str) -> None:
         node.ask("status")  # fills the index
 
 
+def officer_at(home: Home, key: SigningKey) -> Session:
+    path = home.path.with_name("officer.key")
+    create_key_file(path, key, b"", KeyOwner(key.public, "officer", "ali", "mia", ""), cost=COSTS["none"])
+    return Session(home_option=home.path, key_option=path)
+
+
+def shown_before_signing(home: Home, case: Case) -> list[str]:
+    """The names that an officer is shown who writes to a unit, and then does not agree."""
+    key, said = SigningKey(bytes.fromhex(case["seed"])), StringIO()
+    session, draft = officer_at(home, key), ("record", encode_record("case", {}), ())
+    with redirect_stderr(said), patch("sys.stdin", StringIO()), pytest.raises(UsageError, match="nothing was written"):
+        write_sealed(session, "case", [({}, draft)], readers=[case["unit"]])
+    with open_reader(home) as ledger:
+        assert ledger.heads.get(key.public).size == 0
+        names = {one.name for one in ledger.authority.standings.values()}
+    return sorted(names.intersection(re.findall(r"\w+", said.getvalue())))
+
+
 @pytest.mark.parametrize("case", valid("unit"), ids=name_of)
 def test_whom_a_unit_means_and_what_its_node_opens(case: Case, tmp_path: Path) -> None:
     home = new_home(tmp_path)
     take_in(home, case["hex"])
+    if "shown" in case:
+        assert shown_before_signing(home, case) == case["shown"]
     with open_node(home) as node:
         sealed = fetch(home, node)
         if "readers" in case:
@@ -58,14 +78,33 @@ def test_whom_a_unit_means_and_what_its_node_opens(case: Case, tmp_path: Path) -
             assert [space.hex() for space in opened] == [case["space"]] * case["opens"]
 
 
-@pytest.mark.parametrize("case", valid("erasing"), ids=name_of)
-def test_what_is_left_after_an_erasure(case: Case, tmp_path: Path) -> None:
-    home, exported = new_home(tmp_path), BytesIO()
+def files_of(home: Home, case: Case) -> FileStore:
     store = FileStore(home.files_path)
     for chunk in case["chunks"]:
         store.save(bytes.fromhex(chunk))
+    for file, step in case["attached_here"] + case["taken"]:
+        store.note_step(bytes.fromhex(file), bytes.fromhex(step))
+    for file, _ in case["attached_here"]:
+        store.pin(bytes.fromhex(file))
+    return store
+
+
+def check_what_people_are_shown(home: Home, case: Case) -> None:
+    with open_node(home) as node:
+        assert node.ask("erasure", prefix=case["record"], key=None)["steps_by_others"] == case["others"]
+        for writer, told in case["told"].items():
+            rows = node.ask("news", after=-1, by=bytes.fromhex(writer))["lost_steps"]
+            assert {row["id"]: [row["state"], row["steps"]] for row in rows} == ({case["record"]: told} if told else {})
+
+
+@pytest.mark.parametrize("case", first_by_default("erasing", 8), ids=name_of)
+def test_what_is_left_after_an_erasure(case: Case, tmp_path: Path) -> None:
+    home, exported = new_home(tmp_path, SigningKey(bytes.fromhex(case["seed"]))), BytesIO()
+    store = files_of(home, case)
     for bundle in case["bundles"]:
         take_in(home, bundle)
+    if "record" in case:
+        check_what_people_are_shown(home, case)
     with open_reader(home) as ledger:
         write_bundle(ledger, exported.write, {head.key: 0 for head in ledger.heads})
     assert case == case | {
@@ -73,30 +112,3 @@ def test_what_is_left_after_an_erasure(case: Case, tmp_path: Path) -> None:
         "kept": [chunk for chunk in case["chunks"] if store.has(sha256(bytes.fromhex(chunk)).digest())],
         "on_disk": any(case["word"].encode() in path.read_bytes() for path in home.path.rglob("*") if path.is_file()),
     }
-
-
-@pytest.mark.parametrize("case", valid("stop"), ids=name_of)
-def test_what_a_stop_takes_and_leaves(case: Case, tmp_path: Path) -> None:
-    key, stick = SigningKey(bytes.fromhex(case["seed"])), tmp_path / "stick"
-    home = new_home(tmp_path, key)
-    take_in(home, case["hex"])
-    stick.mkdir()
-    old = [stick / f"{number:016x}.bin" for number in range(len(case["files"]))]
-    for path, raw in zip(old, case["files"], strict=True):
-        path.write_bytes(bytes.fromhex(raw))
-    report = Stop(home, stick, key).run()
-    [new] = set(stick.iterdir()).difference(old)
-    opened = open_stick(BytesIO(new.read_bytes()), partial(box_pad, key, NETWORK))
-    assert opened is not None
-    parts, entries = defaultdict(list), defaultdict(list)
-    for kind, content in opened.parts():
-        parts[kind].append(content)
-    for run in (run for frame in parts[PartKind.FRAME] for run in decode_frame(frame)):
-        entries[run.key.hex()] += range(run.seq, run.end)
-    with open_reader(home) as ledger:
-        receipts = ledger.heads.get(key.public).size
-    assert case == case | {
-        "takes": report.entries, "receipts": receipts, "entries": entries, "forks": len(parts[PartKind.FORK]),
-        "stay": [number for number, path in enumerate(old) if path.exists()],
-        "words": sorted(one.word.node.hex() for part in parts[PartKind.WORDS] for one in unpack_words(part)),
-    }  # fmt: skip

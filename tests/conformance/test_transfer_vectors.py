@@ -1,6 +1,7 @@
 """`transfer.json`: a node serves, fetches and keeps files as the cases say."""
 
 from collections.abc import Awaitable, Callable
+from hashlib import sha256
 from pathlib import Path
 from random import Random
 from typing import Any
@@ -9,12 +10,14 @@ import pytest
 import trio
 from trio.testing import MockClock, wait_all_tasks_blocked, wait_all_threads_completed
 
+from keys.signing import PublicKey
 from node.daemon.file_traffic import FileTraffic
-from node.daemon.sealed_copies import SealedCopies
+from node.daemon.sealed_copies import SealedCopies, keeping
 from node.engine.events import ChunkAsked, ChunkBrought, KeepAsked
 from node.engine.flow import Room
 from node.files import FileStore
-from protocol.message import Piece, read_message
+from protocol.message import Keep, Piece, read_message
+from protocol.version import Version
 from tests.conformance.bundles import Case, imported, name_of, valid
 from tests.conformance.test_link_vectors import KEYS
 
@@ -105,8 +108,35 @@ async def keep(case: Case, store: FileStore, nursery: trio.Nursery) -> object:
     return case | {"fetches": offer.hash in wanted}
 
 
+async def offer(case: Case, store: FileStore, nursery: trio.Nursery) -> object:
+    file, peer, sent = bytes.fromhex(case["file"]), PublicKey(bytes.fromhex(case["peer"])), list[str]()
+    theirs = {sha256(chunk).digest(): chunk for chunk in map(bytes.fromhex, case["peer_holds"])}
+    keepers = keeping({peer: Version("a peer", tuple(case["peer_can"]))})
+
+    def send(_peer: object, message: bytes) -> bool:
+        if isinstance(one := read(message.hex()), Keep):
+            sent.append(message.hex())
+        else:
+            copies.copies.brought(ChunkBrought(peer, one.hash, theirs.get(one.hash)))
+        return True
+
+    ledger = imported(bytes.fromhex(case["hex"]))
+    copies = SealedCopies(store, ledger, lambda: keepers, send, lambda _: None, lambda _: None, Random(0))
+    store.has_room = lambda: True  # type: ignore[method-assign]
+    for chunk in case["holds"]:
+        store.save(bytes.fromhex(chunk))
+    if case["taken_from"]:
+        copies.offered(KeepAsked(PublicKey(bytes.fromhex(case["taken_from"])), file, bytes.fromhex(case["step"])))
+    elif case["step"]:
+        store.note_step(file, bytes.fromhex(case["step"]))
+    for task in (copies.take_offers, copies.follow, copies.copies.ask):
+        nursery.start_soon(task)
+    await settle(30)
+    return case | {"sends": sent[:2]}
+
+
 PLAYS: dict[str, Callable[[Case, FileStore, trio.Nursery], Awaitable[object]]] = {
-    "serve": serve, "fetch": fetch, "keep": keep,
+    "serve": serve, "fetch": fetch, "keep": keep, "offer": offer,
 }  # fmt: skip
 
 

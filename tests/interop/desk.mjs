@@ -30,7 +30,7 @@ function maskOf({ selectors }, forms) {
 }
 
 const isNews = (mask, told) => mask.some((byte, at) => byte & ~told.reduce((bits, one) => bits | one[at], 0));
-const roundSize = (targets) => Math.min(2048 + 32 * targets.filter((one) => one.kept).length, 16_384);
+export const roundSize = (targets) => Math.min(2048 + 32 * targets.filter((one) => one.kept).length, 16_384);
 
 function fitting(rows, size) {
   let room = size - 384;
@@ -378,14 +378,16 @@ export class Desk {
 
   // -- 9: several nodes -----------------------------------------------------------------------------
 
-  /** How long a node of the desk leaves what is due to the others. */
-  waitMs(node) {
+  /** How much longer a node of the desk leaves what is due to the others. memory: what it keeps between two looks. */
+  waitMs(node, memory, clock, isDue) {
     const written = this.entries.filter(({ by }) => by === this.agency);
-    const latest = written.sort((a, b) => a.time - b.time || compare(a.author.key, b.author.key)).at(-1)?.author.key;
-    const isLatest = ({ key }) => Number(same(key, latest ?? null));
+    const latest = written.sort((a, b) => a.time - b.time || compare(a.author.key, b.author.key)).at(-1);
+    if (!memory.wasDue || memory.latest !== latest?.id) memory.since = clock;
+    Object.assign(memory, { wasDue: isDue, latest: latest?.id });
+    const isLatest = ({ key }) => Number(same(key, latest?.author.key ?? null));
     const order = this.people.filter((one) => one.rank === "node" && one.member)
       .sort((a, b) => isLatest(b) - isLatest(a) || compare(sha256("desk", a.key), sha256("desk", b.key)));
-    return 10_000 * order.findIndex(({ key }) => same(key, node));
+    return isDue ? Math.max(0, memory.since + 10_000 * order.findIndex(({ key }) => same(key, node)) - clock) : 0;
   }
 }
 

@@ -1,7 +1,7 @@
 // Plays a case of desk.json: a selector's forms, or a scene in which desks take turns.
 
 import { check, encode, hex } from "./codec.mjs";
-import { Desk } from "./desk.mjs";
+import { Desk, roundSize } from "./desk.mjs";
 import { numberForms, personForms, phoneForms } from "./forms.mjs";
 import { readHit } from "./hits.mjs";
 
@@ -17,6 +17,7 @@ function unordered(entries) {
 
 function play(steps) {
   let [desks, people, held] = [{}, [], []];
+  const memories = {};
   const named = (name) => people.find((one) => one.name === name);
   const entryOf = (one) => ({ ...one, id: unhex(one.id), time: one.time_ms, body: bytesOf(one.body) });
   const deskOf = (agency) => new Desk(agency, desks, people, held.map((one) => ({ ...one, author: named(one.author) })));
@@ -29,7 +30,7 @@ function play(steps) {
       held = held.filter(({ id }) => hex(id) !== step.erased);
     } else if (step.node) {
       const { agency, key } = named(step.node);
-      check(deskOf(agency).waitMs(key) === step.waits_ms, `step ${at}: another wait`);
+      check(deskOf(agency).waitMs(key, memories[step.node] ??= {}, step.clock_ms, step.is_due) === step.waits_ms, `step ${at}: another wait`);
     } else {
       const written = step.writes.map(entryOf);
       const right = written.map((one) => ({ ...one, body: readHit(one.kind, one.body) }));
@@ -49,5 +50,6 @@ const FORMS = {
 /** Raises Refused unless this program does what the case says. */
 export function readDeskCase(one) {
   if (one.is === "scene") play(one.steps);
+  else if (one.is === "round") check(roundSize(Array(one.kept).fill({ kept: true })) === one.bytes, "another size");
   else check(FORMS[one.is](one).join() === one.forms.join(), "other forms");
 }

@@ -18,8 +18,8 @@ class Writer extends Compartments {
     const { now } = this.readersOf(space, definition);
     const circles = now.filter(([, , name]) => name === "").map((reader) => this.circle(reader));
     const persons = now.filter(([, , name]) => name !== "").flatMap((reader) => this.keysOf(reader));
-    const texts = [...ledger.counting.values()].flat().filter((one) => one.kind === "sealed" && hex(one.space) === space);
-    const used = texts.map(({ body }) => hex(body.subarray(1, 17)));
+    const texts = [...ledger.counting.values()].flat().filter((one) => ["sealed", "grant"].includes(one.kind) && hex(one.space) === space);
+    const used = texts.map(({ kind, body }) => hex((kind === "grant" ? sealed.readGrant(body).keys : body).subarray(1, 17)));
     this.scopes = [...circles, { space, ...this.compartment(space), persons, circles, used }];
     for (const scope of this.scopes) this.unseal(scope, circles);
   }

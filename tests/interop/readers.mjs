@@ -24,7 +24,7 @@ export class Compartments {
     Object.assign(this, { network, ledger }, ledger.judgement);
     const entries = [...ledger.counting.values()].flat().filter(({ body }) => body !== null);
     const read = (wanted, inSpace, parse) => entries.filter(({ kind, space }) => kind === wanted && (space !== null) === inSpace)
-      .flatMap(({ id, key, seq, space, body }) => attempt(() => [{ id: hex(id), by: hex(key), seq, space, ...parse(body) }], () => []));
+      .flatMap(({ id, key, seq, refs, space, body }) => attempt(() => [{ id: hex(id), by: hex(key), seq, refs: refs.map(hex), space, ...parse(body) }], () => []));
     this.lists = read("readers", false, readReaders);
     this.offers = read("keys", true, readKeys);
   }
@@ -117,6 +117,17 @@ export class Compartments {
       if (!leaked.has(name) && !unsure.has(name) && needed.every((place) => covers(made, place))) last.set(by, name);
     }
     return [...new Set(last.values())].sort();
+  }
+
+  /** Of a compartment with an owner (13.2, 13.9): whether anybody writes, what crossed, what a removal names. */
+  changes(space, removing) {
+    const { definition } = this.lists.find((one) => one.definition);
+    const lastAdditions = (reader) => [...new Map(this.lists.filter(({ add }) => names(add, reader)).map(({ by, id }) => [by, id])).values()];
+    const isIn = (reader) => this.readersOf(space, definition).now.map(String).includes(String(reader));
+    const crossed = this.lists.flatMap((removal) => (removal.remove ?? []).map(readerOf).filter((reader) => !isIn(reader))
+      .flatMap(lastAdditions).filter((id) => !removal.refs.includes(id)).map((id) => [id, removal.id]));
+    const writes = definition.owner === null || this.members.has(this.roots.get(hex(definition.owner)).agency);
+    return { writes, crossed, refs: removing && lastAdditions(removing).sort() };
   }
 
   /** The keys that read a compartment now, and the names of its good keys. */

@@ -72,16 +72,17 @@ function readWord(raw, network) {
   check(isMap(word) && isBytes(word.node, 32), "a word is a map with a node");
   check([word.serial, word.time_ms, word.signed].every((number) => isInt(number)), "numbers from 0 to 2^53-1");
   const heads = items(word.heads, 48, Infinity).map((head) => [hex(head.subarray(0, 32)), count(head, 32), hex(head.subarray(40))]);
-  for (const span of items(word.bodies, 48, 64)) [32, 40].forEach((at) => count(span, at));
-  for (const list of [word.wants, word.offers, word.took]) items(list, 32, 4096);
+  const bodies = items(word.bodies, 48, 64).map((span) => [hex(span.subarray(0, 32)), count(span, 32), count(span, 40)]);
+  const [wants, offers, took] = [word.wants, word.offers, word.took].map((list) => items(list, 32, 4096).map(hex));
   const signed = Buffer.concat([Buffer.from("hamkor/stick/word/1\0"), network, sha256(raw.subarray(64))]);
   check(verify(word.node, signed, raw.subarray(0, 64)), "its signature does not hold");
-  return { node: hex(word.node), serial: word.serial, heads };
+  return { ...word, node: hex(word.node), heads, bodies, wants, offers, took };
 }
 
 /** The words in a part, whose signatures must hold; null where they are compressed and this Node.js has no zstd. */
 export function readWords(content, network) {
   check(content[0] <= 1, "words are plain (0) or zstd (1)");
+  check(content[0] === 0 || content[5] >= 0x20, "the zstd frame states its size");
   if (content[0] === 1 && !zlib.zstdDecompressSync) return null;
   const unpack = () => zlib.zstdDecompressSync(content.subarray(1), { maxOutputLength: WORDS_MAX });
   const plain = content[0] === 0 ? content.subarray(1) : orRefused(unpack, "no zstd frame of at most 8 MiB");
@@ -98,7 +99,7 @@ export function readWords(content, network) {
 /** One vector of stick.json. */
 export function readStick(raw, one, network) {
   const digests = () => [...readParts(raw, Buffer.from(one.seed, "hex"), network)].map(([kind, part]) => [kind, hex(sha256(part))]);
-  const found = one.is === "file" ? digests() : readWords(raw, network);
+  const found = one.is === "file" ? digests() : readWords(raw, network)?.map(({ node, serial, heads }) => ({ node, serial, heads })) ?? null;
   const expected = one.parts ?? one.words;
   if (found === null) return null;
   return expected && check(JSON.stringify(found) === JSON.stringify(expected), "it says something else");

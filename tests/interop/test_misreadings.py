@@ -16,14 +16,16 @@ import pytest
 import trio
 
 from keys.errors import HamkorError
-from protocol.spoken_words import to_words
 from tests.conformance import test_document_vectors, test_link_vectors, test_references, test_vectors
 from tests.conformance import test_duty_vectors as duties
 from tests.conformance import test_file_vectors as files
 from tests.conformance import test_handshake_vectors as handshakes
 from tests.conformance import test_home_vectors as homes
 from tests.conformance import test_ledger_vectors as ledgers
-from tests.unit import test_text_form, test_visit
+from tests.conformance import test_opened_vectors as opened
+from tests.conformance import test_stop_vectors as stops
+from tests.conformance import test_visit_vectors as visits
+from tests.unit import test_text_form
 
 HERE = Path(__file__).parent
 FOLDER = test_vectors.FOLDER
@@ -34,7 +36,6 @@ NO_SHARED_RULES = {
     "6.8": "an example",
     "6.9": "a summary of other sections",
     "20": "it introduces its subsections",
-    "20.5": "who could do what harm",
     "21": "it introduces its subsections",
     "A": "it introduces its subsections",
     "A.3": "one program's store",
@@ -114,8 +115,8 @@ def plant(one: Misreading, patch: pytest.MonkeyPatch) -> None:
 
 
 def check_text(case: Any) -> None:
-    if "words" in case:
-        assert to_words(bytes.fromhex(case["bytes"])) == case["words"]
+    if "hex" not in case:
+        test_text_form.test_words_are_said_in_any_case_and_alphabet(case)
     else:
         test_text_form.test_text_that_came_through_a_mail_is_the_file(case)
 
@@ -163,13 +164,14 @@ CHECKS: dict[str, tuple[Callable[[Any], None], ...]] = {  # of the valid cases, 
     "keyfile": on_disk(files.test_key_file_holds_the_key, files.test_key_file_that_is_refused),
     "link": (check_link,),
     "mark": on_disk(files.test_mark_says_what_was_signed, files.test_mark_that_lets_nothing_be_signed),
+    "opened": on_disk(opened.test_what_follows_from_sealed_records),
     "reading": (test_vectors.test_reading_is_signed, test_vectors.test_reading_is_not_signed),
     "reconcile": (test_vectors.test_fingerprint_of_a_range,),
     "sealed_file": (files.test_chunk_of_a_sealed_file_opens, files.test_another_chunk_does_not),
-    "stop": on_disk(homes.test_what_a_stop_takes_and_leaves),
+    "stop": on_disk(stops.test_what_a_stop_takes_and_leaves),
     "text": (check_text, test_text_form.test_damaged_text_is_refused),
     "unit": on_disk(homes.test_whom_a_unit_means_and_what_its_node_opens),
-    "visit": (test_visit.test_vectors_open,),
+    "visit": (visits.test_a_visit_goes_as_the_case_says, visits.test_a_guest_refuses_the_answer),
 }
 
 

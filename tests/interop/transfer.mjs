@@ -69,6 +69,22 @@ function takesOffer(ledger, [, , step], { attached_here: isAttachedHere, has_roo
   return entry.kind === "sealed" && entry.body !== null && hasRoom && !isAttachedHere;
 }
 
+/** The first two `keep` messages that a node sends to its one peer. */
+function offers({ judgement: { standing, cutoffs } }, one) {
+  const isCertified = (key) => standing.get(key)?.rank === "node" && !cutoffs.has(key);
+  const hasAll = (chunks) => {
+    const held = new Map(chunks.map((chunk) => [hex(sha256(unhex(chunk))), chunk]));
+    return held.has(one.file) && held.get(one.file).match(/.{64}/g).every((hash) => held.has(hash));
+  };
+  const sent = [];
+  if (!hasAll(one.holds) || one.step === null || !one.peer_can.includes("keep")) return sent;
+  for (let holder = one.taken_from; !isCertified(holder) && sent.length < 2;) {
+    sent.push(["keep", unhex(one.file), unhex(one.step)]);
+    if (hasAll(one.peer_holds)) holder = one.peer;
+  }
+  return sent;
+}
+
 function playFetch({ file, steps, keeps }) {
   const node = new Fetcher(file);
   for (const step of steps) {
@@ -87,6 +103,7 @@ function playFetch({ file, steps, keeps }) {
 /** Raises Refused unless the case comes out as it says. ledger: gives what its bundle holds. */
 export function playTransfer(one, ledger) {
   if (one.is === "fetch") return playFetch(one);
+  if (one.is === "offer") return check(wire(offers(ledger(), one)) === one.sends.join(), "other offers");
   if (one.is === "keep") return check(takesOffer(ledger(), decode(unhex(one.message)), one) === one.fetches, "fetched, or not");
   const found = answers(one.holds.map(unhex), one.gets.map((get) => decode(unhex(get))), one.piece_bytes);
   return check(wire(found) === one.answers.join(), "other answers");

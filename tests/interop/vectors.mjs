@@ -12,20 +12,26 @@ import { documentsOf, eventsOf, reviewOf, statedReview } from "./documents.mjs";
 import { playDuty } from "./duties.mjs";
 import { isSigned, readFrame, readRow } from "./entries.mjs";
 import { textStates } from "./erased.mjs";
+import { playErasing } from "./erasing.mjs";
 import { playFleet } from "./fleet.mjs";
 import { playHanding } from "./handing.mjs";
 import { playHandshake } from "./handshake.mjs";
 import { readDeskCase } from "./desk_scene.mjs";
 import { readHitCase } from "./hits.mjs";
 import { auditBundle, readMessage, readMessages, unpack } from "./ledger.mjs";
+import { playOpened } from "./opened.mjs";
 import { readOutlook } from "./outlook.mjs";
 import { checkProof } from "./proof.mjs";
 import { Compartments } from "./readers.mjs";
 import { playScene } from "./scene.mjs";
 import * as sealed from "./sealed.mjs";
 import { readStick } from "./stick.mjs";
+import { playStop } from "./stop.mjs";
 import { holding, isWithdrawn } from "./tells.mjs";
+import { readText } from "./text.mjs";
 import { playTransfer } from "./transfer.mjs";
+import { playDesks, playUnit } from "./units.mjs";
+import { playVisit } from "./visit.mjs";
 import { alertStates, endersOf, receiptsOwed, requestStates } from "./workflows.mjs";
 
 const unhex = (digits) => (digits === null ? null : Buffer.from(digits, "hex"));
@@ -184,6 +190,13 @@ function readProof({ file, hex: digits, result, reason }, charterFile) {
 const sorted = (value) => JSON.stringify(value, (_, item) =>
   isMap(item) ? Object.fromEntries(Object.entries(item).sort(([a], [b]) => (a < b ? -1 : 1))) : item);
 
+/** Raises Refused unless each field that a case has is what was found for it. */
+function agrees(one, found) {
+  for (const name of Object.keys(found).filter((field) => field in one)) {
+    check(sorted(found[name]) === sorted(one[name]), `${name}: ${sorted(found[name])}`);
+  }
+}
+
 /** A node's checkpoint entries, or a note: the state after the last one, its note and the note's key. */
 function readCheckpoints({ bodies, seqs, state, note, followed, vkey, key, network_id: id, ...last }, network) {
   if (!bodies) return check(isNote(unhex(note).toString(), network, unhex(key)), "no note by that key");
@@ -204,11 +217,12 @@ function readCheckpoints({ bodies, seqs, state, note, followed, vkey, key, netwo
 const COMPARTMENTS = {
   space: (raw, one) => (sealed.readDefinition(raw), [sealed.spaceOf(one.network_id, raw), one.space]),
   circle: (_, one) => [sealed.circleOf(one.network_id, one.agency, one.unit), one.space],
-  sealing: (_, one) => [sealed.sealingKey(one.key), one.public],
+  sealing: (_, one) => [sealed.sealingKey(one.key) ?? Buffer.alloc(0), one.public],
   pair: (_, one) => [sealed.circleName(one.secret, one.space), one.public],
   epoch: (_, one) => [sealed.epochName(one.secret, one.space), one.epoch],
   box: (raw, one) => {
     check(same(sealed.sealSecret(one.secret, one.giver, one.public), raw), "another box");
+    check(sealed.openBoxOf(raw, one.public, one.seed) === null, "another author has copied it");
     return [sealed.openBoxOf(raw, one.giver, one.seed), one.secret];
   },
   carried: (raw, one) => [sealed.carried(raw, one.under, one.giver, one.key), one.secret],
@@ -261,15 +275,15 @@ function readers(charterFile, folder) {
     compartment: readCompartment,
     codec: (raw, one) => ("value" in one ? says(raw, one) : decode(raw)),
     entry: readEntry,
-    hit: readHitCase,
+    hit: (raw, one) => (one.is === "desks" ? playDesks(one, charter.network, auditBundle(raw, charter, true)) : readHitCase(raw, one)),
     desk: (_, one) => readDeskCase(one),
     erasure: (raw, one) => {
       const { closed, erased } = textStates(auditBundle(raw, charter, true));
       check(sorted([closed.sort(), erased.sort()]) === sorted([one.closed, one.erased]), "other texts go");
     },
-    readers: (raw, { space, people, good }) => {
-      const found = new Compartments(charter.network, auditBundle(raw, charter, true)).compartment(space);
-      check(sorted(found) === sorted({ people, good }), `other readers or keys: ${sorted(found)}`);
+    readers: (raw, one) => {
+      const held = new Compartments(charter.network, auditBundle(raw, charter, true));
+      agrees(one, { ...held.compartment(one.space), ...held.changes(one.space, one.removing) });
     },
     frame: (raw, one) => {
       if (isZstd(one) && !zlib.zstdDecompressSync) return null;
@@ -301,6 +315,15 @@ function readers(charterFile, folder) {
     merkle: (_, one) => readMerkle(one),
     message: (raw, one) => (one.name.includes("fork") && !one.name.includes("forked") ? readMessage(raw) : null),
     checkpoint: (_, one) => readCheckpoints(one, charter.network),
+    erasing: (_, one) => agrees(one, playErasing(one, charter.network, one.bundles.map((raw) => auditBundle(unhex(raw), charter, true)))),
+    opened: (raw, one) => agrees(one, playOpened(one, charter.network, auditBundle(raw, charter, true))),
+    stop: (raw, one) => agrees(one, playStop(one, charter.network, auditBundle(raw, charter, true))),
+    text: readText,
+    unit: (raw, one) => {
+      const ledger = auditBundle(raw, charter, true);
+      return playUnit(one, charter.network, ledger, teamsOf({ ...ledger, ...ledger.judgement }));
+    },
+    visit: (_, one) => playVisit(one),
     stick: (raw, one) => readStick(raw, one, charter.network),
     proof: (_, one) => readProof(one, charterFile),
   };

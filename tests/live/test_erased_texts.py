@@ -11,6 +11,7 @@ import zstandard
 
 from keys.keyfile import KeyOwner, create_key_file
 from keys.mark import mark_path
+from keys.signing import SigningKey
 from ledger.search.folding import coarse
 from ledger.storage import TABLES
 from ledger.storage.lmdb_store import open_lmdb
@@ -19,6 +20,8 @@ from protocol.acts import Certify, encode_act
 from protocol.entry import NetworkId, Place
 from protocol.frame import sign_run
 from tests.cluster import CHEAP, Node, request, seeded, until
+from tests.conformance.bundles import valid
+from tests.conformance.test_home_vectors import files_of, new_home, take_in
 from tests.live.test_authority import Network, network  # noqa: F401  the fixture
 from tests.live.test_cli import SECRET
 from tests.live.test_officer import SECRET as TYPED
@@ -174,6 +177,27 @@ def test_a_sealed_file_goes_with_its_step_where_that_could_be_read(tmp_path: Pat
         assert [office.run(at, "fetch", other)[0] for at in (0, 1)] == [0, 0], "the other file stays"
     finally:
         office.cluster.stop()
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_a_running_node_keeps_its_sealed_file_for_a_second_step_that_it_reads(tmp_path: Path) -> None:
+    [case] = (one for one in valid("erasing") if one["name"].endswith("one that it reads: it goes with the last"))
+    key, file = SigningKey(bytes.fromhex(case["seed"])), bytes.fromhex(case["attached_here"][0][0])
+    node = Node("post", new_home(tmp_path, key), key, 0)
+    node.start()
+    try:
+        until(lambda: node.home.socket_path.exists() and node.status(), 60, "it runs")
+        *earlier, last = case["bundles"]
+        take_in(node.home, earlier[0])
+        store = files_of(node.home, case)  # not before: a node that starts notes all steps
+        take_in(node.home, earlier[1])
+        until(lambda: len(store.steps().get(file, ())) != 1, 60, "it has decided")
+        assert store.is_whole(file)
+        take_in(node.home, last)
+        until(lambda: not chunks(node), 60, "it is deleted")
+    finally:
+        node.kill()
 
 
 def chunks(node: Node) -> list[Path]:

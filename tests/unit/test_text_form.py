@@ -14,7 +14,7 @@ from keys.errors import FormatError, LocalError, UsageError
 from node.session import file_input as handed
 from protocol.card import encode_card_file
 from protocol.limits import CARD_BYTES_MAX
-from protocol.spoken_words import from_words, to_words
+from protocol.spoken_words import WORDS_BYTES, from_words, to_words
 from protocol.text_form import from_text, to_text
 from protocol.vectors import make_vectors
 from protocol.vectors.vector_cast import CARDS, ROOTS
@@ -100,12 +100,11 @@ def test_a_paste_ends_with_its_text_and_a_signature_below_is_dropped() -> None:
         os.close(terminal)
 
 
-def test_words_are_said_in_any_case_and_alphabet() -> None:
-    (case,) = (case for case in VECTORS["valid"] if "words" in case)
-    raw = bytes.fromhex(case["bytes"])
-    assert to_words(raw) == case["words"]
-    assert from_words(case["words"].upper().replace("-", "  ")) == raw
-    assert from_words("лусаб бабад") == from_words("lusab-babad") == bytes([127, 0, 0, 1])
+@pytest.mark.parametrize("case", [pytest.param(one, id=one["name"]) for one in VECTORS["valid"] if "hex" not in one])
+def test_words_are_said_in_any_case_and_alphabet(case: dict[str, Any]) -> None:
+    raw = bytes.fromhex(case["bytes"]) if "bytes" in case else bytes.fromhex(case["network_id"])[:WORDS_BYTES]
+    assert from_words(case.get("typed") or case["words"]) == raw
+    assert "typed" in case or to_words(raw) == case["words"]
 
 
 @settings(max_examples=100, derandomize=True)

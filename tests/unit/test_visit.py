@@ -1,9 +1,7 @@
 """Visits: who knows the code is answered, nobody else; one guest a seat, and nothing that strangers send does harm."""
 
-import json
 import socket
 from hashlib import sha256
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -13,8 +11,6 @@ from keys.signing import PublicKey
 from node.client.visits import OPENING, hosting, split_address, visit
 from node.daemon.visitors import Visitors
 from node.meeting import Meeting
-from protocol.spoken_words import from_words
-from protocol.vectors import make_vectors
 from protocol.visit import (
     GUEST_BYTES,
     QUESTION_BYTES_MAX,
@@ -27,7 +23,6 @@ from protocol.visit import (
     seal_question,
 )  # fmt: skip
 
-VECTORS = json.loads((Path(make_vectors.__file__).parent / "visit.json").read_text())
 SECRET, OTHER = b"0123456789", b"0123456780"
 GUEST, SECOND = bytes(GUEST_BYTES), b"x" * GUEST_BYTES
 NONCE = bytes(24)
@@ -120,16 +115,6 @@ def test_what_is_no_address_is_refused(typed: str) -> None:
 
 def test_secret_is_too_long_to_be_tried_out() -> None:
     assert 8 * SECRET_BYTES >= 80
-
-
-@pytest.mark.parametrize("case", [pytest.param(case, id=case["name"]) for case in VECTORS["valid"]])
-def test_vectors_open(case: dict[str, Any]) -> None:
-    secret, question = bytes.fromhex(case["secret"]), bytes.fromhex(case["question"])
-    file, given = (case[name] and bytes.fromhex(case[name]) for name in ("file", "given"))
-    assert from_words(case["words"]) == secret
-    assert open_question(secret, question) == GuestQuestion(bytes.fromhex(case["guest"]), file)
-    answer = open_answer(secret, bytes.fromhex(case["answer"]), question)
-    assert (answer.state, answer.file) == (case["state"], given)
 
 
 async def test_a_running_node_expects_guests_only_while_a_code_is_good() -> None:
