@@ -86,6 +86,7 @@ from protocol.reconcile import ANSWER, FINGERPRINT, LIST, SKIP, Head, HeadIndex,
 from protocol.vectors.answer_vectors import answers
 from protocol.vectors.audit_vectors import audits
 from protocol.vectors.authority_vectors import all_ledgers
+from protocol.vectors.bound_vectors import bounds
 from protocol.vectors.checkpoint_vectors import attesting_bodies, checkpoints, tree_proofs
 from protocol.vectors.compartment_vectors import compartments
 from protocol.vectors.document_vectors import documents
@@ -110,6 +111,7 @@ from protocol.vectors.stop_vectors import stops
 from protocol.vectors.text_vectors import texts, visits
 from protocol.vectors.transfer_vectors import transfers
 from protocol.vectors.unit_vectors import units
+from protocol.vectors.upgrade_vectors import upgrades
 from protocol.vectors.vector_cast import (
     CARDS,
     FIELDS,
@@ -873,7 +875,7 @@ def bundles() -> tuple[str, list[Case], list[Case]]:
 
 
 FILES: Final[dict[str, Callable[[], tuple[str, list[Case], list[Case]]]]] = {
-    "act": acts, "answer": answers, "audit": audits,
+    "act": acts, "answer": answers, "audit": audits, "bound": bounds, "upgrade": upgrades,
     "body": bodies, "bundle": bundles, "card": cards, "chain": chains, "charter": charters,
     "checkpoint": checkpoints, "codec": codec, "compartment": compartments, "document": documents,
     "entry": entries, "erasing": erasings, "erasure": erasures, "event": events, "fleet": fleets, "frame": frames,

@@ -4,7 +4,7 @@
 //   node audit.mjs --proof PROOF CHARTER     check a proof: 0 proven, 1 unproven or refused, 2 no proof, no charter
 //   node audit.mjs --batch [KIND]            a JSON case a line on stdin, a JSON result a line on stdout; KIND is
 //                                            proof (the default), bundle, authority or signature
-//   node audit.mjs --vectors DIR             the vectors of SPEC.md
+//   node audit.mjs --vectors DIR [--slow]    the vectors of SPEC.md; --slow: also those that take seconds each
 
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
@@ -60,7 +60,8 @@ const STATUS = { sound: 0, faulty: 1, unreadable: 2, proven: 0, unproven: 1, ref
 const UNREADABLE = ["form", "charter"];
 
 async function main(words) {
-  if (words[0] === "--vectors" && words.length === 2) return runVectors(words[1]);
+  if (words[0] === "--vectors" && words.length === 2) return runVectors(words[1], false);
+  if (words[0] === "--vectors" && words.length === 3 && words[2] === "--slow") return runVectors(words[1], true);
   const [, kind = "proof"] = words;
   if (words[0] === "--batch" && words.length <= 2 && Object.hasOwn(BATCHES, kind)) {
     for await (const line of createInterface({ input: process.stdin })) {
@@ -71,7 +72,7 @@ async function main(words) {
   const proof = words[0] === "--proof";
   const files = proof ? words.slice(1) : words;
   if (files.length !== 2 || files[0].startsWith("--")) {
-    process.stderr.write("usage: node audit.mjs BUNDLE CHARTER, --proof PROOF CHARTER, --batch [KIND], --vectors DIR\n");
+    process.stderr.write("usage: node audit.mjs BUNDLE CHARTER, --proof PROOF CHARTER, --batch [KIND], --vectors DIR [--slow]\n");
     return 2;
   }
   const [first, charter] = files.map((path) => readFileSync(path));

@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { readBody } from "./bodies.mjs";
-import { attempt, hex, isInt, isMap, isText } from "./codec.mjs";
+import { attempt, encode, hex, isInt, isMap, isText } from "./codec.mjs";
 
 const DAY = 86_400_000;
 const MONTH = 30.4375 * DAY;
@@ -41,6 +41,16 @@ function changesOf({ step, fields }) {
 }
 
 const SETS = ["tag", "link", "file"];
+const ROOM = 4 << 20;
+
+/** Whether no agency keeps more standing than it has room for. */
+function haveRoom(standing) {
+  const taken = new Map();
+  for (const { name, value, op: { author: { agency } } } of standing) {
+    taken.set(agency, (taken.get(agency) ?? 0) + 168 + 4 * [...String(name)].length + encode(value ?? null).length);
+  }
+  return [...taken.values()].every((bytes) => bytes <= ROOM);
+}
 
 class Document {
   constructor(creation, steps) {
@@ -57,8 +67,17 @@ class Document {
     const replaces = (later, one) => later.kind === one.kind && later.name === one.name && later.op !== one.op &&
       (one.op === creation || later.op.saw.includes(one.op.id)) &&
       (later.op.author.agency === one.op.author.agency || (later.value === null && isOwn(later.op)));
-    this.standing = said.filter((one) => !said.some((later) => replaces(later, one)))
+    const standingOf = (values) => values.filter((one) => !values.some((later) => replaces(later, one)))
       .filter(({ kind, value }) => value !== null || !SETS.includes(kind)).sort((a, b) => (a.op.id < b.op.id ? -1 : 1));
+    const proposed = proposals.filter(({ id }) => this.proposals.includes(id))
+      .flatMap((op) => changesOf(op).map(([, name, value]) => ({ name, value, op })));
+    const of = (ops, values) => values.filter(({ op }) => ops.includes(op));
+    const fit = (ops) => haveRoom([...standingOf(of(ops, said)), ...of(ops, proposed)]);
+    const all = [creation, ...steps];
+    const taken = fit(all) ? all : steps.reduce((ops, op) => (fit([...ops, op]) ? [...ops, op] : ops), [creation]); // any order will do
+    this.leftOut = all.length - taken.length;
+    this.proposals = this.proposals.filter((id) => taken.some((op) => op.id === id));
+    this.standing = standingOf(of(taken, said));
   }
 
   /** The values that stand in the slots of a kind, or in one of them, ascending by their operations' ids. */

@@ -112,3 +112,11 @@ export function playDuty({ steps, kinds }, charter, holding) {
     check(written === JSON.stringify(step.writes), `it writes ${written}`);
   }
 }
+
+/** What a node writes down when a bundle of all its ledger leaves it: how many marked records, and the latest. */
+export function consultedInBundle(ledger) {
+  const arrival = new Map(ledger.everyEntry.map(({ id }, at) => [hex(id), at]));
+  const latest = ({ id, steps }) => Math.max(arrival.get(id), ...steps.map((step) => arrival.get(step.id)));
+  const marked = documentsOf(ledger).filter(({ isMarked }) => isMarked).sort((a, b) => latest(b) - latest(a));
+  return { count: marked.length, records: marked.slice(0, 500).map(({ id }) => id) };
+}

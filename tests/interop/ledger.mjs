@@ -239,6 +239,7 @@ class Audit {
     return found.flatMap((entry) => {
       if (entry.body === null) return [];
       entry.act ??= attempt(() => readAct(entry.body), () => "none");
+      if (this.charter.lacks?.includes(entry.act.act)) entry.act = "none"; // as an older program, for upgrade.json
       const { seq, act } = entry;
       return act === "none" ? [] : [{ key: hex(entry.key), seq, id: hex(entry.id), refs: entry.refs.map(hex), act }];
     });

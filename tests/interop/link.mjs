@@ -180,6 +180,7 @@ export class LinkedNode {
       if (run === null) continue;
       const frame = Buffer.concat([Buffer.from([0]), encode([run])]);
       link.holds.set(log, first + run[3].length);
+      if (first + run[3].length < end) link.owed.set(log, [first + run[3].length, end]); // this loop comes to it again
       link.unacked.push({ number: link.sent, size: frame.length, at: this.world.now });
       this.send(link, "frame", link.sent++, frame);
     }

@@ -1,7 +1,7 @@
 // What a ledger tells of other nodes (SPEC.md 4.5, 4.6, 15.2) and what a writer heeds (4.3, 4.4, 9); the cases of
 // outlook.json.
 
-import { councilKeys } from "./authority.mjs";
+import { COUNCIL_ENTRIES_MAX, councilKeys } from "./authority.mjs";
 import { consentHolds, readBody } from "./bodies.mjs";
 import { readChain } from "./checkpoints.mjs";
 import { attempt, check, decode, hex, isInt, same } from "./codec.mjs";
@@ -31,10 +31,10 @@ function allRead(ledger, me, { act, change }) {
 }
 
 /** The heads that a node announces. */
-function heads(ledger) {
+export function heads(ledger) {
   const council = councilKeys(ledger.charter, ledger.acts);
   return [...ledger.held].flatMap(([key, { held, forkedAt }]) => {
-    const [log, forked] = [council.has(key) ? held.slice(0, forkedAt) : logOf(ledger, key), forkedAt < Infinity];
+    const [log, forked] = [council.has(key) ? held.slice(0, forkedAt).slice(0, COUNCIL_ENTRIES_MAX) : logOf(ledger, key), forkedAt < Infinity];
     const isTold = (council.has(key) || ledger.judgement.standing.has(key)) && (log.length > 0 || forked);
     return isTold ? [[key, log.length, log.length > 0 ? hex(log.at(-1).id) : null, forked]] : [];
   }).sort();
@@ -59,7 +59,7 @@ export function rootHere(ledger, state) {
 }
 
 /** The findings about a node's last checkpoint. */
-function findings(ledger, node) {
+export function findings(ledger, node) {
   const { state, body } = checkpointsOf(ledger, node).at(-1);
   const [root, logs] = [rootHere(ledger, state), [...state]];
   const isVoid = ([key, [size]]) => size - 1 > ledger.judgement.cutoffs.get(key)?.seq;

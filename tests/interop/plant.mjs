@@ -22,10 +22,10 @@ crypto.verify = (algorithm, message, key, signature) => {
 };
 syncBuiltinESMExports();
 
-/** Vectors whose names share words with the misreading's come first: they are likeliest to catch it. */
+/** Vectors whose names share words with the misreading's come first: they are likeliest to catch it. Slow ones come last. */
 function likeliestFirst(vectors, name) {
   const stems = (name.match(/\w{3,}/g) ?? []).map((word) => word.slice(0, 5));
-  const score = (vector) => stems.filter((stem) => vector.name.includes(stem)).join("").length;
+  const score = (vector) => (vector.slow ? -1000 : 0) + stems.filter((stem) => vector.name.includes(stem)).join("").length;
   return vectors.map((vector) => [score(vector), vector]).sort(([a], [b]) => b - a).map(([, vector]) => vector);
 }
 

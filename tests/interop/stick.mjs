@@ -10,6 +10,7 @@ import { sha256, verify } from "./crypto.mjs";
 const SEGMENT = 65_536;
 const WORDS_MAX = 8 << 20;
 const PART_MAX = WORDS_MAX + 65_536;
+const FILE_MAX = 3.75 * 2 ** 30;
 
 function orRefused(work, message) {
   try {
@@ -57,6 +58,13 @@ export function* readParts(file, seed, network) {
   }
 }
 
+/** The largest padded size (13.4) that a writer gives a file, on a stick with room for 64 KiB or more. */
+export function largestFile(room) {
+  const size = Math.min(room, FILE_MAX);
+  const exponent = Math.floor(Math.log2(size));
+  return size - size % 2 ** (exponent - Math.floor(Math.log2(exponent)) - 1);
+}
+
 function items(packed, size, most) {
   check(isBytes(packed) && packed.length % size === 0 && packed.length <= most * size, `items of ${size} bytes`);
   return Array.from({ length: packed.length / size }, (_, at) => Buffer.from(packed.subarray(at * size, (at + 1) * size)));
@@ -86,6 +94,7 @@ export function readWords(content, network) {
   if (content[0] === 1 && !zlib.zstdDecompressSync) return null;
   const unpack = () => zlib.zstdDecompressSync(content.subarray(1), { maxOutputLength: WORDS_MAX });
   const plain = content[0] === 0 ? content.subarray(1) : orRefused(unpack, "no zstd frame of at most 8 MiB");
+  check(plain.length <= WORDS_MAX, "words are at most 8 MiB");
   const words = [];
   for (let at = 0; at < plain.length;) {
     const end = at + 4 <= plain.length ? at + 4 + plain.readUInt32BE(at) : Infinity;

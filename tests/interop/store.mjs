@@ -2,11 +2,12 @@
 // Authority stays as in the ledger that it begins with: acts that arrive are not read, and no branch is endorsed.
 
 import { check, compare, encode, hex, same } from "./codec.mjs";
-import { sha256 } from "./crypto.mjs";
 import { isSigned, readFork, readFrame, readRow } from "./entries.mjs";
 import { unpack } from "./ledger.mjs";
+import { fingerprint, listOf } from "./reconcile.mjs";
 
-const u64 = (number) => Buffer.from(number.toString(16).padStart(16, "0"), "hex");
+const FRAME_BYTES = 512 * 1024;
+
 const rowOf = ({ kind, time, refs, space, body, bodySize, bodyHash, signature }) =>
   encode([kind, time, refs, space, body ?? [bodySize, bodyHash], signature]);
 
@@ -57,22 +58,20 @@ export class Store {
   }
 
   digest() {
-    const heads = this.heads();
-    const sum = heads.reduce((total, head) => total + BigInt(`0x${hex(sha256(encode(head)))}`), 0n) % 2n ** 256n;
-    return sha256(Buffer.from(sum.toString(16).padStart(64, "0"), "hex"), u64(heads.length));
+    return fingerprint(this.heads());
   }
 
   /** The first message of a reconciliation, for at most 64 logs. */
   opening() {
-    const [salt, heads] = [this.digest().subarray(0, 8), this.heads()];
-    const marks = heads.flatMap((head) => [head[0].subarray(0, 8), sha256(salt, sha256(encode(head))).subarray(0, 8)]);
-    const forked = [...heads.keys()].filter((at) => heads[at][3]);
-    return ["ranges", salt, [[Buffer.alloc(0), 2, Buffer.concat(marks), heads.map(([, size]) => size), forked]]];
+    const salt = this.digest().subarray(0, 8);
+    return ["ranges", salt, [listOf(salt, this.heads())]];
   }
 
-  /** The run to send for a want; null if there is none. whole: it ends before the first row without a body. */
+  /** The first run to send for a want, at most a frame's; null if there is none. whole: it ends before the first row without a body. */
   run(log, first, end, whole) {
-    let entries = (this.logs.get(log) ?? []).slice(first, end);
+    let entries = (this.logs.get(log) ?? []).slice(first, end).slice(0, 4096);
+    let bytes = 0;
+    entries = entries.filter((entry) => (bytes += rowOf(entry).length) <= FRAME_BYTES);
     if (whole && entries.some(({ body }) => body === null)) entries = entries.slice(0, entries.findIndex(({ body }) => body === null));
     entries = entries.slice(0, entries.findLastIndex((entry) => isSigned(entry, this.network)) + 1);
     return entries.length ? [entries[0].key, first, entries[0].prev, entries.map(rowOf)] : null;

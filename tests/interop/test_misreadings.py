@@ -16,6 +16,7 @@ import pytest
 import trio
 
 from keys.errors import HamkorError
+from tests.conformance import test_bound_vectors as bounds
 from tests.conformance import test_document_vectors, test_link_vectors, test_references, test_vectors
 from tests.conformance import test_duty_vectors as duties
 from tests.conformance import test_file_vectors as files
@@ -24,6 +25,7 @@ from tests.conformance import test_home_vectors as homes
 from tests.conformance import test_ledger_vectors as ledgers
 from tests.conformance import test_opened_vectors as opened
 from tests.conformance import test_stop_vectors as stops
+from tests.conformance import test_upgrade_vectors as upgrades
 from tests.conformance import test_visit_vectors as visits
 from tests.unit import test_text_form
 
@@ -156,6 +158,7 @@ CHECKS: dict[str, tuple[Callable[[Any], None], ...]] = {  # of the valid cases, 
     },
     "answer": (test_vectors.test_answer_to_ranges,),
     "audit": (ledgers.test_what_an_audit_finds,),
+    "bound": on_disk(bounds.test_what_happens_at_a_bound, bounds.test_what_happens_at_a_bound),
     "duty": on_disk(duties.test_what_a_node_writes_by_itself),
     "handshake": (check_handshake,),
     "document": (test_document_vectors.test_what_a_record_says,),
@@ -171,6 +174,7 @@ CHECKS: dict[str, tuple[Callable[[Any], None], ...]] = {  # of the valid cases, 
     "stop": on_disk(stops.test_what_a_stop_takes_and_leaves),
     "text": (check_text, test_text_form.test_damaged_text_is_refused),
     "unit": on_disk(homes.test_whom_a_unit_means_and_what_its_node_opens),
+    "upgrade": on_disk(upgrades.test_what_a_node_counts_and_tells_as_programs_change),
     "visit": (visits.test_a_visit_goes_as_the_case_says, visits.test_a_guest_refuses_the_answer),
 }
 

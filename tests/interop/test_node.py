@@ -91,7 +91,8 @@ def put(runs: Iterable[Run], forks: Iterable[Fork], network: bytes) -> bytes:
 
 def test_vectors_are_read_and_refused_as_they_say() -> None:
     folder = Path(make_vectors.__file__).parent
-    done = subprocess.run(["node", str(PROGRAM), "--vectors", str(folder)], capture_output=True, text=True, check=False)
+    command = ["node", str(PROGRAM), "--vectors", str(folder), "--slow"]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
     passed, failed = (int(words.split()[0]) for words in done.stdout.split(", ")[:2])
     assert failed == 0

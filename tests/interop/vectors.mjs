@@ -5,6 +5,7 @@ import { join } from "node:path";
 import zlib from "node:zlib";
 import { isFollowed, isNote, readAct, readBody, readCharter, renderNote } from "./bodies.mjs";
 import { speakers } from "./authority.mjs";
+import { readBound } from "./bounds.mjs";
 import { readChain } from "./checkpoints.mjs";
 import { attempt, check, decode, hasFields, hex, isMap, same } from "./codec.mjs";
 import { isConsistent, logLeaf, node, rootFromPath, sha256, Tree, treeRoot } from "./crypto.mjs";
@@ -23,6 +24,7 @@ import { playOpened } from "./opened.mjs";
 import { readOutlook } from "./outlook.mjs";
 import { checkProof } from "./proof.mjs";
 import { Compartments } from "./readers.mjs";
+import { answerTo } from "./reconcile.mjs";
 import { playScene } from "./scene.mjs";
 import * as sealed from "./sealed.mjs";
 import { readStick } from "./stick.mjs";
@@ -31,6 +33,7 @@ import { holding, isWithdrawn } from "./tells.mjs";
 import { readText } from "./text.mjs";
 import { playTransfer } from "./transfer.mjs";
 import { playDesks, playUnit } from "./units.mjs";
+import { playUpgrade } from "./upgrade.mjs";
 import { playVisit } from "./visit.mjs";
 import { alertStates, endersOf, receiptsOwed, requestStates } from "./workflows.mjs";
 
@@ -260,6 +263,12 @@ function readers(charterFile, folder) {
   let cast; // what the cases of link.json share
   return {
     act: (raw, one) => (readAct(raw), one.value && says(raw, one)),
+    answer: (raw, { heads, answer }) => {
+      const found = answerTo(decode(raw), heads.map(([key, size, id, forked]) => [unhex(key), size, unhex(id), forked]));
+      check((found && hex(found)) === answer, "another answer");
+    },
+    bound: (_, one) => readBound(one, charter, charterFile),
+    upgrade: (raw, one) => playUpgrade(one, (count, lacks) => auditBundle(raw, { ...charter, lacks }, true, count)),
     audit: (raw, one) => {
       if (one.reader || one.since || one.beside) return null;
       const { root, faults } = auditBundle(raw, charter);
@@ -335,7 +344,7 @@ export function vectorsIn(folder, families) {
   return (families ?? Object.keys(read)).flatMap((family) => {
     const vectors = existsSync(join(folder, `${family}.json`)) ? load(folder, family) : {};
     return ["valid", "refused"].flatMap((title) => (vectors[title] ?? []).map((one) => ({
-      name: `${family}: ${one.name}`, title,
+      name: `${family}: ${one.name}`, title, slow: one.slow === true,
       run: () => attempt(() => {
         const found = read[family](one.hex && unhex(one.hex), one);
         return found === null ? "skipped" : found?.otherReason ?? "valid";
@@ -344,11 +353,11 @@ export function vectorsIn(folder, families) {
   });
 }
 
-/** Run all vectors of the folder that are in a family that is read here; 0 when all passed. */
-export function runVectors(folder) {
+/** Run all vectors of the folder that are in a family that is read here; 0 when all passed. all: the slow ones too. */
+export function runVectors(folder, all) {
   const counts = { passed: 0, failed: 0, skipped: 0 };
-  for (const { name, title, run } of vectorsIn(folder)) {
-    const outcome = run();
+  for (const { name, title, slow, run } of vectorsIn(folder)) {
+    const outcome = slow && !all ? "skipped" : run();
     const result = outcome === "skipped" ? outcome : outcome.startsWith(title) ? "passed" : "failed";
     counts[result]++;
     if (result === "failed") process.stderr.write(`${name}: should be ${title}; ${outcome}\n`);

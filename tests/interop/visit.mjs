@@ -10,6 +10,7 @@ const unhex = (digits) => Buffer.from(digits, "hex");
 const [ASKS, ANSWERS] = ["asks", "answers"].map((word) => Buffer.from(`hamkor/visit/${word}/1\0`));
 const OPENING = Buffer.from("\x13/multistream/1.0.0\n\x10/hamkor/visit/1\n");
 const MINUTE = 60_000;
+const ANSWER_MAX = (4 << 20) + 1024;
 
 function opened(secret, purpose, message, ad) {
   const key = blake2b(purpose, { key: secret, dkLen: 32 });
@@ -26,8 +27,9 @@ function readQuestion(secret, message) {
   return { guest: hex(body.guest), file: body.file && hex(body.file) };
 }
 
-function readAnswer(secret, message, question) {
-  const body = decode(opened(secret, ANSWERS, message, sha256(question)));
+export function readAnswer(secret, message, question) {
+  check(message.length <= ANSWER_MAX, "an answer has at most 4 MiB and 1 KiB");
+  const body = decode(opened(secret, ANSWERS, message, sha256(question)), { max: ANSWER_MAX });
   check(hasFields(body, "file", "node", "state") && (body.file === null || isBytes(body.file)), "no answer");
   check(body.node === null || isBytes(body.node, 32), "no node");
   check(["open", "waits", "done", "refused", "taken"].includes(body.state), "no state");
