@@ -439,6 +439,8 @@ def test_key_without_its_mark_writes_only_where_all_of_its_log_is_known(network:
     assert size_of(network, "scc", "tosheva") == 2
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_restored_home_of_a_node_is_barred_when_it_hears_what_it_has_signed(network: Network) -> None:
     """Store, mark and key are put back together, as a snapshot of a disk would: nothing here tells, peers do."""
     attest_nothing(network)
@@ -467,6 +469,8 @@ def test_restored_home_of_a_node_is_barred_when_it_hears_what_it_has_signed(netw
     assert network.shell.here("--home", "mia", "forks")[0] == 1  # nothing forked
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_node_whose_mark_is_lost_signs_nothing_more(network: Network) -> None:
     """Who knows more of its log may be away."""
     attest_nothing(network)

@@ -94,6 +94,8 @@ def office(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Office]:
         office.cluster.stop()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_commands_with_one_key_at_once_take_turns_and_do_not_fork_its_log(office: Office) -> None:
     before = office.number("records")
     commands = [office.start("add", "case", f"title=at once {number}", "--json") for number in range(8)]

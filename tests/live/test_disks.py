@@ -200,6 +200,8 @@ def test_a_store_of_another_version_is_to_be_exported_and_accuses_nobody(
         assert not out
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_lost_store_comes_back_while_others_write_without_pause(
     tmp_path: Path, made: Callable[[Cluster], Cluster]
 ) -> None:

@@ -49,6 +49,8 @@ def test_one_link_is_enough_and_nobody_is_said_to_be_missing(office: Office) -> 
     assert (status, "node-0" in told) == (1, False)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_node_without_a_link_attests_when_it_is_called(office: Office) -> None:
     def attests(record: str) -> set[str]:
         return {node["name"] for node in office.json(FAR, "receipts", record)[0]["nodes"] if node["checkpoint"]}

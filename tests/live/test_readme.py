@@ -47,6 +47,8 @@ trap 'kill $(jobs -p) 2>/dev/null; wait' EXIT
 
 
 @pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
 def test_commands_of_the_manual_run_in_order(tmp_path: Path) -> None:
     lines = [HAMKOR.format(python=sys.executable)]
     for number, command in enumerate(COMMANDS):

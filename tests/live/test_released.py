@@ -181,6 +181,8 @@ def test_either_dials_the_other_and_nobody_is_blamed(two: Cluster, dialler: int)
     assert new.ask("cannot", can="sealed", keys=keys) == []
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_released_node_that_reads_void_certificates_is_to_be_upgraded(two: Cluster) -> None:
     """It holds one that came before the revocation of its signer; the new one was never shown it."""
     new, old = two.nodes

@@ -5,6 +5,7 @@ Officer 2 of mia reads at node 1, which opens nothing that is sealed for unit-0.
 
 import json
 import os
+import re
 import signal
 import socket
 import struct
@@ -23,6 +24,7 @@ from tests.live.test_sealed_records import files_with, has_indexed, write
 
 pytestmark = pytest.mark.live
 WORD, OURS = "Qumqorgonlik", ("--to", "unit-0", "--yes")
+CURSOR = re.compile(r'"cursor": \d+')  # a node's own entry, such as a checkpoint, may come between two commands
 
 
 @pytest.fixture(scope="module")
@@ -91,7 +93,9 @@ def test_answers_are_those_of_a_command_that_opens_all_itself(office: Office, tm
     def same(*commands: tuple[str, ...]) -> None:
         settle(office)
         for words in commands:
-            assert kept(office, *words) == office.run(1, *words, by=2), words
+            answers = kept(office, *words), office.run(1, *words, by=2)
+            one, other = ((status, CURSOR.sub("", out), err) for status, out, err in answers)
+            assert one == other, words
 
     pid, find = reading(office), ("find", WORD, "--json")
     record = write(office, f"{WORD} yana", *OURS)

@@ -73,6 +73,8 @@ def test_a_person_says_where_it_was_and_what_a_column_holds(town: Town) -> None:
     with saying("Andijan", "no", "Whose", "suspects", "yes"):
         screen = town.ok("import t.csv", "Karimov")
     assert screen.count("NOT READ: Whose (Rahimov 1).") == 1
+    assert "left out: Whose\n" in screen
+    assert "line 3 would be signed" not in screen
     assert written(town, "region") == {"Termez": "UZ-SU", "Qorasuv ko‘chasi": "UZ-AN"}
     assert written(town, "suspects") == {"Termez": ["Rahimov 1"], "Qorasuv ko‘chasi": ["Rahimov 2"]}
     write("Termez", "Qorasuv ko‘chasi", "Denov")

@@ -187,11 +187,15 @@ def _is_right(session: Session, table: Table, name: str, *, options: ImportOptio
         return True
     if not can_ask():
         raise UsageError(_("there is no terminal to confirm this on: give --yes, or a map of your own with --map"))
-    lost = [(table.names[at].strip(), example_of(table, at)) for at in table.unread()]
-    lost = lost[1:] if table.unread()[:1] == [0] and lost[0][1] in ("1", "1.") else lost  # it counts the rows
-    if told := [f"{column} ({example[:_EXAMPLE_CHARS]})" for column, example in lost if column and example]:
+    if told := [f"{column} ({example[:_EXAMPLE_CHARS]})" for column, example in _lost(table)]:
         note(_("NOT READ: {columns}. To have a column read, answer no.").format(columns=", ".join(told)))
     return agreed(_("Is this right?"))
+
+
+def _lost(table: Table) -> list[tuple[str, str]]:
+    """(name, an example) of the unread columns that say anything; a first one that counts the rows does not."""
+    found = [(at, table.names[at].strip(), example_of(table, at)) for at in table.unread()]
+    return [(name, example) for at, name, example in found if name and example and (at or example not in ("1", "1."))]
 
 
 def _missing_unit(table: Table, found: Map) -> FieldSource | None:
@@ -260,10 +264,13 @@ def _tell(table: Table) -> None:
         columns = " + ".join(filter(None, (*source.columns, source.grams)))
         name, value = source.field, source.value
         if can_ask():
+            if value == "unspecified":
+                continue
             name = field_label(name)
             value = f"= {_(value)}" if value else ""
         note(f"    {columns or '-'}  ->  {name} {value}".rstrip())
-    if unread := [name for at in table.unread() if (name := table.names[at].strip())]:
+    unread = [name for name, _example in _lost(table)] if can_ask() else [table.names[at] for at in table.unread()]
+    if unread := list(filter(None, map(str.strip, unread))):
         note(_("left out: {columns}").format(columns=", ".join(unread)))
 
 

@@ -161,6 +161,8 @@ def take(
 def show_first(session: Session, brought: Iterable[Brought], name: str, *, options: ImportOptions) -> None:
     """Preview the first records as they would be signed, and the faults of those that are refused."""
     taking = _Taking(session, name, _Counts(), preview=True, options=options)
+    if can_ask():
+        taking.shown = _SHOWN - 1  # one record: more would push the columns off the screen
     for one in islice(brought, _SHOWN):
         if isinstance(ready := taking.ready(one), str):
             note(_("line {line}: {reason}").format(line=one.line, reason=ready))
@@ -180,7 +182,7 @@ class _Taking:
         self._begun = False
         self._twins = TwinCheck(session, ask=not options.dry_run)
         self._look_up = LOOKED_UP_MAX
-        self._shown = 0 if preview else _SHOWN
+        self.shown = 0 if preview else _SHOWN
 
     def ready(self, one: Brought) -> _Ready | str:
         """The record, or why it cannot be one."""
@@ -198,8 +200,8 @@ class _Taking:
             draft: Draft = ("record", encode_record(type_name, filled), ())
         except (UsageError, FormatError) as error:
             return str(error)
-        if self._shown < _SHOWN:
-            self._shown += 1
+        if self.shown < _SHOWN:
+            self.shown += 1
             note(_("line {line} would be signed as:").format(line=one.line))
             for name, text in _preview(filled):
                 note(f"    {name}: {text}")
