@@ -204,7 +204,9 @@ def open_stick(stream: BinaryIO, pad_of: BoxPad) -> OpenedStick | None:
         return None
     boxes = stream.read(_BOX_BYTES * STICK_BOXES_MAX)
     at = boxes.find(pad[:_TAG_BYTES])
-    if at < 0 or at % _BOX_BYTES or at + _BOX_BYTES > len(boxes):
+    while at > 0 and at % _BOX_BYTES:
+        at = boxes.find(pad[:_TAG_BYTES], at + 1)
+    if at < 0 or at + _BOX_BYTES > len(boxes):
         return None
     exponent, *key = _masked(boxes[at : at + _BOX_BYTES], pad)[_TAG_BYTES:]
     if not _BOXES_MIN <= 1 << exponent <= STICK_BOXES_MAX:

@@ -145,8 +145,19 @@ def _unpacked(content: bytes) -> bytes:
     if flag == _PLAIN and len(content) <= STICK_WORDS_BYTES_MAX:
         return content
     try:
-        if flag != _ZSTD or not 0 < zstandard.get_frame_parameters(content).content_size <= STICK_WORDS_BYTES_MAX:
-            raise FormatError("words are plain or compressed, and at most {most} bytes", most=STICK_WORDS_BYTES_MAX)
-        return zstandard.ZstdDecompressor().decompress(content, allow_extra_data=False)
+        if flag == _ZSTD:
+            size = zstandard.get_frame_parameters(content).content_size
+            if 0 < size <= STICK_WORDS_BYTES_MAX:
+                return zstandard.ZstdDecompressor().decompress(content, allow_extra_data=False)
+            if size == 0 and _is_empty_frame(content):
+                return b""
     except zstandard.ZstdError as error:
         raise FormatError("the compressed words are damaged: {error}", error=error) from None
+    raise FormatError("words are plain or compressed, and at most {most} bytes", most=STICK_WORDS_BYTES_MAX)
+
+
+def _is_empty_frame(content: bytes) -> bool:
+    """For a frame that states 0 bytes, which the library's `decompress` would believe without reading it."""
+    reader = zstandard.ZstdDecompressor().decompressobj()
+    is_empty = content.startswith(zstandard.FRAME_HEADER) and not reader.decompress(content)
+    return is_empty and reader.eof and not reader.unused_data

@@ -8,6 +8,7 @@ import { attempt, check, decode, hex, isBytes, isInt, Refused, same } from "./co
 import { logLeaf, sha256, Tree, treeRoot } from "./crypto.mjs";
 import { auditMissing } from "./erased.mjs";
 import { isForkMessage, isSigned, readFork, readFrame, readRow } from "./entries.mjs";
+import { unzstd } from "./zstd.mjs";
 
 const FIRST_LINE = Buffer.from("hamkor bundle 1\n");
 const MESSAGE_MAX = (1 << 20) + 4096;
@@ -18,13 +19,7 @@ export class Unreadable extends Error {} // nothing can be said of the bundle
 
 export function unpack(payload) {
   check(zlib.zstdDecompressSync, NO_ZSTD);
-  try {
-    return zlib.zstdDecompressSync(payload, {
-      maxOutputLength: 1 << 20, params: { [zlib.constants.ZSTD_d_windowLogMax]: 21 },
-    });
-  } catch (error) {
-    throw new Refused(`no zstd frame of at most 1 MiB: ${error.code}`);
-  }
+  return unzstd(payload, 1 << 20, 2 << 20);
 }
 
 /** The messages of a bundle, in order. Raises Refused where it is damaged, after those before the damage. */

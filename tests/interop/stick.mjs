@@ -1,11 +1,11 @@
 // The file on a stick, and the words in it (SPEC.md 21).
 
-import zlib from "node:zlib";
 import { xchacha20poly1305 } from "@noble/ciphers/chacha.js";
 import { ed25519, x25519 } from "@noble/curves/ed25519.js";
 import { blake2b } from "@noble/hashes/blake2.js";
 import { check, decode, hex, isBytes, isInt, isMap, Refused, same } from "./codec.mjs";
 import { sha256, verify } from "./crypto.mjs";
+import { unzstd } from "./zstd.mjs";
 
 const SEGMENT = 65_536;
 const WORDS_MAX = 8 << 20;
@@ -87,13 +87,11 @@ function readWord(raw, network) {
   return { ...word, node: hex(word.node), heads, bodies, wants, offers, took };
 }
 
-/** The words in a part, whose signatures must hold; null where they are compressed and this Node.js has no zstd. */
+/** The words in a part, whose signatures must hold; null where they need a zstd decoder and this Node.js has none. */
 export function readWords(content, network) {
   check(content[0] <= 1, "words are plain (0) or zstd (1)");
-  check(content[0] === 0 || content[5] >= 0x20, "the zstd frame states its size");
-  if (content[0] === 1 && !zlib.zstdDecompressSync) return null;
-  const unpack = () => zlib.zstdDecompressSync(content.subarray(1), { maxOutputLength: WORDS_MAX });
-  const plain = content[0] === 0 ? content.subarray(1) : orRefused(unpack, "no zstd frame of at most 8 MiB");
+  const plain = content[0] === 0 ? content.subarray(1) : unzstd(content.subarray(1), WORDS_MAX);
+  if (plain === null) return null;
   check(plain.length <= WORDS_MAX, "words are at most 8 MiB");
   const words = [];
   for (let at = 0; at < plain.length;) {

@@ -24,6 +24,7 @@ from tests.conformance import test_handshake_vectors as handshakes
 from tests.conformance import test_home_vectors as homes
 from tests.conformance import test_ledger_vectors as ledgers
 from tests.conformance import test_opened_vectors as opened
+from tests.conformance import test_stick_vectors as sticks
 from tests.conformance import test_stop_vectors as stops
 from tests.conformance import test_upgrade_vectors as upgrades
 from tests.conformance import test_visit_vectors as visits
@@ -171,6 +172,7 @@ CHECKS: dict[str, tuple[Callable[[Any], None], ...]] = {  # of the valid cases, 
     "reading": (test_vectors.test_reading_is_signed, test_vectors.test_reading_is_not_signed),
     "reconcile": (test_vectors.test_fingerprint_of_a_range,),
     "sealed_file": (files.test_chunk_of_a_sealed_file_opens, files.test_another_chunk_does_not),
+    "stick": (sticks.test_what_is_valid_is_read, sticks.test_what_is_not_is_refused),
     "stop": on_disk(stops.test_what_a_stop_takes_and_leaves),
     "text": (check_text, test_text_form.test_damaged_text_is_refused),
     "unit": on_disk(homes.test_whom_a_unit_means_and_what_its_node_opens),
