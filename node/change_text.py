@@ -23,9 +23,9 @@ def change_lines(before: Mapping[str, Value], after: Mapping[str, Value]) -> Ite
             new = [f"+ {text}" for item in now if item not in was and (text := value_text(item))]
             yield f"{label(name)}: " + (", ".join([*gone, *new]) or _("another order"))
         elif was is None:
-            yield f"{label(name)}: {value_text(now)}"
+            yield f"{label(name)}: {_shown(name, now)}"
         elif now is None:
-            yield f"{label(name)}: " + _("{value} taken out").format(value=value_text(was))
+            yield f"{label(name)}: " + _("{value} taken out").format(value=_shown(name, was))
         else:
             yield f"{label(name)}: {_from_to(_shown(name, was), _shown(name, now))}"
 

@@ -45,6 +45,7 @@ _FILLERS: Final = re.compile(
     r'|[,«»"“”]'
 )
 _CLOCKS: Final = (
+    re.compile(r"(?<!\S)(0?[1-9]|1[0-2])(?:[:.](\d\d))? ?([ap])\.?m\.?(?!\S)"),
     re.compile(r"(?<!\S)(\d{1,2}):(\d\d)(?: ?([ap])m)?(?!\S)"),
     re.compile(r"(?<!\S)(\d{1,2}) ?ch(?:as[a-z]*)?\.? ?(\d\d) ?m(?:in[a-z]*)?\.?()"),  # 23 ч. 40 мин.
     re.compile(r"(?<=\S )(\d{1,2})[.-](\d\d)()$"),  # only after a day: 05.12 alone may be a day itself
@@ -97,7 +98,7 @@ def date_parts(text: str) -> list[DateParts]:
     clock = None
     if match := next(filter(None, (pattern.search(rest) for pattern in _CLOCKS)), None):
         hour = int(match[1])
-        clock = (hour % 12 + 12 * (match[3] == "p") if match[3] and hour <= 12 else hour), int(match[2])
+        clock = (hour % 12 + 12 * (match[3] == "p") if match[3] and hour <= 12 else hour), int(match[2] or 0)
         rest = rest[: match.start()] + rest[match.end() :]
     rest = rest.rstrip(" -").lstrip()
     if not rest:

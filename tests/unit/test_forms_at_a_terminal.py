@@ -102,3 +102,33 @@ def test_a_seizure_without_an_exhibit_leads_to_registering_one(town, sit):
     sit(f"evidence give {seizure} --to lab", "", "1", "", "C 1", "90 kg", "", "", "", "", "")
     (move,) = next(row for row in town.json("evidence list")["rows"] if row["seal_no"] == "C 1")["moves"]
     assert (move["give"]["to"], move["give"]["net_mass_g"]) == ("lab", "90000")
+
+
+def test_lines_with_several_answers_are_taken_apart(town, sit):
+    screen = sit(
+        "seizure", "14.03.2025 at 2 pm", "Termiz", "75 A 128 BB white Nexia", "", "Ergashev Botir 1988, Qodirov Aziz",
+        "2", "", "heroin 2 kg 350 g powder, 40 tablets of tramadol", "", "in the tank", "", "",
+    )  # fmt: skip
+    sent = fields(town, screen)
+    assert (sent["seized_at"], sent["vehicles"]) == ("2025-03-14T14:00:00+05:00", ["75A128BB"])
+    assert sent["suspects"] == ["Ergashev Botir 1988", "Qodirov Aziz"]
+    assert [(item["substance"], item["amount"]) for item in sent["items"]] == [("heroin", "2.350"), ("tramadol", "40")]
+    assert sent["narrative"] == "in the tank; white Nexia"
+    record = screen.out.split()[0]
+    told = sit(f"fix {record}", "3", "75A128BB with a trailer", "").err
+    assert told.index("Attached files stay") < told.index("Every agency will read it") < told.index("Sign and send?")
+    assert town.json(f"show {record}")["fields"]["narrative"] == "in the tank; white Nexia; with a trailer"
+
+
+def test_the_seizure_that_happened_last_comes_first_and_a_taker_hears_that_all_agrees(town, sit, monkeypatch):
+    monkeypatch.setattr("node.commands.records.offers._SEARCHED_MAX", 2)
+    last = town.json(SEIZURE.replace("2.35", "11").replace("Buxoro", "Jizzax"), "Karimov")["ids"][0]
+    for day in ("2024-01-05", "2024-02-05"):
+        town.json(SEIZURE.replace("now", day), "Karimov")
+    screen = sit("evidence", "1", "1", "1", "E-9", "D 9", "35,5", "", "")
+    assert fields(town, screen)["record"] == last
+    exhibit = screen.out.split()[0]
+    sit(f"evidence give {exhibit} --to scc-hq --seal D9 --mass 35.5")
+    told = sit(f"--lang ru evidence take {exhibit}", "D9", "35,5", by="Tosheva").err
+    assert "совпадают с переданными: D9, 35,5 г" in told
+    assert told.index("ведомств") < told.index("пломбы")

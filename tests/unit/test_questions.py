@@ -137,9 +137,9 @@ def test_line_that_is_emptied_goes_and_the_others_stay(desk):
 
 
 def test_mistake_is_asked_about_again_with_what_was_typed(desk, capsys):
-    desk.run("22:40", "Denov", "01A777BC (MAN)")
+    desk.run("22:40", "Denov", "01A777BC 01B204CA")
     assert "plate" in capsys.readouterr().err
-    assert desk.prompts[-1][1] == "01A777BC (MAN)"
+    assert desk.prompts[-1][1] == "01A777BC 01B204CA"
 
 
 def test_answer_that_is_no_choice_is_told_what_is(desk, capsys):

@@ -16,7 +16,7 @@ from node.commands.records.fields import amended_fields
 from node.commands.records.fit_to_type import fit
 from node.commands.records.forms import Answers, Question, questions_of
 from node.commands.records.questionnaire import review
-from node.commands.records.write import Target, shown_target, write_changes
+from node.commands.records.write import Target, shown_target, tell_readers, write_changes
 from node.i18n import _
 from node.render import note
 from node.session import Session
@@ -64,6 +64,7 @@ def _fix_by_questions(session: Session, target: Target) -> int:
     changed = unsigned(session, about)
     if isinstance(changed, dict):
         _tell(target, changed)
+        tell_readers(session, target)
     if not (
         isinstance(changed, dict)
         and agreed(_("This correction was not sent. Send it now?"))
@@ -86,6 +87,7 @@ def _write(session: Session, target: Target, changed: Mapping[str, Value], *, is
         raise UsageError(_("nothing was changed; nothing was written"))
     if not is_told:
         _tell(target, changed)
+        tell_readers(session, target)
     return write_changes(session, target, "amend", changed)
 
 
@@ -166,6 +168,8 @@ def _ask_changes(session: Session, target: Target) -> dict[str, Value]:
             _tell(target, so_far)
         else:
             note(_("Type the number of the line that you want to correct. The earlier text stays in the history."))
+        note(_("Attached files stay."))
+        tell_readers(session, target)
 
     try:
         review(session, questions, answers, tell, is_new=False)

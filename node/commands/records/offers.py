@@ -3,6 +3,7 @@
 from datetime import datetime
 from typing import Any, Final
 
+from ledger.records.field_values import time_ms
 from node.commands.records.fit_to_type import fill_record
 from node.commands.records.forms import Answers, Question
 from node.commands.records.parse_words import place_text
@@ -17,6 +18,7 @@ from node.values import item_told
 from protocol.zone import ZONE
 
 _SEIZURES_MAX: Final = 7  # in a menu
+_SEARCHED_MAX: Final = 100
 _NUMBERED: Final = {"intel": "report_no", "evidence": "exhibit_no"}
 
 
@@ -78,8 +80,17 @@ def other_units(session: Session) -> list[tuple[str, str]]:
 
 
 def _last_seizures(session: Session) -> list[dict[str, Any]]:
-    """The last seizures of the officer's unit; no sealed or masked one, since the form may be plain."""
+    """The seizures of the officer's unit that happened last; no sealed or masked one: the form may be plain."""
     owner = session.key[1]
     whose = f"unit:{owner.unit}" if owner.unit else f"agency:{owner.agency}"
-    hits = answer_rows(answer_map(session.ask("find", words=f"type:seizure {whose}", limit=_SEIZURES_MAX))["hits"])
-    return [hit for hit in hits if not (hit.get("masked") or hit.get("sealed") or hit.get("retracted"))]
+    hits = {  # `find` goes by the time of writing, so an import of old seizures would hide those of this month
+        hit["id"]: hit
+        for words in (f"type:seizure {whose} since:30d", f"type:seizure {whose}")
+        for hit in answer_rows(answer_map(session.ask("find", words=words, limit=_SEARCHED_MAX))["hits"])
+        if not (hit.get("masked") or hit.get("sealed") or hit.get("retracted"))
+    }
+    return sorted(hits.values(), key=_seized_ms, reverse=True)[:_SEIZURES_MAX]
+
+
+def _seized_ms(hit: dict[str, Any]) -> int:
+    return time_ms(hit["fields"].get("seized_at")) or int(hit["time_ms"])

@@ -38,7 +38,7 @@ _PIECES: Final = frozenset(fold(word) for word in (
 _FORMS: Final = {
     "powder": "powder kukun kukuni кукун порошок порошка",
     "tablet": "tablet tablets tabletka tabletkasi tabletkalari tabl таблеткаси таблетка таблетки таблеток табл таб "
-              "kapsula капсула капсулы capsule",
+    "kapsula капсула капсулы capsule",
     "crystal": "crystal crystals kristall kristal кристалл кристаллы кристаллов",
     "liquid": "liquid suyuq suyuqlik суюқ жидкость жидкий раствор eritma",
     "plant": "plant o‘simlik ўсимлик o‘t растение трава листья",
@@ -112,11 +112,11 @@ def item_of(text: str, choose: Choose, *, earlier: Sequence[Value] = ()) -> dict
 
     earlier: the items that it corrects. Where no form is said, the drug keeps the one that it has there.
     """
-    text, joined = in_one_unit(text)
+    typed, (text, joined) = text, in_one_unit(text)
     found = list(NUMBER.finditer(text))
     if len(found) != 1:
-        message = _("{text}: say one substance with one amount a line, such as: geroin 24,35 kg kukun")
-        raise UsageError(message.format(text=repr(text)))
+        message = _("{text}: say one substance with one amount a line, such as: heroin 24.35 kg powder")
+        raise UsageError(message.format(text=repr(typed)))
     number = found[0]
     before, after = text[: number.start()].split(), text[number.end() :].split()
     known = _forms()
@@ -133,6 +133,23 @@ def item_of(text: str, choose: Choose, *, earlier: Sequence[Value] = ()) -> dict
         raise UsageError(_("{number} is no number; write 24.35 or 1250").format(number=number[0]))
     form = form or (had.pop() if len(had) == 1 and not forms else _asked_form(substance, choose))
     return {"substance": substance, "form": form, "amount": amount, "unit": unit}
+
+
+def names_a_drug(text: str) -> bool:
+    """Whether the words beside amounts, units and forms are the name of a drug, perhaps misspelt."""
+    words = [word.strip(".,;:-") for word in NUMBER.sub(" ", in_one_unit(text)[0]).split()]
+    name = " ".join(word for word in words if not (_is_unit(word) or form_of(word) or word.casefold() in _FILLERS))
+    return bool(name.strip() and (substance_of(name) or get_close_matches(fold(name), _spellings(), 1, _MISSPELT)))
+
+
+def is_one_item(text: str) -> bool:
+    """Whether a text has a drug, one amount and its unit."""
+    _before, *after = NUMBER.split(in_one_unit(text)[0])
+    return len(after) == 1 and any(_is_unit(word.strip(".,;:")) for word in after[0].split()) and names_a_drug(text)
+
+
+def _is_unit(word: str) -> bool:
+    return fold(word) in _PIECES or unit_of(word) is not None
 
 
 def _asked_form(substance: str, choose: Choose) -> str:

@@ -21,6 +21,7 @@ from node.commands.records.offers import implied, menu, offered
 from node.commands.records.parse_words import checked_item
 from node.commands.records.question_words import code_explained
 from node.commands.records.record_ids import whole_ids
+from node.commands.records.several import items_in, people_in, plate_and_words, plates_in
 from node.i18n import _, noted, spoken
 from node.render import alarm, note, room, short_ids
 from node.session import Session
@@ -28,7 +29,7 @@ from node.session.officer_files import own_file, read_own, write_own
 from node.session.prompt import choose, line, yes_or_no
 from node.values import code_label
 from protocol.codec import Value
-from protocol.schema import record_problems
+from protocol.schema import record_problems, type_schema
 
 BACK: Final = "<"
 _TAKE: Final = "="
@@ -67,6 +68,29 @@ def fill_in(session: Session, questions: Sequence[Question], answers: Answers, *
     left_open = [question for question in questions if question.name == answers.unfinished and question not in first]
     ask_all(session, [*first, *left_open], answers, readers=readers)
     _take_implied(session, questions, answers)
+    _move_plate_words(questions, answers)
+
+
+def _plate_and_words(question: Question, answers: Answers, text: str) -> tuple[str, str]:
+    """(the answer, the words beside a plate). There are such words only where the record has a text to keep them."""
+    has_room = question.about == "plate" and "narrative" in type_schema(answers.type)["properties"]
+    return plate_and_words(text) if has_room else (text, "")
+
+
+def _move_plate_words(questions: Sequence[Question], answers: Answers) -> None:
+    """Add the words beside each plate to the record's text; with the plate, if there are several."""
+    for question in questions:
+        lines = answers.lines.get(question.name, [])
+        for at, typed in enumerate(lines):
+            lines[at], words = _plate_and_words(question, answers, typed)
+            if not words:
+                continue
+            words = f"{lines[at]}: {words}" if len(lines) > 1 else words
+            if "narrative" in answers.given:
+                answers.given["narrative"] = f"{answers.given['narrative']}; {words}"
+            else:
+                text = "; ".join([*map(str, answers.values.get("narrative", ())), words])
+                answers.lines["narrative"], answers.values["narrative"] = [text], [text]
 
 
 def _take_implied(session: Session, questions: Sequence[Question], answers: Answers) -> None:
@@ -104,6 +128,7 @@ def review(
             _take_implied(session, [one for one in questions if one.name == "region"], answers)
         if is_new:
             _take_implied(session, questions, answers)
+        _move_plate_words(questions, answers)
         keep(session, answers, readers=readers)
 
 
@@ -118,7 +143,7 @@ def _change(session: Session, question: Question, at: int, answers: Answers) -> 
     if old:
         note("  " + _("Edit the line, then Enter. Ctrl-U empties it."))
     question = replace(question, needed=question.needed and values == old)
-    if _ask(session, question, one, "", once=bool(old)) and one.values[name] != old:
+    if _ask(session, question, one, "", once=bool(old)) and (one.values[name] != old or question.about == "plate"):
         answers.lines[name] = [*lines[:at], *one.lines[name], *lines[at + 1 :]]
         answers.values[name] = [*values[:at], *one.values[name], *values[at + 1 :]]
 
@@ -152,7 +177,8 @@ def _ask(
                 break
             alarm("  " + _("this is needed"))
             continue
-        parts = [_picked(part, picks) for part in parts_of(question, said) if part]
+        answers.unfinished, answers.typed = question.name, said  # to take it apart may take a question
+        parts = [_picked(part, picks) for part in ([said] if said in before else parts_of(question, said)) if part]
         for at, part in enumerate(parts):
             answers.unfinished, answers.typed = question.name, "; ".join(parts[at:])  # to read it may take a question
             try:
@@ -172,7 +198,7 @@ def _ask(
                 answers.values[question.name] = [*read, *(values[before.index(one)] for one in there)]
                 answers.typed = "; ".join(parts[at + 1 :])
                 keep(session, answers, readers=readers)
-            _say_known(session, question, value, said if picks else part, is_new=not stood)
+            _say_known(session, question, answers, value, said if picks else part, is_new=not stood)
         if (once or not question.many) and lines and not wrong:
             break
     answers.lines[question.name], answers.values[question.name] = lines, read
@@ -215,13 +241,21 @@ def _picked(text: str, picks: Sequence[tuple[str, str]]) -> str:
 
 def _read(session: Session, question: Question, answers: Answers, text: str, earlier: Sequence[Value]) -> Value:
     """The value of an answer. The first digits of an id, as screens show them, become the whole id."""
+    text = _plate_and_words(question, answers, text)[0]
     value = checked_item(text, choose, earlier) if question.name == "items" else question.read(text)
     return value if question.many else whole_ids(session, answers.type, {question.name: value})[question.name]
 
 
 def parts_of(question: Question, text: str) -> list[str]:
-    """The answers in one line: where a question takes many, a semicolon separates them."""
-    return [part.strip() for part in text.replace("\n", ";").split(";")] if question.many else [text]
+    """The answers in one line: where a question takes many, a semicolon separates them, and a comma may."""
+    if not question.many:
+        return [text]
+    parts = [part.strip() for part in text.replace("\n", ";").split(";")]
+    if question.name in ("suspects", "persons"):
+        return [one for part in parts for one in people_in(part, choose)]
+    if question.name == "items":
+        return [one for part in parts for one in items_in(part)]
+    return [one for part in parts for one in plates_in(part)] if question.about == "plate" else parts
 
 
 def _hint(question: Question, offer: str) -> str:
@@ -244,13 +278,17 @@ def check_answer(question: Question, type_name: str, value: Value) -> None:
             raise UsageError(problem.told)
 
 
-def _say_known(session: Session, question: Question, value: Value, typed: str, *, is_new: bool) -> None:
+def _say_known(
+    session: Session, question: Question, answers: Answers, value: Value, typed: str, *, is_new: bool
+) -> None:
     """Print the parsed value if it differs from the typed one, or the earlier records of it."""
     text = short_ids(question.understood(value))
     if question.about and is_new:  # else a record that is corrected would find itself
         note("    " + known(session, question.about, text))
     elif text != typed and question.name != "photos":
         note("    = " + text)
+    if words := _plate_and_words(question, answers, typed)[1]:
+        note("    " + _("«{words}» is added to the text of the record").format(words=words))
 
 
 def read_drafts(session: Session) -> dict[str, Value]:

@@ -122,6 +122,13 @@ def write_records(
     return [next(ids[0] if closed else ids[1]) for closed in sealed]
 
 
+def tell_readers(session: Session, target: Target) -> None:
+    """Say at a terminal, before the officer decides to sign, that every agency reads a step on a plain record."""
+    if target.mine is None and can_type() and not session.json:
+        session.memory.readers_shown = _("Every agency will read it.")
+        note(session.memory.readers_shown)
+
+
 def write_steps(session: Session, target: Target, drafts: list[Draft]) -> list[EntryId]:
     """Write steps on a record: on a sealed one for its readers."""
     if target.type in ADDRESSED:  # the sender's word is for the units, and theirs for the sender

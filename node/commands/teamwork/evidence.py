@@ -10,7 +10,7 @@ from node.cli.arguments import Parser, Words, add_signing, add_why, at_terminal,
 from node.clock import wall_ms
 from node.commands.records.custody import check_holder, difference_lines, moves_of
 from node.commands.records.fit_to_type import fill_step
-from node.commands.records.write import target_of, write_step
+from node.commands.records.write import target_of, tell_readers, write_step
 from node.commands.teamwork.boards import given_values, read_board
 from node.commands.teamwork.exhibit_questions import (
     ask_mass,
@@ -96,6 +96,7 @@ def evidence_give(
     last = {} if is_whole else last_seen(session, target)
     to = ask_receiver(session) if to is None else to
     seal, mass = ask_seal(seal, last.get("seal_no")), ask_mass(mass, last.get("net_mass_g"))
+    tell_readers(session, target)
     if not is_whole:
         note(_("To {unit}: seal {seal}, {mass}").format(unit=to, seal=seal, mass=amount_text(mass, "g")))
         if not agreed(_("Hand it over?")):
@@ -119,6 +120,7 @@ def evidence_take(
             raise UsageError(what)
         pending = named
     give = pending[0]["give"]
+    tell_readers(session, target)
     if seal is None or mass is None:
         told = _("{who} hands it to {unit}. Read the seal and weigh it yourself.")
         note(told.format(who=who_of(give), unit=give["to"]))
@@ -130,6 +132,9 @@ def evidence_take(
         if can_ask() and not session.yes and not agreed(_("Take it over with this difference on record?")):
             note(_("nothing was changed; nothing was written"))
             return 1
+    elif can_ask() and not session.json:
+        agree = _("Seal and mass agree with what was given: {seal}, {mass}")
+        note(agree.format(seal=give["seal_no"], mass=amount_text(str(give["net_mass_g"]), "g")))
     return write_step(session, target, "take", values)
 
 

@@ -11,7 +11,7 @@ from node.render import bold, fit, hanging, masked_text, moment, red, room, say,
 from node.requests.waiting import pending_gives
 from node.row_lines import people_text, row_lines, step_lines
 from node.session.inbox import Gathered, NewsRow, clock_of, lost_sentence, owed_sentence
-from node.values import in_words, step_sentence, type_label
+from node.values import amount_shown, in_words, step_sentence, type_label
 
 _EDGE_CHARS: Final = 118  # of a line, where a command stands at its end
 _FIRST_LINES: Final = 20
@@ -52,7 +52,8 @@ def _may_answer_back(row: NewsRow) -> bool:
 
 def exhibit_lines(row: NewsRow, now_ms: int) -> list[str]:
     """An exhibit, and to whom it is given. Its "gives" are for this officer, and get the command that takes it."""
-    seal = _("seal {seal}, {grams} g").format(seal=row["seal_no"] or "-", grams=row["net_mass_g"] or "-")
+    grams = amount_shown(str(row["net_mass_g"] or "-"))
+    seal = _("seal {seal}, {grams} g").format(seal=row["seal_no"] or "-", grams=grams)
     lines = row_lines(row, masked_text(row) or f"{row['exhibit_no']}  {row['object']}  {seal}", now_ms, 2)
     pending = pending_gives(row)
     for give in pending:

@@ -1,0 +1,51 @@
+"""Lines of a form that hold several answers."""
+
+import pytest
+
+from ledger.search.date_words import date_parts
+from node.commands.records.several import items_in, people_in, plate_and_words, plates_in
+
+
+@pytest.mark.parametrize("text", [
+    "Normatov, Sherzod", "Normatov, Sherzod Akmalovich", "Ivanov I.I., 1984 г.р.", "Иванов, И.И., 1984 года рождения",
+    "Qodirov Aziz, born 05.03.1991", "Aliyev Vali, haydovchi", "aliyev vali, 1990 yilda tug'ilgan", "Sherzod, Normatov",
+])  # fmt: skip
+def test_one_person_is_not_asked_about(text):
+    assert people_in(text, lambda *asked: pytest.fail(str(asked))) == [text]
+
+
+@pytest.mark.parametrize(("between", "people"), [
+    (", ", ["Ergashev Botir 1988", "Qodirov Aziz born 05.03.1991"]), (",", ["Jo'rayev Akmal", "Xolmatov Bahrom"]),
+    (" и ", ["Иванов И.И., 1984 г.р.", "Петров П.П."]), (" va ", ["Akmal", "Bahrom"]), (", ", ["Ivanov", "Petrov"]),
+    (", ", ["aliyev vali", "karimov olim", "john smith"]), (", and ", ["Normatov, Sherzod", "Aliyev, Vali"]),
+])  # fmt: skip
+def test_the_officer_says_whether_it_is_several_people(between, people):
+    text = between.join(people)
+    assert (people_in(text, lambda *_: 0), people_in(text, lambda *_: 1)) == ([text], people)
+
+
+@pytest.mark.parametrize(("between", "items"), [
+    (", ", ["heroin 2 kg 350 g", "hashish 400 g", "40 tablets of tramadol"]), (",", ["geroin 2,5 kg", "0,4 kg opiy"]),
+    (" и ", ["героин 2 кг и 350 г", "400 г гашиша", "5 г опия"]), (" va ", ["geroin, 2kg, kukun", "tramadol 40 dona"]),
+    (", ", ["geroin 2 kg", "350 g gashish"]), ("", ["geroin 2, 5 kg"]), ("", ["geroin 2, 5 kg opiy"]),
+    ("", ["heroin 2 kg, in 3 packages"]), ("", ["geroin va gashish 2 kg"]), ("", ["geroin 2 kg, gashish"]),
+])  # fmt: skip
+def test_drugs_are_split_only_where_each_is_whole(between, items):
+    assert items_in(between.join(items)) == items
+
+
+@pytest.mark.parametrize(("text", "vehicles"), [
+    ("белая Нексия 75 А 128 ВВ", [("75A128BB", "белая Нексия")]), ("01A777BC 2", [("01A777BC 2", "")]),
+    ("01A777BC, MAN, oq va 01 B 204 CA", [("01A777BC", "MAN, oq"), ("01 B 204 CA", "")]),
+    ("01A777BC MAN 01B204CA", [("01A777BC MAN 01B204CA", "")]),
+])  # fmt: skip
+def test_plates_and_the_words_beside_them(text, vehicles):
+    assert [plate_and_words(part) for part in plates_in(text)] == vehicles
+
+
+@pytest.mark.parametrize(("text", "clocks"), [
+    ("today at 2 am", [(2, 0)]), ("2 pm", [(14, 0)]), ("12AM", [(0, 0)]), ("12 p.m.", [(12, 0)]),
+    ("yesterday 2.30 pm", [(14, 30)]), ("14 am", []),
+])  # fmt: skip
+def test_hours_of_a_twelve_hour_clock(text, clocks):
+    assert [parts.clock for parts in date_parts(text)] == clocks
