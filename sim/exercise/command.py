@@ -170,14 +170,21 @@ def _seat_lines(network: "Network", case: "Case") -> list[str]:
     seats = network.seats(case)
     if not at_terminal():
         return [_("each team opens a terminal, and types:"), *(f"  . {path}" for path in seats)]
-    typed = [re.sub(f"^{re.escape(os.path.expanduser('~'))}/", "~/", str(path.resolve())) for path in seats]  # noqa: PTH111
+    typed = [_seat_line(path) for path in seats]
+    first = {team.unit: team.officers[0] for team in case.teams if len(team.officers) > 1}
     lines = [_("Each player opens a window, types one line with its dot, and then: hamkor")]
     for path, text in zip(seats, typed, strict=True):
         who, _at, unit = path.stem.rpartition("@")
+        who = who or first.get(unit, "")
         role = _("plays team {unit}, as {who}") if who else _("plays team {unit}")
-        text = text if re.fullmatch(r"[\w@~/.-]+", text) else quote(str(path.resolve()))  # noqa: PLW2901
-        lines.append(f"  . {text:<{max(map(len, typed))}}  # {role.format(unit=unit, who=who)}")
+        lines.append(f"  {text:<{max(map(len, typed))}}  # {role.format(unit=unit, who=who)}")
     return lines
+
+
+def _seat_line(path: Path) -> str:
+    """The line that reads a player's file, from whichever folder."""
+    text = re.sub(f"^{re.escape(os.path.expanduser('~'))}/", "~/", str(path.resolve()))  # noqa: PTH111
+    return ". " + (text if re.fullmatch(r"[\w@~/.-]+", text) else quote(str(path.resolve())))
 
 
 def _teams(case: "Case") -> str:
@@ -297,6 +304,7 @@ def start_case(args: argparse.Namespace) -> int:
                 lead.log.append(f"  hamkor exercise join {args.address}:{PORT} {code}")
             lead.log += _seat_lines(network, case)
             lead.seats = [*lead.log]
+            lead.seat_of = {unit: _seat_line(network.folder / f"{unit}.sh") for unit in network.nodes.keys() - away}
             with suppress(KeyboardInterrupt):  # as Ctrl-D: it can be gone on with
                 conduct(lead, note if args.json else say)
         conductor.pace(0)

@@ -9,12 +9,14 @@ from node.i18n import _, noted, spoken
 from node.render import fit, span
 from protocol.charter import CONTROL
 from protocol.zone import local
+from sim.exercise.case import Inject, Move
 from sim.exercise.conduct import Conductor
 
 SPEED_MAX: Final = 600
 _LOG_MAX: Final = 200
 _AROUND: Final = 9  # lines of the screen that are always there, beside one for each team
 _ROOMY: Final = 12  # for what else there is
+_URGENT: Final = 4  # expectations that come before the players' lines
 _SAID: Final = noted("""\
 pause                  the clock stands; go: it goes on
 speed 20               twenty times as fast
@@ -29,7 +31,7 @@ end                    to the debrief""")
 class Lead:
     """A running exercise. unopened: the injects that each team has received and not read.
 
-    seats: the lines that tell how players begin.
+    seats: the lines that tell how players begin. seat_of: what the player of a team on this machine types.
     """
 
     conductor: Conductor
@@ -39,6 +41,7 @@ class Lead:
     log: list[str] = field(default_factory=list)
     unopened: dict[str, list[str]] = field(default_factory=dict)
     seats: list[str] = field(default_factory=list)
+    seat_of: dict[str, str] = field(default_factory=dict)
 
     # -- what goes on -----------------------------------------------------------------------------
 
@@ -153,11 +156,14 @@ class Lead:
         With the line to type on, and the one above it, it fits `height`, as long as the teams do.
         """
         room = height - _AROUND - len(self.conductor.case.teams)
-        next_ = self._next()[: 3 if room > _ROOMY else 1]
+        events = self._coming()[: 3 if room > _ROOMY else 1]
+        next_ = [self._event_line(event) for event in events] or ["  -"]
         waiting = self._waiting()
         said = _(_SAID).splitlines()
         said = self.seats if self.seats and self.log[-len(self.seats) :] == self.seats else said
         asked = self.log[-len(said) :] == said  # then all of that is to be seen
+        spare = room - len(next_) - (len(said) + len(waiting) if asked else 3 + min(len(waiting), _URGENT))
+        next_[1:1] = self._players(events[0])[: max(0, spare)] if events else []
         shown = waiting[: max(1, room - len(next_) - (len(said) if asked else 3))]
         if len(shown) < len(waiting):
             shown[-1] = "  " + _("and {count} more").format(count=len(waiting) - len(shown) + 1)
@@ -190,7 +196,7 @@ class Lead:
             node = self.conductor.network.nodes.get(team.unit)
             link = _("elsewhere") if node is None else _("CUT OFF") if node.cut else _("linked")
             unread = ", ".join(self.unopened.get(team.unit, []))
-            opened = _("has not opened: {names}").format(names=unread) if unread else _("has read all it was told")
+            opened = _("has not opened: {names}").format(names=unread) if unread else _("nothing unread")
             lines.append(f"  {team.unit:<10} {link}, {opened}")
         return lines
 
@@ -205,11 +211,20 @@ class Lead:
             lines.append(f"  {one.expected.by:<10} [{said}]  {one.expected.say.in_(language)}")
         return lines or ["  -"]
 
-    def _next(self) -> list[str]:
+    def _coming(self) -> list[Inject | Move]:
         course = self.conductor.course
-        times = [(event.name, course.time_of(event)) for event in course.left()]
-        told = [
-            f"  {name:<16} " + (_("waits for an answer") if due_ms is None else local(due_ms).strftime("%H:%M"))
-            for name, due_ms in sorted(times, key=lambda item: item[1] or 1 << 62)
-        ]
-        return told or ["  -"]
+        return sorted(course.left(), key=lambda event: course.time_of(event) or 1 << 62)
+
+    def _event_line(self, event: Inject | Move) -> str:
+        due_ms, units = self.conductor.course.time_of(event), ", ".join(_told(event))
+        time = _("waits for an answer") if due_ms is None else local(due_ms).strftime("%H:%M")
+        return f"  {event.name:<16} {time}" + ("  " + _("for {units}").format(units=units) if units else "")
+
+    def _players(self, event: Inject | Move) -> list[str]:
+        """What the players whom an event is for type to begin."""
+        text = _("the player of {unit} types:")
+        return [f"    {text.format(unit=unit)}  {self.seat_of[unit]}" for unit in _told(event) if unit in self.seat_of]
+
+
+def _told(event: Inject | Move) -> tuple[str, ...]:
+    return event.to if isinstance(event, Inject) else ()

@@ -5,6 +5,7 @@ import os
 import re
 import signal
 import sys
+from types import SimpleNamespace
 
 import pytest
 
@@ -176,3 +177,18 @@ def test_exhibit_and_people_stand_in_news_and_handover(sit, office):
     for words in (("news",), ("handover",)):
         assert re.search(f"(?=.*Sobirov Anvar).*NOT TAKEN YET hamkor evidence take {exhibit}", sit(1, *words)), words
     assert "Sobirov Anvar · Bukhara Region to read all of it: hamkor show" in sit(1, "find", "Собиров")
+
+
+def test_watch_alone_rings_once_for_what_comes_and_leaves_it_news(sit, office, monkeypatch):
+    def ask():
+        office.write(1, "ask", "unit-0", "Who drives 30K111KK?", by=1)
+        until(lambda: "30K111KK" in sit(0), HANGS_S, "it has come")
+
+    def stop():
+        raise KeyboardInterrupt
+
+    turns = iter([ask, lambda: office.write(0, "add", "case", "title=Denov", by=0), lambda: None, stop])
+    monkeypatch.setattr("node.commands.records.watch.time", SimpleNamespace(sleep=lambda _s: next(turns)()))
+    screen = sit(0, "watch", status=130)
+    assert (screen.count("30K111KK"), "\a" in screen.partition("30K111KK")[2], "Denov" in screen) == (1, True, False)
+    assert "30K111KK" in sit(0, "news")

@@ -235,6 +235,7 @@ def test_everybody_who_plays_has_a_file_for_the_shell(tmp_path: Path) -> None:
     assert list(seats) == ["imt-4.sh", "mia@imt-4.sh", "scc-admin@imt-4.sh"]
     assert f"HAMKOR_KEY={tmp_path}/keys/scc@imt-4.key" in seats["imt-4.sh"]
     assert f"HAMKOR_KEY={tmp_path}/keys/mia@imt-4.key" in seats["mia@imt-4.sh"]
+    assert (tmp_path / "scc@imt-4.sh").read_text() == seats["imt-4.sh"], "the name under which the screen expects it"
 
 
 def happen(course: Course, minute: int) -> list[str]:
@@ -378,6 +379,12 @@ def test_instructors_screen_fits_the_terminal(name: str, height: int) -> None:
     assert "how-much, owner" in lines[2]
     assert "OVERDUE by" in "\n".join(lines)
     assert lines[-1] == "line 98"
+    first = min(case.injects, key=lambda one: course.time_of(one) or 1 << 62)
+    lead.seat_of = {team.unit: f". {team.unit}.sh" for team in case.teams}
+    lines = lead.view(79, height)
+    at = lines.index("what comes next")
+    assert lines[at + 1].endswith(f"for {', '.join(first.to)}")
+    assert (lines[at + 2].endswith(f"types:  . {first.to[0]}.sh"), len(lines)) == (True, height - 2)
     lead.obey("what")
     lines = lead.view(79, height)
     assert len(lines) == height - 2

@@ -72,7 +72,9 @@ def test_a_paper_is_of_the_period_that_was_said_and_replaces_none(town: Town, ty
 
     screen = typing("--home mia-hq stolen imt-4")
     assert screen.endswith("  hamkor stolen imt-4 --key scc.key\n")
-    assert ("hamkor revoke" in screen, "is ended" in screen) == (False, True)
+    assert ("hamkor revoke" in screen, "is ended" in screen) == (False, False)
+    assert "NOTHING IS CLOSED YET" in "".join(screen.splitlines()[-5:])
+    assert typing("--home mia-hq stolen", "", "imt-4").endswith(screen)
     town.ok("stolen imt-4 --yes", "scc")
     town.carry("mia-hq", "imt-4")
     status = "".join(town.run("status", at="imt-4")[1:])
@@ -92,10 +94,41 @@ def test_an_officers_key_is_made_by_questions_and_found_again(town: Town, typing
 
 
 def test_enter_takes_the_inviters_agency_or_none(monkeypatch: pytest.MonkeyPatch) -> None:
-    answers = ["", "", "sss"]
+    answers = ["", "", "sss", "1", "", "2", "3", "y"]
     monkeypatch.setattr("node.session.prompt.can_ask", lambda: True)
     monkeypatch.setattr("node.session.prompt.line", lambda _: answers.pop(0))
     assert [_ask_agency(["mia", "scc", "sss"], inviting) for inviting in ("scc", "")] == ["scc", "sss"]
+    assert [_ask_agency(["mia", "scc", "sss"], "scc") for _ in range(2)] == ["scc", "sss"], "another is asked about"
+    assert not answers
+
+
+def test_news_of_a_period_has_ones_own_and_handover_counts_alerts_that_hold(
+    town: Town, typing: Typing, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    town.ok(SEIZURE, "Karimov")
+    monkeypatch.setenv("HAMKOR_KEY", "Karimov.key")
+    for words in ("since yesterday", "вчера", "со вчера", "kecha", "kechadan beri", "--since yesterday"):
+        assert "Termiz" in typing(f"--home mia-hq news {words}").partition("your unit wrote")[2], words
+    assert "Termiz" not in typing("--home mia-hq news", status=1)
+    assert "give the time once" in typing("--home mia-hq news kecha --since 3d", status=2)
+
+    town.ok("alert send --to imt-4 'Stop the Cobalt'", "Karimov")
+    alert = town.json("alert list")["rows"][0]["id"]
+    town.ok(f"alert ack {alert}", "Yusupov")
+    monkeypatch.setenv("LINES", "8")
+    screen = typing("--home mia-hq handover")
+    assert ("still in force" in screen, "open alerts: 1," in screen, "Nothing was" in screen) == (True, True, False)
+    town.ok(f"alert cancel {alert} found", "Karimov")
+    screen = typing("--home mia-hq handover")
+    assert ("cancellations not acknowledged" in screen, "open alerts: 0," in screen) == (True, True)
+
+
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_the_first_screen_names_the_rare_commands_too(town: Town, typing: Typing, language: str) -> None:
+    screen = typing(f"--lang {language} --home imt-4")
+    assert all(f"\nhamkor {name} " in screen for name in ("import", "stolen", "watch"))
+    assert (screen.count("\n") < 24, max(map(len, screen.splitlines())) <= 80) == (True, True)
+    assert "hamkor setup " in typing(f"--lang {language} --home nowhere")
 
 
 @pytest.mark.parametrize("language", LANGUAGES)

@@ -245,14 +245,15 @@ def say_returning(people: Sequence[dict[str, Any]]) -> None:
         say(red(text.format(names=", ".join(f"{one['name']} ({one['agency']}, {one['key'][:12]})" for one in people))))
 
 
-def say_moved(losses: Sequence[dict[str, Any]]) -> None:
-    """Say what becomes of each log."""
+def say_moved(losses: Sequence[dict[str, Any]], *, supposed: bool = False) -> None:
+    """Say what becomes of each log. supposed: what would, since this command signs nothing."""
     if not losses:
         say("  " + _("no log is ended by it"))
         return
+    falls, ends = (_("would fall"), _("would end")) if supposed else (_("falls"), _("is ended"))
     table((_("key"), _("rank"), _("who"), _("stays"), _("becomes void"), _("certificate")), [
         (row["key"][:12], _(row["rank"]), row["name"], row["stays"], row["void"],
-         _("falls") if not row["certified"] else _("is ended") if row["ended"] else _("stays"))
+         falls if not row["certified"] else ends if row["ended"] else _("stays"))
         for row in losses[:_ROWS_SHOWN]
     ])  # fmt: skip
     if len(losses) > _ROWS_SHOWN:

@@ -42,14 +42,15 @@ def new_key_path(name: str) -> Path:
 
 
 def ask_for_key(
-    session: Session, agency: str, unit: str, *, kdf: str, name: str | None = None, roles: tuple[str, ...] = ()
-) -> int:
-    """Make the key of whoever types, and have it certified. Exit 1 if the agency says no."""
+    session: Session, agency: str, unit: str, *, kdf: str, name: str | None = None, roles: tuple[str, ...] = (),
+    in_call: bool = False,
+) -> int:  # fmt: skip
+    """Make the key of whoever types, and have it certified, as `send_card` does."""
     note(_("The key will be of {agency}, unit {unit}.").format(agency=agency, unit=unit or "-"))
     name = text_of([] if name is None else [name], _("Your name?"))
     path, rank = new_key_path(name), "admin" if "admin" in roles else "officer"
     make_key(session, path, rank, name, agency, unit, roles_of(rank, roles), kdf=kdf)
-    return send_card(session, path)
+    return send_card(session, path, in_call=in_call)
 
 
 def waiting_key(session: Session) -> Path | None:
@@ -67,10 +68,17 @@ def waiting_key(session: Session) -> Path | None:
     return None
 
 
-def send_card(session: Session, key_path: Path) -> int:
-    """Bring a key's card to its agency by a code, else print it as text. Exit 1 if the agency says no."""
+def send_card(session: Session, key_path: Path, *, in_call: bool = False) -> int:
+    """Bring a key's card to its agency by a code, else print it as text. Exit 1 if the agency says no.
+
+    in_call: the agency is on the telephone already.
+    """
     card = read_card(card_path(key_path))
-    note(_("Now {agency} must certify the key. Telephone them; there they type:").format(agency=card.agency))
+    if in_call:
+        text = _("Now {agency} must certify the key. Ask them for the second code. If they have none, they type:")
+    else:
+        text = _("Now {agency} must certify the key. Telephone them; there they type:")
+    note(text.format(agency=card.agency))
     note(f"  hamkor invite --key {card.agency}.key")
     note(_("Type the address and the five words that they tell you. Enter alone: send a text instead."))
     state = _by_code(session, card_path(key_path).read_bytes())

@@ -35,7 +35,7 @@ from node.render import alarm, note, print_json, say
 from node.service import is_service_home, passphrase_lines, systemctl_line
 from node.session import Session
 from node.session.file_input import handed
-from node.session.prompt import Unranked, agreed, can_ask, choose, line, needed
+from node.session.prompt import Likeliest, Unranked, agreed, can_ask, choose, line, needed
 from node.session.store import open_reader, write_bundle
 from protocol.charter import Charter, decode_charter_file, verify_charter
 from protocol.invitation import Invitation, decode_invitation, encode_invitation
@@ -115,7 +115,7 @@ def _offer_key(session: Session, plan: NodePlan) -> None:
     has_key = False
     try:
         if agreed(_("To write, an officer needs a key of their own. Make yours now?")):
-            has_key = not ask_for_key(session, plan.agency or "", plan.unit or "", kdf=plan.kdf)
+            has_key = not ask_for_key(session, plan.agency or "", plan.unit or "", kdf=plan.kdf, in_call=True)
     except (EOFError, KeyboardInterrupt):
         note("")
     except HamkorError as error:  # the node is made all the same
@@ -165,9 +165,18 @@ def _create_node(
 
 
 def _ask_agency(names: list[str], inviting: str) -> str:
-    """Enter takes the agency whose node gave the code; where that is unknown, none."""
-    offered = sorted(names, key=lambda name: name != inviting) if inviting in names else Unranked(names)
-    return offered[choose(_("Which agency does it belong to?"), offered)]
+    """Enter takes the agency whose node gave the code; where that is unknown, none. Another one is asked about."""
+    offered = Likeliest(names, names.index(inviting)) if inviting in names else Unranked(names)
+    while True:
+        agency = names[choose(_("Which agency does this machine belong to?"), offered)]
+        if agency == inviting or inviting not in names:
+            return agency
+        alarm(_(
+            "The code is from {inviting}, and only {agency} can certify a machine of {agency}. If you go on, the code "
+            "is used up, and the machine cannot work until {agency} has certified it."
+        ).format(inviting=inviting, agency=agency))  # fmt: skip
+        if agreed("  " + _("Is it really a machine of {agency}?").format(agency=agency), default=False):
+            return agency
 
 
 def _certify(session: Session, home: Home, key_path: Path, *, by_code: bool) -> bytes:

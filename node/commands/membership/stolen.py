@@ -18,7 +18,7 @@ from ledger.search.index import Index
 from ledger.search.marked_records import record_marks
 from ledger.search.moments import span
 from ledger.search.stolen_keys import changed_records, entries_of
-from node.cli.arguments import Parser, add_signing, add_why, runs
+from node.cli.arguments import Parser, add_signing, add_why, at_terminal, runs
 from node.client.direct import up_to_date
 from node.clock import wall_ms
 from node.commands.access.exposure import exposed_records, say_exposed
@@ -44,6 +44,7 @@ from node.i18n import _
 from node.render import alarm, entry_line, note, print_json, say, say_row, table, when
 from node.requests.masking import hide, record_id_of
 from node.session import Session
+from node.session.prompt import Unranked, choose
 from node.session.purpose import consult, tell_masked
 from node.session.store import open_reader
 from protocol.acts import Revoke
@@ -57,7 +58,7 @@ _RECORDS_SHOWN: Final = 20
 def declare(parser: Parser) -> None:
     """The arguments of `stolen`."""
     runs(parser, stolen, "hamkor stolen imt-4 --since 2026-03-14T22:00 --key scc.key")
-    parser.add_argument("name", metavar="KEY_OR_NAME")
+    parser.add_argument("name", metavar="KEY_OR_NAME", nargs="?" if at_terminal() else None)
     one_of = parser.add_mutually_exclusive_group()
     one_of.add_argument("--since", metavar="TIME", help=_("since when it may be in other hands: 2026-03-14T22:00, 3d"))
     one_of.add_argument("--last", metavar="ENTRY", help=_("the last entry that is to count"))
@@ -72,12 +73,13 @@ def declare(parser: Parser) -> None:
 
 
 def stolen(
-    session: Session, *, name: str, since: str | None, last: str | None, with_: list[str] | None = None,
+    session: Session, *, name: str | None, since: str | None, last: str | None, with_: list[str] | None = None,
     key: Path | None = None,
 ) -> int:  # fmt: skip
     """`stolen`: without --key it signs nothing. Exit 1 when the person does not agree."""
     since_ms = span("since", since, wall_ms())[0] if since else None
     with open_reader(session.home) as ledger:
+        name = _ask_machine(ledger.authority) if name is None else name
         subject = _subject(ledger, name)
         crew = (
             [key_named(ledger, one) for one in with_ if one != "none"] if with_ else crew_of(ledger.authority, subject)
@@ -97,9 +99,26 @@ def stolen(
     if (subject.rank == "node" or _is_brief(subject)) and subject.ended is None and not session.json:
         options = [("--since", since), ("--last", last), *(("--with", one) for one in with_ or ())]
         words = [word for option, value in options if value for word in (option, value)]
+        if _is_brief(subject):
+            say()
+            text = _("NOTHING IS CLOSED YET. Whoever has it can still use: {names}")
+            alarm(text.format(names=keys_text([one for one in keys if one.ended is None])))
         say(_("To close all keys on that machine with one question:") if subject.rank == "node" else _("To close it:"))
         say("  " + shlex.join(["hamkor", "stolen", name, *words, "--key", f"{subject.agency}.key"]))
     return 0
+
+
+def _ask_machine(authority: Authority) -> str:
+    """The name of the node that the person chooses; its key, where another key has that name too."""
+    standings = authority.standings.values()
+    names = Counter(one.name for one in standings)
+    nodes = [one for one in standings if one.rank == "node" and one.ended is None]
+    if not nodes:
+        raise UsageError(_("For an officer's key alone: hamkor stolen NAME"))
+    nodes.sort(key=lambda one: (one.name, one.key))
+    note(_("For an officer's key alone: hamkor stolen NAME"))
+    node = nodes[choose(_("Which machine is gone?"), Unranked(f"{one.name} ({one.agency})" for one in nodes))]
+    return node.name if names[node.name] == 1 else node.key.hex()[:12]
 
 
 def _is_brief(subject: Standing) -> bool:
@@ -311,12 +330,13 @@ def _say_stolen(answer: dict[str, Any], keys: Sequence[Standing]) -> None:
     cutoff = answer["cutoff"]
     valid = 0 if cutoff["seq"] is None else cutoff["seq"] + 1
     say(_("If the key is revoked, this many of its entries stay valid: {count}").format(count=valid))
-    say_moved(answer["void"])
+    loses = len(answer["void"]) > 1 or any(row["void"] for row in answer["void"])
+    if loses or not is_brief:
+        say_moved(answer["void"], supposed=sys.stdout.isatty())
     say_returning(answer["would_return"])
-    _say_records(answer)
-    if is_brief:
-        alarm(_("Nothing was signed: whoever has it can still use it."))
-    else:
+    if loses or not is_brief:
+        _say_records(answer)
+    if not is_brief:
         say(_("Nothing was signed. To revoke it this way:"))
         say("  " + answer["command"])
 

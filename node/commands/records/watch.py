@@ -1,29 +1,40 @@
-"""`hamkor watch`: print new hits as they arrive."""
+"""`hamkor watch`: print new hits as they arrive; without a query, what comes for the officer."""
 
 import sys
-from typing import Any, cast
+import time
+from dataclasses import replace
+from typing import Any, Final, cast
 
-from node.cli.arguments import Parser, add_why, list_of, runs
+from keys.errors import LocalError
+from node.cli.arguments import Parser, add_why, at_terminal, list_of, runs
 from node.client import Node
 from node.clock import wall_ms
 from node.commands.records.searches import with_saved
-from node.commands.teamwork.news_lines import news_line, news_lines
+from node.commands.teamwork.news_lines import closed_sentence, news_line, news_lines, pressing_sections, say_sections
 from node.i18n import _
-from node.render import note, print_json, say_lines
+from node.render import alarm, height, note, print_json, say_lines
 from node.requests.index_lag import told_behind
+from node.service import start_command
 from node.session import Session
-from node.session.answers import answer_rows, open_reading
+from node.session.answers import answer_map, answer_rows, open_reading
+from node.session.freshness import freshness
+from node.session.inbox import Gathered, NewsRow, gathered
+
+_LOOK_S: Final = 1
 
 
 def declare(parser: Parser) -> None:
     """The arguments of `watch`."""
     runs(parser, watch, "hamkor watch plate:01A777BC")
-    list_of(parser, "words", str, "QUERY")
+    text = _("without it, at a terminal: alerts, questions and answers for you")
+    list_of(parser, "words", str, "QUERY", nargs="*" if at_terminal() else "+", text=text)
     add_why(parser)
 
 
 def watch(session: Session, *, words: list[str]) -> int:
     """`watch`: new hits as they arrive, until interrupted."""
+    if not words and not session.json:
+        return _watch_inbox(session)
     home = session.home
     query = with_saved(home, " ".join(words))
     with open_reading(session) as node:
@@ -37,6 +48,53 @@ def watch(session: Session, *, words: list[str]) -> int:
             elif isinstance(hit, dict):
                 _say_new(session, node, cast("dict[str, Any]", hit))
     return 0
+
+
+def _watch_inbox(session: Session) -> int:
+    """Print what concerns the officer, and ring, as it comes. It stays news: nobody may be looking."""
+    session.memory.asks_to_open = False
+    told: set[str] = set()
+    cursor, closed = None, 0
+    with open_reading(session) as node:
+        if not node.running:
+            text = _("the node is stopped, so nothing can come; start it: {command}")
+            raise LocalError(text.format(command=start_command(session.home_path)))
+        note(_("Leave this window open: it rings when something comes for you. Ctrl-C stops."))
+        if warning := freshness(session, node).warning:
+            alarm(warning)
+        status = answer_map(node.ask("status"))
+        while True:
+            if cursor is None or answer_map(node.ask("news", after=cursor, limit=1))["cursor"] != cursor:
+                inbox = gathered(session, node, status)
+                sections = pressing_sections(_untold(inbox, told))
+                say_sections(sections, height())
+                if inbox.closed > closed:
+                    alarm(f"{closed_sentence(inbox)} → hamkor news")
+                sys.stdout.flush()
+                if sections or inbox.closed > closed:
+                    sys.stderr.write("\a")
+                    sys.stderr.flush()
+                cursor, closed = inbox.answer["cursor"], inbox.closed
+            time.sleep(_LOOK_S)
+
+
+def _untold(inbox: Gathered, told: set[str]) -> Gathered:
+    """The rows of which the record or a step is not in `told`, to which they are added."""
+
+    def fresh(rows: list[NewsRow]) -> list[NewsRow]:
+        found = []
+        for row in rows:
+            ids = {one["id"] for one in (row, *(row.get("steps") or ()), *row.get("gives", ()))}
+            found += [] if ids <= told else [row]
+            told.update(ids)
+        return found
+
+    return replace(
+        inbox, happens=fresh(inbox.happens), alerts=fresh(inbox.alerts), answers=fresh(inbox.answers),
+        questions=fresh(inbox.questions), exhibits=fresh(inbox.exhibits), mine=fresh(inbox.mine),
+        others=fresh(inbox.others), watched=[(name, row) for name, row in inbox.watched if fresh([row])],
+        awaited=[], same=[], lost=[],
+    )  # fmt: skip
 
 
 def _say_new(session: Session, node: Node, hit: dict[str, Any]) -> None:

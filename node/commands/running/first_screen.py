@@ -23,7 +23,7 @@ from node.session.officer_files import officer_of, own_file, read_own, write_own
 from node.session.prompt import can_ask, choose
 
 _LINES_MAX: Final = 60
-_NAMED_MAX: Final = 8  # commands that fit one line
+_RARE: Final = ("stolen", "import", "watch")  # the first to go, where not all commands can be named
 _ID: Final = re.compile(r"(?=.*\d)[0-9a-f]{7,64}")  # what may be an id, and is no name
 
 
@@ -112,13 +112,18 @@ def _commands(count: int) -> list[str]:
         (_("fix ID"), _("correct what you wrote")),
         ("handover", _("end of shift")),
         ("report", _("a paper for the chief")),
+        ("watch", _("be told at once of alerts, questions, answers")),
+        (_("import FILE"), _("enter a table from Excel")),
+        ("stolen", _("a laptop is stolen or lost")),
         ("help", _("all commands")),
     )  # fmt: skip
     lines = [f"hamkor {command:<23} {what}" for command, what in commands]
     if count >= len(lines):
         return lines
     rest = [" ".join(takewhile(str.islower, command.split()[:2])) for command, _what in commands[count - 1 :]]
-    return [*lines[: count - 1], "hamkor " + ", ".join(rest[-_NAMED_MAX:])]
+    while len(named := "hamkor " + ", ".join(rest)) > room() and len(rest) > 1:
+        rest.remove(next((name for name in _RARE if name in rest), rest[0]))
+    return [*lines[: count - 1], named]
 
 
 def _nowhere(session: Session) -> int:
@@ -130,7 +135,8 @@ def _nowhere(session: Session) -> int:
     say()
     wanted = (
         (_("found a network of agencies"), "hamkor help founding"),
-        (_("join one, with a code or an invitation"), "hamkor help joining"),
+        (_("join one, with a code or an invitation"), _("hamkor setup ADDRESS WORDS")),
+        (_("learn how to get that code"), "hamkor help joining"),
         (_("write records, as an officer"), "hamkor help writing"),
         (_("check a ledger or a proof in a file"), "hamkor help check"),
         (_("train teams with a case"), "hamkor exercise"),

@@ -16,6 +16,7 @@ from node.commands.teamwork.news import start_of
 from node.commands.teamwork.news_lines import exhibit_lines, news_lines, other_blocks, say_sections
 from node.commands.teamwork.op import operation_lines
 from node.i18n import _
+from node.record_state import has_ended
 from node.render import alarm, bold, hanging, height, note, print_json, say, when
 from node.requests.waiting import given_to, holder, units_owing
 from node.session import Session
@@ -28,6 +29,7 @@ from node.session.purpose import tell_masked
 from protocol.codec import Value
 
 _CHANGED_MAX: Final = 12  # of a shift, on a screen
+_IN_FORCE_MAX: Final = 5
 _FRAME_LINES: Final = 5  # the heading, and what stands below the list
 
 
@@ -84,6 +86,7 @@ def handover(session: Session, *, since: str) -> int:
         status = answer_map(node.ask("status"))
         summary = shift_summary(session, node, status, since)
         unsent = unsent_sentence(node)
+        in_force = _in_force(node, summary.unit) if sys.stdout.isatty() and not session.json else []
     unit, alerts, questions, operations, held, changes, now_ms, *_rest = summary
     if session.json:
         print_json({
@@ -95,7 +98,13 @@ def handover(session: Session, *, since: str) -> int:
     name = f", {officer[1].name}" if officer else ""
     heading = bold(_("{unit}, end of shift, {time}").format(unit=unit or "-", time=when(now_ms)) + name)
     say(heading)
-    listed = {row["id"] for row in (*alerts, *questions)}
+    listed = {row["id"] for row in (*alerts, *questions, *in_force[:_IN_FORCE_MAX])}
+    cancellations = [row for row in alerts if row.get("kind") == "cancel"]
+    alerts = [row for row in alerts if row not in cancellations]
+    standing = [news_lines(row, now_ms, named=False) for row in in_force[:_IN_FORCE_MAX]]
+    if rest := len(in_force) - len(standing):
+        standing.append(["  " + _("and {count} more: {command}").format(count=rest, command="hamkor alert list")])
+    called_off = [_open_lines(row, unit, now_ms) for row in cancellations]
     blocks = list(other_blocks([row for row in changes if row["steps"] or row["id"] not in listed], now_ms))
     shown = blocks[:_CHANGED_MAX] if sys.stdout.isatty() else blocks  # on paper there is room for all
     if rest := len(blocks) - len(shown) + summary.unlisted:
@@ -105,6 +114,8 @@ def handover(session: Session, *, since: str) -> int:
     last = [line for text in (warning, unsent) if text for line in hanging("", text, 2)]
     fits = say_sections([
         (_("open alerts"), [_open_lines(row, unit, now_ms) for row in alerts]),
+        *([(_("alerts acknowledged and still in force"), standing)] if standing else []),
+        *([(_("cancellations not acknowledged"), called_off)] if called_off else []),
         (_("open questions"), [_open_lines(row, unit, now_ms) for row in questions]),
         *([(_("exhibits to take"), to_take)] if to_take else []),
         (_("operations now"), [operation_lines(row, 2) for row in operations]),
@@ -113,18 +124,28 @@ def handover(session: Session, *, since: str) -> int:
     ], height() - _FRAME_LINES - len(last))  # fmt: skip
     for sentence in summary.cuts:
         note(sentence)
-    tell_masked([*alerts, *questions, *held, *changes])
+    tell_masked([*alerts, *cancellations, *questions, *held, *changes])
     if not fits:
         counts = _("open alerts: {alerts}, open questions: {questions}, exhibits: {exhibits}; the list begins above")
         say(heading)
-        say(counts.format(alerts=len(alerts), questions=len(questions), exhibits=len(held) + len(summary.to_take)))
+        exhibits = len(held) + len(summary.to_take)
+        say(counts.format(alerts=len(alerts) + len(in_force), questions=len(questions), exhibits=exhibits))
     if sys.stdout.isatty():
-        say(_("Go through this list with the next shift. Nothing was signed or sent."))
+        say(_("Go through this list with the next shift."))
     tell_missing(status.get("not_heard"))
     for text in filter(None, (warning, unsent)):
         alarm(text)
     _offer_lock(session)
     return 0
+
+
+def _in_force(node: Node, unit: str) -> list[NewsRow]:
+    """Alerts to or from the unit that all have acknowledged, and that still hold; of a marked one that is not known."""
+    return [
+        row for row in answer_rows(answer_map(node.ask("alerts"))["rows"])
+        if not row["marked"] and unit in (*row["to"], row["author"]["unit"])
+        and row["kind"] != "cancel" and not has_ended(row) and not units_owing(row)
+    ]  # fmt: skip
 
 
 def _offer_lock(session: Session) -> None:

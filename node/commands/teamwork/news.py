@@ -1,12 +1,15 @@
 """`hamkor news`: what has arrived since you last looked."""
 
-from collections.abc import Mapping
+import re
+import sys
+from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, Final
 
+from keys.errors import UsageError
 from ledger.search.moments import span
 from node.access_text import crossing_text, list_change_text
-from node.cli.arguments import Parser, add_passphrase, add_why, runs
+from node.cli.arguments import Parser, add_passphrase, add_why, at_terminal, list_of, runs
 from node.client import Node
 from node.commands.hits.hit_lines import target_lines
 from node.commands.hits.hit_news import hit_news, mark_seen
@@ -14,26 +17,33 @@ from node.commands.teamwork.news_lines import closed_sentence, other_blocks, pre
 from node.i18n import _
 from node.render import alarm, height, note, print_json, say, when
 from node.session import Session
-from node.session.answers import answer_map, officer_facts, open_reading, tell_cut, tell_unread
+from node.session.answers import answer_map, answer_rows, officer_facts, open_reading, tell_cut, tell_unread
 from node.session.freshness import freshness
-from node.session.inbox import gathered, mark_read
+from node.session.inbox import NewsRow, gathered, mark_read, own_unit
 from node.session.leftovers import drop_leftovers
 from node.session.officer_files import last_look, officer_of
 from node.session.purpose import tell_masked
 
+_SINCE: Final = re.compile(r"^(?:since|from|for|с|со|за) | ?(?:dan|дан)(?: (?:beri|buyon|бери|буён))?$", re.IGNORECASE)
+
 
 def declare(parser: Parser) -> None:
     """The arguments of `news`."""
-    runs(parser, news, "hamkor news --since 12h")
-    parser.add_argument("--since", metavar="TIME", help=_("from then on: 2026-03-14T22:00, 12h, 3d"))
+    runs(parser, news, "hamkor news --since yesterday")
+    if at_terminal():
+        list_of(parser, "period", str, "TIME", nargs="*", text=_("the same as --since"))
+    parser.add_argument("--since", metavar="TIME", help=_("from then on: yesterday, 22:00, 12h, 3d, 2026-03-14"))
     parser.add_argument("--limit", type=int, default=40)
     add_why(parser)
     parser.add_argument("--key", metavar="FILE", type=Path, help=_("your key file (default: HAMKOR_KEY)"))
     add_passphrase(parser)
 
 
-def news(session: Session, *, since: str | None, limit: int) -> int:
+def news(session: Session, *, since: str | None, limit: int, period: Sequence[str] = ()) -> int:
     """`news`: exit 1 when nothing came. What is shown is not shown again, unless it waits or `--since` asks for it."""
+    if period and since:
+        raise UsageError(_("give the time once: in words, or with --since"))
+    since = _SINCE.sub("", " ".join(period)) or since
     with open_reading(session) as node:
         warning = freshness(session, node).warning
         status = answer_map(node.ask("status"))
@@ -41,12 +51,16 @@ def news(session: Session, *, since: str | None, limit: int) -> int:
         inbox = gathered(session, node, status, since=since)
         changes = _list_changes(session, node, status)
         hits = hit_news(session, node, since_ms=start_of(since, inbox.now_ms) if since else None)
+        written = _written(session, node, status, since) if since and sys.stdout.isatty() and not session.json else []
     if session.json:
         print_json(inbox.answer | ({"hits": [*hits]} if hits else {}))
         return 0 if inbox.answer["rows"] or hits else 1
     rows = [*inbox.questions, *inbox.answers, *inbox.mine, *(row for _name, row in inbox.watched), *inbox.others]
     alerted = any(row.get("new") or row.get("steps") for row in inbox.alerts)
     rows += [row for row in inbox.exhibits if "steps" in row]
+    listed = {row["id"] for row in (*rows, *inbox.alerts, *inbox.awaited, *inbox.exhibits)}
+    written = [row for row in written if row["id"] not in listed]
+    rows += written
     came = bool(rows or changes or inbox.happens or inbox.lost or alerted or hits)
     began_ms = start_of(since, inbox.now_ms) if since else inbox.since_ms
     if came:
@@ -58,10 +72,13 @@ def news(session: Session, *, since: str | None, limit: int) -> int:
     others = list(other_blocks([row for row in inbox.others if not row.get("sealed")], inbox.now_ms))
     shown = others[: max(0, limit)]
     first = [(_("hits"), [target_lines(row, inbox.now_ms) for row in hits])] if hits else []
-    say_sections([*first, *pressing_sections(inbox), *([(_("others"), shown)] if shown else [])], height() - 3)
+    ours = list(other_blocks(written, inbox.now_ms))
+    ours_shown = ours[: max(0, limit)]
+    last = [(_("your unit wrote"), ours_shown), (_("others"), shown)]
+    say_sections([*first, *pressing_sections(inbox), *(section for section in last if section[1])], height() - 3)
     if hits and not since:
         mark_seen(session, hits)
-    tell_cut(len(shown), len(others))
+    tell_cut(len(shown) + len(ours_shown), len(others) + len(ours))
     if inbox.unlisted:
         note(_("and {count} more: {command}").format(count=inbox.unlisted, command="hamkor find"))
     if inbox.closed:
@@ -74,6 +91,12 @@ def news(session: Session, *, since: str | None, limit: int) -> int:
     if warning:
         alarm(warning)
     return 0 if came else 1
+
+
+def _written(session: Session, node: Node, status: Mapping[str, Any], since: str) -> list[NewsRow]:
+    """The records that the officer's unit wrote or changed. Asked in nobody's name, the node leaves out no author."""
+    unit, rows = own_unit(session, status), answer_map(node.ask("news", since=since, **session.purpose()))["rows"]
+    return [row for row in answer_rows(rows) if unit and row["author"]["unit"] == unit]
 
 
 def _list_changes(session: Session, node: Node, status: Mapping[str, Any]) -> list[str]:
