@@ -22,7 +22,6 @@ import struct
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from pathlib import Path
-from tempfile import gettempdir
 from typing import Final
 
 from keys.errors import KeyFileError
@@ -125,6 +124,8 @@ def _folders() -> Iterator[Path]:
     """The folders that may hold the socket: the account's runtime folder, then one among the temporary files."""
     if runtime := os.environ.get("XDG_RUNTIME_DIR"):
         yield Path(runtime) / "hamkor"
+    from tempfile import gettempdir  # not above: mostly the first folder is the one
+
     yield Path(gettempdir()) / f"hamkor-{os.getuid()}"
 
 

@@ -23,12 +23,12 @@ from protocol.card import Card
 from protocol.codec import Value, decode, encode
 from protocol.container import pack_file, unpack_file
 from protocol.entry import NetworkId
+from protocol.ids import EXERCISE as EXERCISE
 from protocol.limits import AGENCIES_MAX, CHARTER_BYTES_MAX, TIME_MS_MAX
 from protocol.shape import code, exactly, fixed_bytes, mapping, number, public_key, text, written
 
 CONTEXT: Final = b"hamkor/charter/1\x00"
 NONCE_BYTES: Final = 16
-EXERCISE: Final = "EXERCISE"  # the first word in the name of a network that was founded for a training
 CONTROL: Final = "control"  # the instructor's agency and unit
 
 

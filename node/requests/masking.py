@@ -11,7 +11,7 @@ from typing import Final
 from keys.moved import keep_moved_names
 from node.requests.table import row_of
 from protocol.codec import Value
-from protocol.entry import EntryId
+from protocol.ids import EntryId
 
 _KEPT: Final = frozenset({  # what a row may say of a record whose content is hidden
     "id", "short", "kind", "type", "seq", "time_ms", "header_ms", "author", "agency", "status", "marked", "arrival",

@@ -36,7 +36,7 @@ from node.session.passphrase import (
 from node.session.plain_notice import tell_plain
 from node.session.prompt import Unranked, can_ask, choose
 from protocol.codec import Value
-from protocol.entry import EntryId
+from protocol.ids import EntryId
 
 if TYPE_CHECKING:
     from node.client.sealed_access import Mine

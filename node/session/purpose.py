@@ -22,7 +22,7 @@ from node.requests.masking import content_rows, record_id_of
 from node.requests.table import REQUESTS, RUNNING
 from node.session import Session
 from protocol.codec import Value
-from protocol.entry import EntryId
+from protocol.ids import EntryId
 
 _ASK_AT_ONCE: Final = 4000  # records in one request
 

@@ -200,6 +200,7 @@ def test_help_loads_nothing_heavy() -> None:
 
 def test_find_loads_neither_the_ledger_nor_its_index() -> None:
     heavy = {"ledger.entries.ledger", "sqlite3", "ledger.authority", "protocol.acts", "protocol.body", "zstandard"}
+    heavy |= {"protocol.charter", "protocol.entry"}
     code = f"import sys, node.commands.records.find; print({heavy} & set(sys.modules))"
     assert subprocess.check_output([sys.executable, "-c", code], cwd=ROOT, text=True) == "set()\n"
 
