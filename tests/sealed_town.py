@@ -5,7 +5,7 @@ import json
 import os
 import shlex
 from collections.abc import Iterator, Sequence
-from contextlib import chdir, contextmanager, redirect_stderr, redirect_stdout
+from contextlib import AbstractContextManager, chdir, contextmanager, redirect_stderr, redirect_stdout
 from pathlib import Path
 from typing import Any
 from unittest.mock import patch
@@ -124,12 +124,16 @@ class _Person:
 
 
 @contextmanager
-def answering(*answers: str) -> Iterator[list[str]]:
-    """Somebody answers "yes" or "no" to exactly so many questions; gives the questions."""
-    person = _Person([answer == "yes" for answer in answers])
+def prompted(person: Any) -> Iterator[list[str]]:
+    """Commands ask this person, who must use up their `answers`; gives their `questions`."""
     token = PROMPTER.set(person)
     try:
         yield person.questions
     finally:
         PROMPTER.reset(token)
     assert not person.answers
+
+
+def answering(*answers: str) -> AbstractContextManager[list[str]]:
+    """Somebody answers "yes" or "no" to exactly so many questions; gives the questions."""
+    return prompted(_Person([answer == "yes" for answer in answers]))

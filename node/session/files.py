@@ -1,6 +1,7 @@
 """Files that commands write and read: never over a key, and whole or not at all."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from itertools import count
 from pathlib import Path
 
 from keys.errors import HomeError, LocalError
@@ -23,6 +24,11 @@ def check_own(home: Home) -> None:
             "only the account that runs this node can do that, since it needs the node's own files: {account}",
             account=account_name(home.path.stat().st_uid),
         )
+
+
+def numbered_paths(stem: Path, suffix: str = "") -> Iterator[Path]:
+    """STEM, STEM-2, STEM-3 and so on, with that suffix: the names among which a new file takes the first free one."""
+    return (Path(f"{stem}-{number}{suffix}" if number > 1 else f"{stem}{suffix}") for number in count(1))
 
 
 def write_new(path: Path, content: bytes) -> None:

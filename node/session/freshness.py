@@ -44,14 +44,12 @@ def freshness(session: Session, node: Node) -> Freshness:
     return Freshness(_filled(text, nodes) if nodes else "", len(silent))
 
 
-def tell_freshness(session: Session, node: Node | None = None) -> None:
-    """Print the warning, if there is one. node: the home's, where the command has it open."""
-    if node is None:
-        if sys.stdout.isatty():
-            with session.node() as opened:
-                tell_freshness(session, opened)
-    elif warning := freshness(session, node).warning:
-        alarm(warning)
+def tell_freshness(session: Session) -> None:
+    """Print the warning, if there is one."""
+    if sys.stdout.isatty():
+        with session.node() as node:
+            if warning := freshness(session, node).warning:
+                alarm(warning)
 
 
 def _filled(text: str, nodes: Sequence[dict[str, Any]]) -> str:

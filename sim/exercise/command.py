@@ -13,7 +13,6 @@ from collections.abc import Callable
 from contextlib import suppress
 from importlib import resources
 from ipaddress import IPv4Address
-from itertools import count
 from pathlib import Path
 from shlex import quote
 from typing import TYPE_CHECKING, Final
@@ -161,8 +160,9 @@ def _ask_case() -> str:
 
 
 def _free_folder() -> Path:
-    names = (Path(f"{_LED}-{number}" if number > 1 else _LED) for number in count(1))
-    return next(path for path in names if not path.exists())
+    from node.session.files import numbered_paths
+
+    return next(path for path in numbered_paths(Path(_LED)) if not path.exists())
 
 
 def _seat_lines(network: "Network", case: "Case") -> list[str]:

@@ -1,14 +1,13 @@
 """An office's table as it is: places without regions, and columns with names that nobody foresaw."""
 
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Sequence
+from contextlib import AbstractContextManager
 from pathlib import Path
 
 import pytest
 
 from node.commands.records.regions import regions_named
-from node.session.prompt import PROMPTER
-from tests.sealed_town import Town, town  # noqa: F401
+from tests.sealed_town import Town, prompted, town  # noqa: F401
 
 HEAD = "No;Date;Place;Substance;Weight, g;Whose\n"
 
@@ -29,15 +28,8 @@ class Person:
         return self.answers.pop(0) == "yes"
 
 
-@contextmanager
-def saying(*answers: str) -> Iterator[list[str]]:
-    person = Person(answers)
-    token = PROMPTER.set(person)
-    try:
-        yield person.questions
-    finally:
-        PROMPTER.reset(token)
-    assert not person.answers
+def saying(*answers: str) -> AbstractContextManager[list[str]]:
+    return prompted(Person(answers))
 
 
 def write(*places: str) -> None:

@@ -154,9 +154,10 @@ def _table(session: Session, path: Path, name: str, *, options: ImportOptions) -
     while True:
         table = _settled(session, table, own_map=given is not None)
         sure = sure and (table.map == found or not can_ask())
+        lost = _lost(table) if can_ask() and (given is None or not sure) else []
         if given is None:
-            _tell(table)
-        if sure or options.dry_run or _is_right(session, table, name, options=options):
+            _tell(table, lost)
+        if sure or options.dry_run or _is_right(session, table, name, lost, options=options):
             break
         if (changed := changed_map(table)) is None:
             note(_("nothing was written; change the map, and give it with --map:"))
@@ -180,20 +181,25 @@ def _settled(session: Session, table: Table, *, own_map: bool) -> Table:
     return table
 
 
-def _is_right(session: Session, table: Table, name: str, *, options: ImportOptions) -> bool:
+def _is_right(
+    session: Session, table: Table, name: str, lost: Sequence[tuple[str, str]], *, options: ImportOptions
+) -> bool:
     """Show the first records and ask. What would be lost comes last, since the rest may scroll away."""
     show_first(session, table, name, options=options)
     if session.yes:
         return True
     if not can_ask():
         raise UsageError(_("there is no terminal to confirm this on: give --yes, or a map of your own with --map"))
-    if told := [f"{column} ({example[:_EXAMPLE_CHARS]})" for column, example in _lost(table)]:
+    if told := [f"{column} ({example[:_EXAMPLE_CHARS]})" for column, example in lost]:
         note(_("NOT READ: {columns}. To have a column read, answer no.").format(columns=", ".join(told)))
     return agreed(_("Is this right?"))
 
 
 def _lost(table: Table) -> list[tuple[str, str]]:
-    """(name, an example) of the unread columns that say anything; a first one that counts the rows does not."""
+    """(name, an example) of the unread columns that say anything; a first one that counts the rows does not.
+
+    Cost: reads the table once for each unread column that is empty.
+    """
     found = [(at, table.names[at].strip(), example_of(table, at)) for at in table.unread()]
     return [(name, example) for at, name, example in found if name and example and (at or example not in ("1", "1."))]
 
@@ -257,7 +263,7 @@ def _keep(session: Session, header: Sequence[str], type_name: str, found: Map, *
     write_own(path, dict(list(kept.items())[-_MAPS_MAX:]))
 
 
-def _tell(table: Table) -> None:
+def _tell(table: Table, lost: Sequence[tuple[str, str]]) -> None:
     """The map, a column a line, and the columns that it leaves out."""
     note(_("these seem to be records of type {type}:").format(type=type_label(table.type)))
     for source in table.map.sources:
@@ -269,7 +275,7 @@ def _tell(table: Table) -> None:
             name = field_label(name)
             value = f"= {_(value)}" if value else ""
         note(f"    {columns or '-'}  ->  {name} {value}".rstrip())
-    unread = [name for name, _example in _lost(table)] if can_ask() else [table.names[at] for at in table.unread()]
+    unread = [name for name, _example in lost] if can_ask() else [table.names[at] for at in table.unread()]
     if unread := list(filter(None, map(str.strip, unread))):
         note(_("left out: {columns}").format(columns=", ".join(unread)))
 

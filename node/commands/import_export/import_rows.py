@@ -134,7 +134,8 @@ def take(
     if rows > ROWS_MAX:
         raise _too_many(name)
     counts = _Counts()
-    taking = _Taking(session, name, counts, preview=options.dry_run and not session.json, options=options)
+    preview = _SHOWN if options.dry_run and not session.json else 0
+    taking = _Taking(session, name, counts, preview=preview, options=options)
     waiting: list[_Ready] = []
     with _refused_rows(options.refused, header) as refuse, ProgressBar(_("rows")) as bar:
         for one in brought:
@@ -160,18 +161,17 @@ def take(
 
 def show_first(session: Session, brought: Iterable[Brought], name: str, *, options: ImportOptions) -> None:
     """Preview the first records as they would be signed, and the faults of those that are refused."""
-    taking = _Taking(session, name, _Counts(), preview=True, options=options)
-    if can_ask():
-        taking.shown = _SHOWN - 1  # one record: more would push the columns off the screen
+    preview = 1 if can_ask() else _SHOWN  # more would push the columns off the screen
+    taking = _Taking(session, name, _Counts(), preview=preview, options=options)
     for one in islice(brought, _SHOWN):
         if isinstance(ready := taking.ready(one), str):
             note(_("line {line}: {reason}").format(line=one.line, reason=ready))
 
 
 class _Taking:
-    """The shared state of one file's import."""
+    """The shared state of one file's import. preview: how many of its first records are shown."""
 
-    def __init__(self, session: Session, name: str, counts: _Counts, *, preview: bool, options: ImportOptions) -> None:
+    def __init__(self, session: Session, name: str, counts: _Counts, *, preview: int, options: ImportOptions) -> None:
         self._options = options
         self._session, self._name, self._counts = session, name, counts
         self._key_path, self._owner = session.key
@@ -182,7 +182,7 @@ class _Taking:
         self._begun = False
         self._twins = TwinCheck(session, ask=not options.dry_run)
         self._look_up = LOOKED_UP_MAX
-        self.shown = 0 if preview else _SHOWN
+        self._to_show = preview
 
     def ready(self, one: Brought) -> _Ready | str:
         """The record, or why it cannot be one."""
@@ -200,8 +200,8 @@ class _Taking:
             draft: Draft = ("record", encode_record(type_name, filled), ())
         except (UsageError, FormatError) as error:
             return str(error)
-        if self.shown < _SHOWN:
-            self.shown += 1
+        if self._to_show:
+            self._to_show -= 1
             note(_("line {line} would be signed as:").format(line=one.line))
             for name, text in _preview(filled):
                 note(f"    {name}: {text}")

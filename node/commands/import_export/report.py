@@ -4,7 +4,6 @@ import re
 import shlex
 import sys
 from collections.abc import Callable, Mapping
-from itertools import count
 from pathlib import Path
 from typing import Any, Final
 
@@ -26,7 +25,7 @@ from node.render import alarm, fit, masked_text, note, print_json, say, when
 from node.requests.arguments import COUNTED_MAX
 from node.session import Session
 from node.session.answers import agency_titles, answer_map, answer_rows, open_reading
-from node.session.files import check_target
+from node.session.files import check_target, numbered_paths
 from node.session.freshness import tell_freshness
 from node.session.officer_files import officer_of
 from node.session.prompt import line
@@ -88,8 +87,7 @@ def report(session: Session, *, words: list[str], output: Path | None, sealed: b
 
 def _free_name() -> Path:
     stem = f"report-{when(wall_ms()).replace(' ', '-').replace(':', '')}"
-    names_ = (Path(f"{stem}-{number}.html" if number > 1 else f"{stem}.html") for number in count(1))
-    return next(path for path in names_ if not path.exists())
+    return next(path for path in numbered_paths(Path(stem), ".html") if not path.exists())
 
 
 def _ask_period() -> str:

@@ -2,7 +2,6 @@
 
 import re
 from contextlib import suppress
-from itertools import count
 from pathlib import Path
 
 from keys.errors import HamkorError, LocalError
@@ -15,7 +14,7 @@ from node.i18n import _, spoken
 from node.machine import account_folder
 from node.render import alarm, note, say
 from node.session import Session
-from node.session.files import card_path, read_card
+from node.session.files import card_path, numbered_paths, read_card
 from node.session.prompt import agreed, line
 from node.session.typed_text import text_of
 from protocol.charter import decode_charter_file, verify_charter
@@ -37,7 +36,7 @@ def node_place(session: Session) -> tuple[str, str]:
 def new_key_path(name: str) -> Path:
     """A free name for an officer's key in this account's folder, where commands at a terminal find it."""
     stem = "-".join(re.findall("[a-z0-9]+", fold(name)))[:40] or "officer"
-    paths = (account_folder() / f"{stem}{f'-{number}' if number > 1 else ''}.key" for number in count(1))
+    paths = numbered_paths(account_folder() / stem, ".key")
     return next(path for path in paths if not path.exists() and not card_path(path).exists())
 
 

@@ -6,7 +6,7 @@ from typing import Any
 
 from keys.errors import UsageError
 from node.cli.adapter import Adapter
-from node.cli.arguments import Parser, Words, add_signing, add_why, at_terminal, command, subcommands
+from node.cli.arguments import Parser, Words, add_id_or_choice, add_signing, add_why, at_terminal, command, subcommands
 from node.clock import wall_ms
 from node.commands.records.custody import check_holder, difference_lines, moves_of
 from node.commands.records.fit_to_type import fill_step
@@ -21,12 +21,13 @@ from node.commands.teamwork.exhibit_questions import (
     register,
     split_id,
 )
+from node.commands.teamwork.news_lines import seal_text
 from node.i18n import _
 from node.render import alarm, fit, masked_text, note, red, room, say_row, when, who_of
 from node.session import Session
 from node.session.answers import tell_missing
 from node.session.prompt import Unranked, agreed, can_ask, choose
-from node.values import amount_shown, amount_text
+from node.values import amount_text
 
 
 def declare(parser: Parser) -> None:
@@ -61,7 +62,7 @@ def _add_side(parser: argparse.ArgumentParser) -> None:
     """What both sides of a handover state. At a terminal, what is left out is asked for."""
     asks = at_terminal()
     words: dict[str, Any] = {"nargs": "+", "action": Words} if asks else {"required": True}
-    parser.add_argument("id", nargs="?" if asks else None, help=_("the first digits of its id"))
+    add_id_or_choice(parser)
     parser.add_argument("--seal", help=_("the seal's number, as you see it"), **words)
     parser.add_argument("--mass", metavar="GRAMS", help=_("net, as you weighed it"), **words)
     parser.set_defaults(fields=[])
@@ -147,7 +148,7 @@ def evidence_list(session: Session) -> int:
         if row.get("masked"):
             say_row(f"{row['short']}  {masked_text(row)}")
             continue
-        sealed = _("seal {seal}, {grams} g").format(seal=row["seal_no"] or "-", grams=_grams(row))
+        sealed = seal_text(row)
         start = f"{row['short']}  {row['exhibit_no']}  "
         say_row(start + fit(str(row["object"]), max(12, room() - len(start) - len(sealed) - 2)) + "  " + sealed)
         for move in row["moves"]:
@@ -156,13 +157,8 @@ def evidence_list(session: Session) -> int:
                     say_row("        " + red(_("pending: not taken yet")))
                     continue
                 to = f" → {side['to']}" if "to" in side else ""
-                seen = _("seal {seal}, {grams} g").format(seal=side["seal_no"], grams=_grams(side))
-                say_row(f"    {side['short']}  {when(side['time_ms'])}  {name}{to}  {who_of(side)}  {seen}")
+                say_row(f"    {side['short']}  {when(side['time_ms'])}  {name}{to}  {who_of(side)}  {seal_text(side)}")
             for line in difference_lines(move["give"], move["take"]) if move["take"] else ():
                 say_row("        " + red(line))
     tell_missing(answer.get("not_heard") if rows else None)
     return 0 if rows else 1
-
-
-def _grams(row: dict[str, Any]) -> str:
-    return amount_shown(str(row["net_mass_g"] or "-"))

@@ -13,6 +13,7 @@ from node.commands.records.offers import other_units
 from node.commands.records.write import Target, target_of
 from node.i18n import _, spoken
 from node.render import alarm, fit, masked_text, note, room
+from node.requests.waiting import pending_gives
 from node.session import Session
 from node.session.answers import answer_map, answer_rows, open_reading
 from node.session.prompt import Unranked, agreed, can_ask, choose, line, needed
@@ -48,7 +49,8 @@ def chosen_exhibit(session: Session, id_: str | None, *, giving: bool) -> str:
     seizure = target_of(session, id_) if id_ is not None and at_terminal() else None
     if id_ is not None and (seizure is None or seizure.type != "seizure"):
         return id_
-    rows = [row for row in _exhibits(session, seizure) if (_is_ours if giving else _waits_for_us)(session, row)]
+    rows = _exhibits(session, seizure)
+    rows = [row for row in rows if _is_ours(session, row)] if giving else _waiting_for_us(session, rows)
     options = [fit(_exhibit_text(row), room() - 12) for row in rows[:_SHOWN_MAX]]
     if rows[_SHOWN_MAX:]:
         note(_("The last {count} of {total}. For another, give its id: hamkor evidence list").format(
@@ -83,16 +85,16 @@ def _is_ours(session: Session, row: Mapping[str, Any]) -> bool:
     return is_holder(session.key[1], holders(row["author"], row.get("moves") or ()))
 
 
-def _waits_for_us(session: Session, row: Mapping[str, Any]) -> bool:
-    """Whether it is given and not taken, unless to another unit: `to` may name a person in any spelling."""
-    given_to = [move["give"].get("to") for move in row.get("moves") or () if move["take"] is None]
-    return bool(given_to) and not set(given_to) <= {unit for unit, _shown in other_units(session)}
+def _waiting_for_us(session: Session, rows: list[dict[str, Any]]) -> list[dict[str, Any]]:
+    """Those that are given and not taken, unless to another unit: `to` may name a person in any spelling."""
+    others = {unit for unit, _shown in other_units(session)}
+    return [row for row in rows if any(give.get("to") not in others for give in pending_gives(row))]
 
 
 def _exhibit_text(row: Mapping[str, Any]) -> str:
     if row.get("masked"):
         return f"{row['short']} {masked_text(row)}"
-    given = [f"→ {move['give']['to']}" for move in row["moves"] if move["take"] is None]
+    given = [f"→ {give['to']}" for give in pending_gives(row)]
     return ", ".join([str(row["object"]), str(row["exhibit_no"]), *given])
 
 

@@ -50,11 +50,15 @@ def _may_answer_back(row: NewsRow) -> bool:
     return bool(row["for_us"] if by_asker else row["ours"] or row["mine"])
 
 
+def seal_text(seen: NewsRow) -> str:
+    """The seal and the mass of an exhibit, or of one side of its handover."""
+    grams = amount_shown(str(seen["net_mass_g"] or "-"))
+    return _("seal {seal}, {grams} g").format(seal=seen["seal_no"] or "-", grams=grams)
+
+
 def exhibit_lines(row: NewsRow, now_ms: int) -> list[str]:
     """An exhibit, and to whom it is given. Its "gives" are for this officer, and get the command that takes it."""
-    grams = amount_shown(str(row["net_mass_g"] or "-"))
-    seal = _("seal {seal}, {grams} g").format(seal=row["seal_no"] or "-", grams=grams)
-    lines = row_lines(row, masked_text(row) or f"{row['exhibit_no']}  {row['object']}  {seal}", now_ms, 2)
+    lines = row_lines(row, masked_text(row) or f"{row['exhibit_no']}  {row['object']}  {seal_text(row)}", now_ms, 2)
     pending = pending_gives(row)
     for give in pending:
         text = _("{time}: {unit} gave it to {taker}; NOT TAKEN YET")
