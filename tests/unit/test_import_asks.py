@@ -80,4 +80,6 @@ def test_a_reading_that_refused_rows_is_shown_again_and_can_be_left(town: Town) 
     with saying("yes"):
         assert "--refused refused.xlsx" in town.refused("import t.csv", "Karimov")
     with saying("no", "none"):
-        assert 'region = "Place"' in town.refused("import t.csv", "Karimov")
+        screen = town.refused("import t.csv", "Karimov")
+    assert 'region = "Place"' in screen
+    assert "Every agency will read it." in screen  # though nothing came to be signed

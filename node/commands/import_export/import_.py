@@ -192,6 +192,8 @@ def _is_right(
         raise UsageError(_("there is no terminal to confirm this on: give --yes, or a map of your own with --map"))
     if told := [f"{column} ({example[:_EXAMPLE_CHARS]})" for column, example in lost]:
         note(_("NOT READ: {columns}. To have a column read, answer no.").format(columns=", ".join(told)))
+    session.memory.readers_shown = _("Every agency will read it.")
+    note(session.memory.readers_shown)
     return agreed(_("Is this right?"))
 
 
