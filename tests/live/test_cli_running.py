@@ -31,11 +31,20 @@ FILLED = 1500  # entries there before the first test
 SECRET = b"correct horse"
 
 
+class Command(subprocess.Popen):
+    """Killed where its `with` block fails: one that follows the log would be waited for until the next entry."""
+
+    def __exit__(self, kind, error, traceback):
+        if error is not None:
+            self.kill()
+        super().__exit__(kind, error, traceback)
+
+
 class Office:
-    """One running node, and an officer with a key file."""
+    """One running node, and an officer with a key file. Once the node has started, only the tests write."""
 
     def __init__(self, folder: Path) -> None:
-        cluster = Cluster.found(folder, nodes=1, officers=2)
+        cluster = Cluster.found(folder, nodes=1, officers=2, checkpoint_s=0)
         cluster.fill(cluster.nodes[0], FILLED)
         officer = cluster.officers[0]
         owner = KeyOwner(officer.public, "officer", "officer 0", "mia", "unit-0")
@@ -45,7 +54,7 @@ class Office:
         create_key_file(self.key, officer, SECRET, owner, cost=CHEAP)
         mark_path(self.key).unlink()  # it has signed what the cluster is filled with: the log says how much
 
-    def start(self, *words: object, stdin: int = subprocess.DEVNULL) -> "subprocess.Popen[str]":
+    def start(self, *words: object, stdin: int = subprocess.DEVNULL) -> Command:
         """A command that runs by itself."""
         argv = [sys.executable, "-m", "node.cli", "--home", str(self.node.home.path), *map(str, words)]
         pipes: list[int] = []
@@ -55,7 +64,7 @@ class Office:
             os.close(writing)
             argv += ["--key", str(self.key), "--passphrase-fd", str(reading)]
             pipes.append(reading)
-        process = subprocess.Popen(
+        process = Command(
             argv, stdin=stdin, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, pass_fds=pipes,
             env=os.environ | {"PYTHONPATH": str(ROOT), "PYTHONUNBUFFERED": ""}, cwd=self.node.home.path.parent,
         )  # fmt: skip
@@ -81,6 +90,11 @@ class Office:
         """A number in the node's status."""
         return int(str(self.ok("status")[name]))
 
+    def has_started(self) -> bool:
+        """Whether the node has written its addresses, which come last, and the index has all records."""
+        own = self.node.ask("log", key=self.node.key.public.hex())["entries"]
+        return "address" in [entry["kind"] for entry in own] and self.number("records") == FILLED
+
 
 @pytest.fixture(scope="module")
 def office(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Office]:
@@ -88,7 +102,7 @@ def office(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Office]:
     office = Office(tmp_path_factory.mktemp("office"))
     try:
         office.cluster.start(linked=False)
-        until(lambda: office.number("records") == FILLED, 20, "the index has all")
+        until(office.has_started, 20, "the node has nothing more to write or to index")
         yield office
     finally:
         office.cluster.stop()
