@@ -19,6 +19,7 @@ from protocol.message import Fork, encode_message
 from protocol.vectors import make_vectors
 from sim.founding import key_of
 from tests.fuzz.targets import ID, KEY, PASSPHRASE
+from tests.fuzz.typed import EXAMPLES
 
 _SEED_BYTES_MAX: Final = 8 * 1024  # a longer one slows the fuzzer down more than it tells
 _SAME_NAME: Final = ("act", "body", "card", "charter", "codec", "entry", "frame", "message")
@@ -72,6 +73,9 @@ def seeds() -> dict[str, list[bytes]]:
     found["stick"] = [bytes(4), b"\0\0\0\3\2ab\0\0\0\1\5" + bytes(9), b"\0\x81\0\1\2"]
     for case in _cases("stick"):
         found.setdefault("stick" if case["is"] == "file" else "words", []).append(bytes.fromhex(case["hex"]))
+    found["typed"] = [text.encode() for text in EXAMPLES]
+    tables = ('Дата;Вес\r\n14.03.2026;"2,35"\r\n', 'sep=|\na|b\n\n"1""\n2"|3\n', 'a,b\n"1"2,3\n', 'a\tb\n"1\n2\n')
+    found["table"] = [text.encode(name) for text in tables for name in ("utf-8", "utf-8-sig", "utf-16", "cp1251")]
     found["desk"] = [encode(request) for request in _REQUESTS]
     requests = [*found["desk"], encode(run_request(_run()))]
     found["control"] = [len(raw).to_bytes(4, "big") + raw for raw in requests]

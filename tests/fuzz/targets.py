@@ -31,6 +31,7 @@ from keys.signing import PublicKey
 from ledger.audit.resume_file import read_journal
 from ledger.entries.ledger import Ledger, create
 from ledger.search.projection import Projection
+from node.commands.import_export.sheet import is_workbook, sheet_of
 from node.commands.running.heads import HEADS_BYTES_MAX, read_heads
 from node.daemon.control import REQUEST_BYTES_MAX, Request, _read
 from node.requests.desk import Desk
@@ -76,6 +77,7 @@ from protocol.vectors.vector_cast import NETWORK, NODE
 from protocol.version import encode_version, parse_version
 from sim.disk import MemoryStorage
 from sim.founding import found, key_of, sign_run
+from tests.fuzz.typed import check_typed
 
 KEY: Final = key_of("fuzz", "officer").public
 ID: Final = EntryId(bytes(range(32)))
@@ -83,6 +85,7 @@ PASSPHRASE: Final = b"fuzz"
 TEXT_CHARS_MAX: Final = 1000  # of an error's message: it goes to logs, to terminals, over the control socket
 _LINE_BYTES: Final = 64  # room for the first line of a file
 _CHEAP: Final = KdfCost(2, 64 * 1024)  # a passphrase is tried only where a guess costs no more
+_TYPED_BYTES_MAX: Final = 256
 _LARGE_BYTES_MAX: Final = 1024 * 1024  # of inputs to formats that may be longer still
 
 
@@ -338,6 +341,14 @@ def check_heads(raw: bytes) -> None:
     assert 40 * len(heads) <= len(raw)
 
 
+def check_table(raw: bytes) -> None:
+    """A table as text. Workbooks are a library's to take apart."""
+    path = _file(raw)
+    if not is_workbook(path):
+        lines = [row.line for row in sheet_of(path, "table").rows()]
+        assert lines == sorted(set(lines))
+
+
 def check_journal(raw: bytes) -> None:
     with suppress(HamkorError):
         _check_journal(raw[:-32] + sha256(raw[:-32]).digest())
@@ -502,4 +513,6 @@ TARGETS: Final[dict[str, Target]] = {
     "stick": Target(check_stick, _LARGE_BYTES_MAX),
     "words": Target(check_words, _LARGE_BYTES_MAX),
     "heads": Target(check_heads, min(HEADS_BYTES_MAX, _LARGE_BYTES_MAX)),
+    "table": Target(check_table, _LARGE_BYTES_MAX),
+    "typed": Target(check_typed, _TYPED_BYTES_MAX),
 }

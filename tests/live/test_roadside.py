@@ -9,6 +9,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from keys.keyfile import load_key_file
 from node.cli import main
 from node.client import open_node
 from node.client.delivery import delivery
@@ -133,12 +134,15 @@ def test_correction_by_enter_alone_signs_nothing(sit):
     assert "nothing was changed" in sit(0, "fix", record, status=2)
 
 
-def test_nothing_found_says_at_once_that_the_link_is_dead(sit, office):
+def test_a_search_says_at_once_that_the_link_is_dead(sit, office):
     assert sit(0, "find", "91 555 66 77", status=1).startswith("nothing on record here")
+    sit(1, "alert", "send", "--to=unit-0", "Stop 30D515EA")
+    office.indexed(0)
     office.nodes[1].process.send_signal(signal.SIGSTOP)
     try:
         until(lambda: "NO LINK since" in sit(0, "find", "91 555 66 77", status=1), HANGS_S, "it says so")
         assert office.nodes[0].status()["peers"] == 1, "long before the link is ended"
+        assert re.match(r"ON RECORD: 1 .*NO LINK since", sit(0, "find", "30D515EA")), "it may be cancelled by now"
         assert "linked to 0 of 1" in sit(0, secrets=())
         assert "NO LINK since" in sit(0, "handover")
         assert "NO LINK" not in "".join(office.run(0, "find", "91 555 66 77")[1:])
@@ -192,3 +196,16 @@ def test_watch_alone_rings_once_for_what_comes_and_leaves_it_news(sit, office, m
     screen = sit(0, "watch", status=130)
     assert (screen.count("30K111KK"), "\a" in screen.partition("30K111KK")[2], "Denov" in screen) == (1, True, False)
     assert "30K111KK" in sit(0, "news")
+
+
+@pytest.mark.parametrize("words", [("ask", "unit-1"), ("alert", "send", "--to=unit-1")])
+def test_who_does_not_want_all_to_read_it_seals_the_same_text(sit, office, monkeypatch, words):
+    opened = load_key_file(office.keys[0], b"secret")
+    monkeypatch.setattr("node.session.unprotected_key", lambda _path: opened)  # no passphrase is asked for
+    text = f"Informer of {words[0]}"
+    assert "nothing was written" in sit(0, *words, text, typed=["n"], secrets=(), status=1)
+    screen = sit(0, *words, text, typed=["n", "y", "y"], secrets=())
+    assert re.search("Every agency can read it.*who will be able to read it: .*unit-1", screen)
+    office.indexed(1)
+    [hit] = office.json(1, "find", f'"{text}"')["hits"]
+    assert hit["sealed"]

@@ -45,7 +45,7 @@ def written(office: Town, field: str) -> dict[str, object]:
     ("Termez", ["UZ-SU"]), ("Денау", ["UZ-SU"]), ("пост Сариасия", ["UZ-SU"]), ("Samarqand", ["UZ-SA"]),
     ("г. Ташкент", ["UZ-TK"]), ("Tashkent", ["UZ-TK", "UZ-TO"]), ("tj-du", ["TJ-DU"]),
     ("ул. Навои 5", []), ("Navoiy ko‘chasi", []), ("трасса Термез", []), ("ул. Навои 5, Бухара", ["UZ-BU"]),
-    ("граница с Афганистаном", []),
+    ("граница с Афганистаном", []), ("г. Термез, ул. Навои 5", ["UZ-SU"]), ("трасса Ташкент - Термез, 45 км", []),
 ])  # fmt: skip
 def test_the_region_of_a_place(place: str, regions: list[str]) -> None:
     assert regions_named(place) == regions

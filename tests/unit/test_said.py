@@ -102,10 +102,18 @@ def test_item_reads_back_from_its_own_text(code):
     ("text", "fields"),
     [("Sariosiyo posti", {"region": "UZ-SU", "place": "Sariosiyo posti"}),
      ("Sariosiyo posti, 2-yo‘lak, Surxondaryo", {"region": "UZ-SU", "place": "Sariosiyo posti, 2-yo‘lak"}),
+     ("Термез, ул. Навои 5", {"region": "UZ-SU", "place": "Термез, ул. Навои 5"}),
      ("Сурхандарьинская область", {"region": "UZ-SU"})],
 )  # fmt: skip
 def test_region_follows_from_the_place(text, fields):
     assert place_of(text, nobody) == fields
+
+
+@pytest.mark.parametrize("text", ["ул. Навои 5", "Buxoro ko‘chasi", "поезд Термез", "km-45"])
+def test_region_does_not_follow_from_the_name_of_a_street_or_a_train(text):
+    with pytest.raises(AskedError) as asked:
+        place_of(text, nobody)
+    assert len(asked.value.args[1]) == 14
 
 
 def test_region_is_asked_where_several_have_the_place():

@@ -50,6 +50,22 @@ def test_a_time_means_the_same_everywhere(texts, time, whole):
         assert bool(record_problems("seizure", imported)) != whole
 
 
+@pytest.mark.parametrize(
+    ("text", "time"),
+    [("March 5, 2024", "2024-03-05T00:00"), ("14.03.2025, 22:40", "2025-03-14T22:40"),
+     ("вчера, 23:40", "2026-12-17T23:40"), ("14.03.2025 22:40,", "2025-03-14T22:40"), ("2026-03,", "2026-03-01T00:00")],
+)  # fmt: skip
+def test_a_comma_does_not_cut_a_time_in_a_query(text, time):
+    meant = parse_query(f"since:{time} denov", NOW)
+    assert parse_query(f"since:{text} denov", NOW) == parse_query(f'since:"{text}" denov', NOW) == meant
+
+
+@pytest.mark.parametrize("text", ["since:,", "until:,, denov"])
+def test_a_comma_alone_is_no_time(text):
+    with pytest.raises(UsageError, match="is no time"):
+        parse_query(text, NOW)
+
+
 def test_a_deadline_lies_ahead_and_a_birthday_needs_its_year():
     assert fill_step("rfi", "delay", {"until": "09:00"}, NOW)["until"] == "2026-12-19T09:00:00+05:00"
     window = fill_record("operation", {"window": {"from": "18:00", "to": "04:00"}}, OWNER, NOW)["window"]

@@ -26,6 +26,7 @@ from ledger.search.gazetteer import (
 from ledger.search.moments import Tense, moments, typed_moments
 from ledger.search.selectors import plain_gaps, plate_key, plates
 from node.commands.records.amounts import COUNTED, NUMBER, in_one_unit, number_written
+from node.commands.records.regions import region_options, regions_named
 from node.i18n import _, language, noted
 from node.session.prompt import Choose, Likeliest, Unranked, choose
 from node.values import amount_text, unit_text, value_text
@@ -242,12 +243,8 @@ def place_of(text: str, choose: Choose) -> dict[str, Value]:
     region = region_of(parts[-1]) if parts else None
     place = ", ".join(parts[:-1] if region else parts)
     if region is None:
-        found = sorted(
-            {one.partition("/")[0] for one in concepts(fold(text)) if one.partition("/")[0] in region_codes()}
-        )
-        codes = found or list(region_codes())
-        names = [region_name(code, language()) for code in codes]
-        region = codes[0] if len(codes) == 1 else codes[choose(_("in which region?"), Unranked(names))]
+        codes = [code for code in regions_named(text) if code in region_codes()] or list(region_codes())
+        region = codes[0] if len(codes) == 1 else codes[choose(_("in which region?"), region_options(codes))]
     found_place: dict[str, Value] = {"region": region}
     return found_place | ({"place": place} if place else {})
 

@@ -260,6 +260,8 @@ def parts_of(question: Question, text: str) -> list[str]:
 
 def _hint(question: Question, offer: str) -> str:
     """The hint for a default: in [ ] if Enter takes it, in ( ) if = does."""
+    if question.name == "record" and not offer:  # it is asked so only where no seizure is on its menu
+        return " " + _("(its id; Enter: none)")
     return "" if not offer else f" [{offer}]" if question.needed else f" (= {offer})"
 
 

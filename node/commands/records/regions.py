@@ -1,4 +1,4 @@
-"""The region in which a place lies, for files, whose rows nobody sees one by one."""
+"""The region in which a place lies."""
 
 import re
 from typing import Final
@@ -18,14 +18,13 @@ _ELSEWHERE: Final = frozenset(fold(  # beside these words a name is not where it
 
 
 def regions_named(place: str) -> list[str]:
-    """The regions in which a place may lie by its name; none for a street, a road or an unknown name."""
+    """The regions in which a place may lie by its names. That of a street or a road tells nothing."""
     if _CODE.fullmatch(place.upper()):
         return [place.upper()]
     if region := region_of(place.rpartition(",")[2]):
         return [region]
-    words = words_of(fold(place))
-    if not _ELSEWHERE.isdisjoint(words):
-        return []
+    parts = [words_of(fold(part)) for part in place.split(",")]
+    words = [word for part in parts if _ELSEWHERE.isdisjoint(part) for word in part]
     return sorted({one.partition("/")[0] for one in concepts(words)}.intersection(region_codes()))
 
 

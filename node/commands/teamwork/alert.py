@@ -19,10 +19,10 @@ from node.clock import wall_ms
 from node.commands.access.plain_text_rules import Readers
 from node.commands.records.write import Target, target_of, write_record, write_step
 from node.commands.teamwork.boards import (
-    agrees_to_send,
     check_addressees,
     chosen_id,
     given_values,
+    how_to_send,
     in_sight,
     read_board,
     tell_answered,
@@ -111,8 +111,9 @@ def alert_send(
     if readers is None:
         again = f"cancel {cancel[:7]}" if cancel else f"send --update {update[:7]}" if update else "send"
         tell_public(session, names(values.get("to")), f"alert {again}")
-        if instruction and not agrees_to_send(session):
+        if (how := how_to_send(session) if instruction else "plain") is None:
             return 1
+        readers = names(values.get("to")) if how == "sealed" else None
     question = _("Why is it cancelled?") if cancel else _("What are they to do?")
     with text_to_sign(session, instruction, question, earlier or ",".join(to), secret=secret) as text:
         values = given_values([], instruction=text) | values

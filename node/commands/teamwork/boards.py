@@ -3,7 +3,7 @@
 import sys
 from collections.abc import Sequence
 from contextlib import suppress
-from typing import Any, Final
+from typing import Any, Final, Literal
 
 from keys.errors import UsageError
 from ledger.records.field_values import message_of
@@ -125,15 +125,20 @@ def tell_public(session: Session, units: Sequence[str], command: str) -> None:
         note(session.memory.readers_shown.format(command=f"\n  hamkor {command} --sealed").replace(" \n", "\n"))
 
 
-def agrees_to_send(session: Session) -> bool:
-    """Ask after `tell_public` where nothing else would: the text was given, and the key needs no passphrase."""
+def how_to_send(session: Session) -> Literal["plain", "sealed"] | None:
+    """Ask after `tell_public` where nothing else would: the text was given, and the key needs no passphrase.
+
+    None: not at all.
+    """
     if not can_type() or session.json or session.yes or session.passphrase_fd is not None:
-        return True
+        return "plain"
     with suppress(EOFError):
         if session.open_signer(session.key[0]) is None or agreed(_("Send it?")):
-            return True
+            return "plain"
+        if agreed(_("Send it sealed, for these units only?"), default=False):
+            return "sealed"
     note(_("nothing was changed; nothing was written"))
-    return False
+    return None
 
 
 def chosen_id(question: str, rows: Sequence[dict[str, Any]], nothing: str) -> str:

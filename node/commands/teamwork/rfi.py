@@ -17,9 +17,9 @@ from node.cli.arguments import (
 )
 from node.commands.records.write import target_of, write_record, write_sealed_step, write_step
 from node.commands.teamwork.boards import (
-    agrees_to_send,
     check_addressees,
     given_values,
+    how_to_send,
     in_sight,
     is_own,
     read_board,
@@ -103,8 +103,9 @@ def rfi_new(
         check_addressees(session, to)
     if not sealed:
         tell_public(session, to, f"ask {','.join(to)}")
-        if question and not agrees_to_send(session):
+        if (how := how_to_send(session) if question else "plain") is None:
             return 1
+        sealed = how == "sealed"
     with text_to_sign(session, question, _("Question?"), ",".join(to), secret=sealed) as text:
         values = given_values(fields, to=list(to), question=text, urgency=urgency, purpose=purpose, due_at=due)
         return write_record(session, "rfi", values, to_units=True, readers=to if sealed else None)
