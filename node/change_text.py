@@ -1,10 +1,10 @@
 """Describes a change in words: "heroin 24.350 → 24.410 kg", "suspects: + Karimov Olim"."""
 
 from collections.abc import Iterator, Mapping
-from typing import Final
+from typing import Any, Final
 
 from node.i18n import _
-from node.values import amount_shown, code_label, item_told, label, value_text
+from node.values import amount_shown, code_label, item_told, label, set_text, step_sentence, value_text
 from protocol.codec import Value
 
 _DERIVED: Final = frozenset({"mass_g", "mass_from"})  # they follow from the amount
@@ -72,3 +72,39 @@ def dropped(before: Mapping[str, Value], after: Mapping[str, Value]) -> dict[str
             gone = sum(item not in kept for item in was)
             found |= {name: gone} if gone and len(kept) < len(was) else {}
     return found
+
+
+def step_told(step: Mapping[str, Any], record: Mapping[str, Any]) -> str:
+    """All that a step says. Another agency's correction or retraction is only proposed (SPEC.md 10.1)."""
+    agencies = {(one.get("author") or {}).get("agency") for one in (step, record)}
+    if step["type"] in ("amend", "retract") and len(agencies) > 1:
+        return f"[{_('proposed')}] {set_text(step['fields']) or step_sentence(step['type'], step['fields'])}"
+    return step_sentence(step["type"], step["fields"])
+
+
+def take_differences(step: Mapping[str, Any], record: Mapping[str, Any]) -> list[str]:
+    """`difference_lines`, if a step takes an exhibit. What was given comes with it, or is among the record's steps."""
+    if step["type"] != "take":
+        return []
+    gives = {one["id"]: one["fields"] for one in record.get("steps") or () if one["type"] == "give"}
+    given = step.get("given") or gives.get(str(step["fields"].get("give")))
+    return difference_lines(given, step["fields"]) if given else []
+
+
+def difference_lines(given: Mapping[str, Value], taken: Mapping[str, Value]) -> list[str]:
+    """A sentence for the seal and one for the mass, each only if it differs."""
+    from ledger.records.workflow import differences  # not above: `find` loads this file, and has to start fast
+
+    grams, seal_differs = differences(given, taken)
+    lines = []
+    if seal_differs:
+        line = _("the seal differs: given {given}, taken {taken}")
+        lines.append(line.format(given=given.get("seal_no"), taken=taken.get("seal_no")))
+    if grams:
+        line = (
+            _("{grams} g LESS: given {given} g, taken {taken} g") if grams < 0
+            else _("{grams} g MORE: given {given} g, taken {taken} g")
+        )  # fmt: skip
+        masses = {"grams": f"{abs(grams):f}", "given": given["net_mass_g"], "taken": taken["net_mass_g"]}
+        lines.append(line.format(**{name: amount_shown(str(mass)) for name, mass in masses.items()}))
+    return lines

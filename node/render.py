@@ -298,10 +298,22 @@ def entry_line(entry: Mapping[str, Any]) -> None:
     mark = "" if status == "ok" else red(f" [{_(str(status))}]")
     if state_word(entry):
         mark += red(f" [{state_word(entry)}]")
-    gist = masked_text(entry) or entry_note(entry) or " ".join(_leaves(_printable(entry)))
+    gist = masked_text(entry) or entry_note(entry) or _content_text(entry)
     what = f"  {when(entry.get('time_ms'))}  {fit(place_of(entry), 24):<10} {type_shown(entry):<10}"
     left = room() - len(str(entry.get("short"))) - len(what) - len(_STYLES.sub("", mark)) - 1
     say_row(bold(str(entry.get("short"))) + what + mark + f" {fit(gist, max(left, 1))}")
+
+
+def _content_text(entry: Mapping[str, Any]) -> str:
+    """What an entry holds: for a terminal what it is about, for a pipe all its values."""
+    from node.values import gist, step_sentence  # not above: help needs none of it
+
+    fields = _printable(entry) or {}
+    values = " ".join(_leaves(fields))
+    if not sys.stdout.isatty():
+        return values
+    said = step_sentence(entry["type"], fields).partition(": ")[2] if entry.get("kind") == "step" else gist(fields)
+    return short_ids(said or str(fields.get("narrative") or values))
 
 
 def entry_note(entry: Mapping[str, Any]) -> str:
@@ -446,16 +458,25 @@ def _print_conflicts(entry: Mapping[str, Any], indent: str) -> None:
     for name, values in (entry.get("conflicts") or {}).items():
         _warn(indent, _("{field}: IN CONFLICT").format(field=field_shown(name)))
         for said in values:
-            _print_value(said.get("value"), said, indent, removed=bool(said.get("removed")))
+            _print_value(name, said.get("value"), said, indent, removed=bool(said.get("removed")))
     proposals = entry.get("proposals")
     for proposal in proposals if isinstance(proposals, list) else ():
         for name, value in proposal["set"].items():
             say(indent + "  " + _one_line(_("{field}: proposed").format(field=field_shown(name))))
-            _print_value(value, proposal, indent, removed=value is None)
+            _print_value(name, value, proposal, indent, removed=value is None)
 
 
-def _print_value(value: Any, said: Mapping[str, Any], indent: str, *, removed: bool) -> None:
-    text = _("removed") if removed else value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
+def value_shown(name: str, value: Any) -> str:
+    """A field's value in the reader's words; where `shows_codes`, a text as it is and all else as JSON."""
+    from node.values import code_label  # not above: help needs none of it
+
+    if not shows_codes():
+        return code_label(name, value)
+    return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
+
+
+def _print_value(name: str, value: Any, said: Mapping[str, Any], indent: str, *, removed: bool) -> None:
+    text = _("removed") if removed else value_shown(name, value)
     value, by = _one_line(text), f"({who_of(said)}, {when(said['time_ms'])}, {said['short']})"
     if sys.stdout.isatty() and len(indent) + 8 + len(value) + len(by) > room():
         for part in [*wrap(value, room() - len(indent) - 6), by]:

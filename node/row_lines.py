@@ -10,12 +10,13 @@ import sys
 from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
+from node.change_text import step_told, take_differences
 from node.clock import wall_ms
 from node.entities import people_in
 from node.i18n import _
 from node.record_state import clock_time, days_of, message, report_text, sender, state_sentences
 from node.render import bold, fit, gist, hanging, masked_text, place_of, red, room, say_lines, type_shown, when
-from node.values import code_label, step_sentence
+from node.values import code_label
 
 _Row = Mapping[str, Any]
 _TEXT_CHARS_MIN: Final = 30  # with less room a summary is wrapped, not cut
@@ -35,11 +36,16 @@ def row_lines(row: _Row, text: str, now_ms: int, indent: int = 0) -> list[str]:
     return lines + hanging(" " * inner if lines else start, text, inner)
 
 
-def step_lines(step: _Row, now_ms: int, indent: int) -> list[str]:
+def step_lines(step: _Row, record: _Row, now_ms: int, indent: int) -> list[str]:
     """What somebody added to a record: when, who, and all their words."""
     state = "" if step["status"] == "ok" else f"[{_(str(step['status']))}] "
     start = " " * indent + bold(f"{clock_time(step['time_ms'], now_ms)} {sender(step)}") + " "
-    return hanging(start, state + step_sentence(step["type"], step["fields"]), indent + 2)
+    return hanging(start, state + step_told(step, record), indent + 2) + warning_lines(step, record, indent + 2)
+
+
+def warning_lines(step: _Row, record: _Row, indent: int) -> list[str]:
+    """What differed when a step took an exhibit over."""
+    return [line for text in take_differences(step, record) for line in hanging(" " * indent, text, indent + 2, red)]
 
 
 def people_text(people: Sequence[str], shown: str) -> str:
@@ -75,7 +81,7 @@ def hit_line(hit: _Row, query: str = "") -> None:
     if terminal:
         say_lines(line for detail in _details(hit, query, text) for line in hanging("    ", detail, 6))
     for step in hit.get("remarks") or () if terminal else ():
-        say_lines(step_lines(step, now_ms, 4))
+        say_lines(step_lines(step, hit, now_ms, 4))
     if terminal and hit.get("remarks_more"):
         more = _("and {count} more: {command}").format(count=hit["remarks_more"], command=f"hamkor show {hit['short']}")
         say_lines([f"    {more}"])

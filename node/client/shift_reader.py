@@ -34,7 +34,7 @@ from node.clock import mono_ns
 from node.errors import not_understood
 from node.home import Home, open_home
 from node.requests.framing import framed, read_message
-from node.requests.join import question
+from node.requests.join import question, sealed_subject
 from node.requests.masking import content_rows, entry_id_of, record_id_of, take_counted
 from node.requests.one_event import InPlain, read_same
 from node.requests.table import load_all
@@ -93,8 +93,7 @@ class KeptEntries:
         """The last message for a command. What needs a signature or a word to the person is left to the command."""
         mine, asked = self._mine, question(request, plain)
         assert mine is not None, "it follows before it answers"
-        prefix = asked.get("prefix") if asked else None
-        one = EntryId(bytes.fromhex(prefix)) if isinstance(prefix, str) else None
+        one = sealed_subject(asked) if asked else None
         if asked is None or not self._for_key or (one is not None and one not in self._for_key):
             return {"answer": plain}
         if self._owes_keys or (one is not None and one not in mine.opened.records.items):

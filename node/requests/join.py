@@ -19,6 +19,7 @@ from node.requests.masking import content_rows
 from node.requests.table import TABLE, load, row_of
 from node.requests.workflows import note_meeting
 from protocol.codec import Value
+from protocol.ids import EntryId
 
 _Row = dict[str, Any]
 _Map = Mapping[str, Any]
@@ -47,6 +48,11 @@ def question(request: Mapping[str, Value], plain: Value) -> dict[str, Value] | N
     asked = join.ask(request, _map(plain)) if join else None
     alerts = {one: row["author"]["agency"] for row in _alerts(request, plain) for one in _chain(row)} if asked else {}
     return {**asked, "alerts": alerts} if asked and alerts else asked
+
+
+def sealed_subject(asked: Mapping[str, Value]) -> EntryId | None:
+    """The one sealed entry that a `question` is about; None if it may need any. A list may be narrowed by a prefix."""
+    return EntryId(bytes.fromhex(str(asked["prefix"]))) if asked["op"] in ("show", "history") else None
 
 
 def joined(request: Mapping[str, Value], plain: Value, read: Mapping[str, Value]) -> Value:

@@ -20,7 +20,7 @@ from node.client.sealed_access import Mine, Sealed, fetch
 from node.i18n import _, spoken
 from node.machine import account_name
 from node.render import note
-from node.requests.join import question
+from node.requests.join import question, sealed_subject
 from node.requests.masking import content_rows, entry_id_of, hide, record_id_of, take_counted
 from node.requests.one_event import read_same
 from node.requests.reader_names import compartment_text, list_text, names_of, reader_text
@@ -118,8 +118,7 @@ def with_mine(session: Session, node: Node, request: Mapping[str, Value], answer
     asked = question(request, answer)
     if asked is None:
         return answer
-    one = asked.get("prefix")
-    mine = _open_own(session, node, EntryId(bytes.fromhex(one)) if isinstance(one, str) else None)
+    mine = _open_own(session, node, sealed_subject(asked))
     if mine is None:
         return answer
     both = mine.joined(request, answer, asked, lambda ids, _: read_same(same_in_plain(session, node, request, ids)))

@@ -10,8 +10,8 @@ from jinja2 import Environment, FileSystemLoader
 from markupsafe import Markup
 
 from node.access_text import reader_lines
+from node.change_text import difference_lines, step_told, take_differences
 from node.clock import wall_ms
-from node.commands.records.custody import difference_lines
 from node.commands.records.record_page import history_sentences
 from node.commands.records.same_seizure import seizure_text
 from node.commands.teamwork.op import operation_text
@@ -29,7 +29,6 @@ from node.values import (
     label,
     page_lines,
     relation_label,
-    step_sentence,
     type_label,
     value_text,
 )
@@ -98,8 +97,8 @@ def _environment() -> Environment:
     functions = (
         _, clock_of, clock_time, code_label, days_of, entities_of, history_sentences, is_bookkeeping, label, language,
         moment, difference_lines, operation_text, owed_sentence, page_lines, question_title, reader_lines,
-        relation_label, row_marks, row_text, seizure_text, sender, state_sentences, step_sentence, time_left,
-        type_label, value_text, when, who_of, is_alert_in_force, lost_sentence,
+        relation_label, row_marks, row_text, seizure_text, sender, state_sentences, step_told, take_differences,
+        time_left, type_label, value_text, when, who_of, is_alert_in_force, lost_sentence,
     )  # fmt: skip
     environment.globals.update(
         {function.__name__: function for function in functions}, now_ms=wall_ms,

@@ -18,6 +18,7 @@ from node.cli import build_parser
 from node.client import open_node
 from node.client.direct import Direct
 from node.daemon.live_requests import LiveRequests
+from node.render import short_ids
 from node.requests.table import BESIDE, REQUESTS, TABLE
 from protocol.body import encode_record, encode_step
 from protocol.codec import Value
@@ -234,7 +235,7 @@ def ways(marked: Marked, folder: Path) -> dict[str, list[tuple[object, ...]]]:
         "invite": [("-o", file), ("--text",)], "import": [(folder / "plain",)],
         "export": [(file, "--format", form) for form in ("csv", "jsonl", "geojson", "excel", "i2")],
         "report": [("-o", file), (WORD[:-2], "-o", file), ("type:case", "-o", file)],
-        "prove": [(case, "-o", file, "--partial")], "verify": [(file, "--charter", file)],
+        "prove": [(case, "-o", folder / "proof", "--partial")], "verify": [(file, "--charter", file)],
         "audit": [(marked.office.nodes[0].home.path, "--charter", marked.office.nodes[0].home.charter_path,
                    "--html", file, "--csv", folder / "audit")],
         "fetch": [(case, "-o", folder)], "attach": [(case, folder / "plain")],
@@ -276,11 +277,13 @@ def test_no_command_tells_what_marked_records_say(
     typed = ways(marked, tmp_path)
     assert typed.keys() | MAKING | AT_A_RUNNING_NODE == known.keys(), "a command that is not tried here"
     assert known.keys() >= {place.partition(":")[2].replace("_", "-") for place in BESIDE}
+    marked.office.write(0, "add", "case", "title=x", "--to=officer 0", "--yes", by=1)  # only their key opens it
     for command, each in typed.items():
         for words in each:
             signs = "--clock-is-right" in known[command].format_usage()
             by = 0 if signs and "erase" not in command and command != "stolen" else None
-            _, out, err = marked.office.run(0, *command.split(" "), *words, by=by)
+            _, out, err = marked.office.run(0, *command.split(" "), *(short_ids(str(word)) for word in words), by=by)
+            assert "should not happen" not in err, (command, words)
             told = (
                 out + err + "".join(path.read_text(errors="replace") for path in tmp_path.iterdir() if path.is_file())
             )

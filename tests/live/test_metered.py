@@ -1,5 +1,6 @@
 """A vehicle with one link beside two offices: nobody is missed, its files are fetched, and proofs do not wait."""
 
+import json
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
@@ -55,7 +56,10 @@ def test_a_node_without_a_link_attests_when_it_is_called(office: Office) -> None
     def attests(record: str) -> set[str]:
         return {node["name"] for node in office.json(FAR, "receipts", record)[0]["nodes"] if node["checkpoint"]}
 
-    until(lambda: all(row["checkpoint"] for row in office.json(FAR, "checkpoint", "show")), 60, "the first ones")
+    def all_attest() -> bool:  # the command ends with 1 until one does
+        return all(row["checkpoint"] for row in json.loads(office.run(FAR, "checkpoint", "show", "--json")[1]))
+
+    until(all_attest, 60, "the first ones")
     record = office.write(FAR, "add", "case", "title=for the court", by=1)
     assert not attests(record)
     assert office.nodes[FAR].ask("attest", but=["mia"]) == {"agencies": []}

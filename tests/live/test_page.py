@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterator
+from functools import partial
 from html import unescape
 from itertools import cycle
 from typing import Any
@@ -198,6 +199,13 @@ def test_seen_covers_only_what_the_screen_showed(units: Units, window: Window) -
     assert re.findall(r"\w+ the look", window.get(window.send("/seen", {"cursor": cursor}))) == ["after the look"]
 
 
+def readings(units: Units, officer: str, record: str) -> list[Any]:
+    """Those of a record, once the node has written all that it noted: it does that after it has answered."""
+    ask = partial(units.run, officer, "consultations", record)
+    until(lambda: not (found := ask())["pending"] and bool(found["rows"]), 20, "the readings are in the log")
+    return ask()["rows"]
+
+
 def test_one_look_at_a_marked_record_is_written_down_once(units: Units, window: Window) -> None:
     record = units.write("karimov", "add", "case", "title=Qizil furgon", "handling.tlp=AMBER")
     address = f"/r/{record}"
@@ -206,7 +214,7 @@ def test_one_look_at_a_marked_record_is_written_down_once(units: Units, window: 
     assert "furgon" in screen.partition('id="history"')[2]
     assert "data-renews" not in screen
     assert "furgon" not in window.get(address, X_Renewal="1") + window.get("/") + window.get(address)
-    assert len(units.run("karimov", "consultations", record)["rows"]) == 1
+    assert len(readings(units, "karimov", record)) == 1
 
 
 def test_readers_are_shown_before_the_signature(units: Units, window: Window) -> None:
@@ -263,7 +271,7 @@ def test_steps_on_a_sealed_marked_record(units: Units, window: Window) -> None:
     address = window.send("/new/case", {"title": "Burgut", ":tlp": "AMBER", ":readers": "Z. Tosheva"}, press=["Yes"])
     assert "Burgut" not in window.get(address)
     assert "Burgut" in window.get(window.send("/purpose", {"why": "case 8, duty officer", ":back": address}))
-    assert len(units.run("tosheva", "consultations", address[3:])["rows"]) == 1
+    assert len(readings(units, "tosheva", address[3:])) == 1
     assert "seen again" in window.get(window.send(f"{address}/step/comment", {"text": "seen again"}))
     assert "A. Karimov" in window.get(window.send(f"{address}/step/tell", {"recipients": "oct"}, press=["Yes"]))
     assert "RETRACTED: twice" in window.get(window.send(f"{address}/step/retract", {"reason": "twice"}))

@@ -209,3 +209,36 @@ def test_who_does_not_want_all_to_read_it_seals_the_same_text(sit, office, monke
     office.indexed(1)
     [hit] = office.json(1, "find", f'"{text}"')["hits"]
     assert hit["sealed"]
+
+
+def test_giver_learns_that_less_was_taken(sit, office):
+    exhibit = id_in(sit(0, "add", "evidence", "exhibit_no=8", "object=sack"))
+    sit(0, "evidence", "give", exhibit, "--to=unit-1", "--seal=A1", "--mass=2350.5")
+    office.indexed(1)
+    sit(1, "evidence", "take", exhibit, "--seal=A2", "--mass=2340")
+    office.indexed(0)
+    for words in (("show", exhibit), ("handover",), ("news",)):
+        assert "the seal differs: given A1, taken A2 10.5 g LESS" in sit(0, *words), words
+
+
+def test_what_another_agency_proposes_is_not_told_as_corrected(sit, office):
+    record = id_in(sit(0, "add", "seizure", "seized_at=22:40", "region=Buxoro", "items=opium 3 kg liquid"))
+    office.indexed(1)
+    office.write(1, "amend", record, "items=opium 4 kg liquid", by=1)
+    office.both(office.write(1, "retract", record, "it was tea", by=1))
+    office.indexed(0)
+    for words in (("show", record), ("news",)):
+        screen = sit(0, *words)
+        assert "[proposed] seized: opium 4 kg liquid" in screen
+        assert "[proposed] retracted: it was tea" in screen
+        assert not re.search("corrected: seized|[{]", screen)
+    assert "изъято: опий 4 кг" in sit(0, "--lang", "ru", "conflicts", record)
+
+
+def test_reader_gets_words_for_grades_and_relations_and_no_whole_ids(sit):
+    report = id_in(sit(0, "add", "intel", "report_no=1", "source_grade=B", "info_grade=4", "narrative=Blue truck"))
+    exhibit = id_in(sit(0, "add", "evidence", "exhibit_no=9", "object=box", f"record={report}"))
+    sit(0, "link", report, exhibit)
+    assert "B – reliable in most cases" in sit(0, "show", report)
+    for words in (("show", report), ("history", exhibit), ("log", "--limit=5")):
+        assert not re.search("related|[0-9a-f]{13}", sit(0, "--lang", "ru", *words)), words

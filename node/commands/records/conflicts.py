@@ -1,12 +1,10 @@
 """`hamkor conflicts`: fields with several values, and proposals; settle one with --take."""
 
-import json
-
 from keys.errors import UsageError
 from node.cli.arguments import Parser, add_key, add_why, runs
 from node.commands.records.write import target_of, write_changes
 from node.i18n import _
-from node.render import masked_text, note, print_json, say, say_row, type_shown, when, who_of
+from node.render import field_shown, masked_text, note, print_json, say, say_row, type_shown, value_shown, when, who_of
 from node.requests.arguments import LIMIT_MAX
 from node.session import Session
 from node.session.answers import answer_map, answer_rows, open_reading, tell_cut
@@ -23,10 +21,6 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--take", action="append", metavar="FIELD=N", help=_("the value to keep"))
     add_why(parser)
     add_key(parser)
-
-
-def _text(value: object) -> str:
-    return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
 
 
 def conflicts(session: Session, *, id_: str | None, take: list[str] | None) -> int:
@@ -49,14 +43,14 @@ def conflicts(session: Session, *, id_: str | None, take: list[str] | None) -> i
         say_row(f"{row['short']}  {type_shown(row)}  {row['agency']}  {masked_text(row) or in_words(row['summary'])}")
         for name, values in row["conflicts"].items():
             for number, said in enumerate(values, 1):
-                value = _("removed") if said.get("removed") else _text(said.get("value"))
+                value = _("removed") if said.get("removed") else value_shown(name, said.get("value"))
                 say_row(f"    {name}={number}: {value}  ({who_of(said)}, {when(said['time_ms'])})")
         for proposal in row["proposals"]:
             say("    " + _("proposal {id} by {who}, {time}").format(
                 id=proposal["short"], who=who_of(proposal), time=when(proposal["time_ms"])))  # fmt: skip
             for name, value in proposal["set"].items():
-                after = _("removed") if value is None else _text(value)
-                say_row(f"        {name}: {after}")
+                after = _("removed") if value is None else value_shown(name, value)
+                say_row(f"        {field_shown(name)}: {after}")
     tell_masked(rows)
     if rows:
         note(_("settle with: hamkor conflicts ID --take FIELD=NUMBER; answer a proposal with: hamkor accept PROPOSAL"))

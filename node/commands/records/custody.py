@@ -1,4 +1,4 @@
-"""Who holds an exhibit, and what differs between giving and taking. For `evidence` and `step`."""
+"""Who holds an exhibit. For `evidence` and `step`."""
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
@@ -6,14 +6,11 @@ from typing import Any
 
 from keys.errors import UsageError
 from keys.keyfile import KeyOwner
-from ledger.records.workflow import differences
 from node.commands.records.write import Target
 from node.i18n import _
 from node.session import Session
 from node.session.answers import answer_map, answer_rows
 from node.session.purpose import ask_to_write
-from node.values import amount_shown
-from protocol.codec import Value
 
 
 def moves_of(session: Session, target: Target) -> list[dict[str, Any]]:
@@ -55,20 +52,3 @@ def check_holder(session: Session, target: Target) -> None:
         problem = _("{unit} ({name}) holds this exhibit. To pass it on, first take it over: hamkor evidence take {id}")
         last = holding[-1]
         raise UsageError(problem.format(unit=_unit_of(last), name=last["name"], id=target.record.hex()[:7]))
-
-
-def difference_lines(given: Mapping[str, Value], taken: Mapping[str, Value]) -> list[str]:
-    """A sentence for the seal and one for the mass, each only if it differs."""
-    grams, seal_differs = differences(given, taken)
-    lines = []
-    if seal_differs:
-        line = _("the seal differs: given {given}, taken {taken}")
-        lines.append(line.format(given=given.get("seal_no"), taken=taken.get("seal_no")))
-    if grams:
-        line = (
-            _("{grams} g LESS: given {given} g, taken {taken} g") if grams < 0
-            else _("{grams} g MORE: given {given} g, taken {taken} g")
-        )  # fmt: skip
-        masses = {"grams": f"{abs(grams):f}", "given": given["net_mass_g"], "taken": taken["net_mass_g"]}
-        lines.append(line.format(**{name: amount_shown(str(mass)) for name, mass in masses.items()}))
-    return lines

@@ -4,7 +4,8 @@ import sys
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final
 
-from node.change_text import change_lines
+from node.change_text import change_lines, step_told
+from node.commands.records.question_words import code_explained
 from node.i18n import _
 from node.render import (
     bold,
@@ -25,6 +26,7 @@ from node.render import (
     who_of,
     wrapped,
 )
+from node.row_lines import warning_lines
 from node.values import GIST, code_label, gist, is_bookkeeping, label, step_sentence, tie_text, value_text
 from protocol.codec import Value
 
@@ -47,14 +49,15 @@ def record_page(record: Mapping[str, Any], now_ms: int) -> None:
         if brief and f"{name}_as_written" in record["fields"]:  # only the day was given
             text = text.removesuffix(" 00:00")
         text = short_ids(text) if brief and name == "record" else text
+        text = code_explained(name, text) if brief and name.endswith("_grade") else text
         for at, part in enumerate(text.split("\n")):
             say_lines(hanging(f"  {'' if at else field_shown(name):<{width}}  ", part, width + 4))
     entry_ties(record)
     steps = [step for step in record["steps"] if not (brief and step["type"] in BY_NODES)]
     for step, start in zip(steps, starts(steps, now_ms), strict=True):
         state = "" if step["status"] == "ok" else f"[{_(str(step['status']))}] "
-        text = masked_text(step) or entry_note(step) or step_sentence(step["type"], step["fields"])
-        say_lines(hanging("  " + bold(step["short"]) + start + red(state), text, 6))
+        text = masked_text(step) or entry_note(step) or step_told(step, record)
+        say_lines(hanging("  " + bold(step["short"]) + start + red(state), text, 6) + warning_lines(step, record, 6))
     entry_faults(record)
 
 
@@ -68,7 +71,7 @@ def starts(rows: Sequence[Mapping[str, Any]], now_ms: int) -> list[str]:
 def history_lines(row: Mapping[str, Any], start: str) -> Iterator[str]:
     """The lines for one operation: its time and author (`starts`), and its changes."""
     used = len(row["short"]) + len(start) + 2
-    told = history_sentences(row)
+    told = [short_ids(line) if sys.stdout.isatty() else line for line in history_sentences(row)]
     for at, part in enumerate([part for line in told for part in wrapped(line, room() - used)]):
         yield " " * used + part if at else "  " + bold(row["short"]) + start + (red(part) if row["state"] else part)
     for missing in row.get("not_here") or ():

@@ -5,10 +5,11 @@ from pathlib import Path
 from typing import Any
 
 from keys.errors import UsageError
+from node.change_text import difference_lines
 from node.cli.adapter import Adapter
 from node.cli.arguments import Parser, Words, add_id_or_choice, add_signing, add_why, at_terminal, command, subcommands
 from node.clock import wall_ms
-from node.commands.records.custody import check_holder, difference_lines, moves_of
+from node.commands.records.custody import check_holder, moves_of
 from node.commands.records.fit_to_type import fill_step
 from node.commands.records.write import target_of, tell_readers, write_step
 from node.commands.teamwork.boards import given_values, read_board

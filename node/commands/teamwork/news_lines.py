@@ -34,7 +34,7 @@ def news_lines(row: NewsRow, now_ms: int, *, clock: bool = False, named: bool = 
         lines += hanging(" " * 6, _("it had said: {text}").format(text=earlier["text"]), 8)
     for step in row.get("steps") or ():
         if not (step["type"] == "retract" and step["fields"].get("reason") == row.get("retracted", "")):
-            lines += step_lines(step, now_ms, 6)
+            lines += step_lines(step, row, now_ms, 6)
     if row.get("waits"):
         lines.append(" " * 6 + bold(f"hamkor {'alert ack' if row['type'] == 'alert' else 'reply'} {row['short']}"))
     elif sys.stdout.isatty() and _may_answer_back(row):
