@@ -461,9 +461,16 @@ def _print_conflicts(entry: Mapping[str, Any], indent: str) -> None:
             _print_value(name, said.get("value"), said, indent, removed=bool(said.get("removed")))
     proposals = entry.get("proposals")
     for proposal in proposals if isinstance(proposals, list) else ():
-        for name, value in proposal["set"].items():
+        for name, value in proposed_values(proposal).items():
             say(indent + "  " + _one_line(_("{field}: proposed").format(field=field_shown(name))))
             _print_value(name, value, proposal, indent, removed=value is None)
+
+
+def proposed_values(proposal: Mapping[str, Any]) -> dict[str, Any]:
+    """The fields that a proposal sets. A terminal is spared the words as they were typed, beside their value."""
+    changed = proposal["set"]
+    typed = {f"{name}_as_written" for name in changed if sys.stdout.isatty()}
+    return {name: value for name, value in changed.items() if name not in typed}
 
 
 def value_shown(name: str, value: Any) -> str:

@@ -224,10 +224,11 @@ class Boards:
         ]  # fmt: skip
 
     def _side(self, step: Operation) -> Value:
+        """A give or a take. What the entry proves comes last: no field may stand in for its author or its time."""
         return {
+            "seal_no": None, "net_mass_g": None, **{name: plain(value) for name, value in step.fields.items()},
             "id": step.id.hex(), "short": short_id(self._ledger, step.id), "time_ms": step.time_ms,
             "author": author_view(self._ledger.authority, step.author),
-            **{name: plain(value) for name, value in step.fields.items()},
         }  # fmt: skip
 
     @staticmethod

@@ -79,6 +79,8 @@ def check_target(path: Path, kind: str = "") -> None:
 def rewrite(path: Path, content: bytes) -> None:
     """Write a hamkor file, in place of an older one of its kind if there is one. Raises LocalError."""
     check_target(path, content.split(b" ", 2)[1].decode("ascii"))
+    if path.is_dir():
+        raise LocalError("{path} is a folder; give the name of a file", path=path)
     try:
         replace_file(path, content)
     except OSError as error:

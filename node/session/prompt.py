@@ -23,6 +23,10 @@ _NO: Final = ("n", "no", "yoq", "нет", "н", "йўқ", "йук")
 _APOSTROPHES: Final = str.maketrans("", "", "'‘’ʻʼ`")  # every keyboard has another one for yo‘q
 
 
+class InputEndedError(EOFError):
+    """The person pressed Ctrl-D at a question, or the input ran out."""
+
+
 class Prompter(Protocol):
     """Asks the person in place of a terminal, as `hamkor page` does with buttons."""
 
@@ -47,7 +51,14 @@ def can_type() -> bool:
 
 
 def line(prompt: str, typed: str = "") -> str:
-    """Read a line after a prompt. typed: the initial text, to be edited. Raises EOFError at the end of input."""
+    """Read a line after a prompt. typed: the initial text, to be edited. Raises InputEndedError."""
+    try:
+        return _line(prompt, typed)
+    except EOFError:
+        raise InputEndedError from None
+
+
+def _line(prompt: str, typed: str) -> str:
     if not (sys.stdin.isatty() and sys.stdout.isatty()):  # the answer goes elsewhere: the question does not
         sys.stderr.write(safe(prompt))
         sys.stderr.flush()

@@ -208,6 +208,10 @@ def test_status_and_peers_have_stable_names(office: Office) -> None:
     assert json.loads(out) == {"peers": [], "strangers": []}
 
 
+def test_a_cursor_beyond_all_numbers_is_refused(office: Office) -> None:
+    assert office.run("log", "--since", 10**30) == (2, "", "hamkor: cursor must be a whole number\n")
+
+
 def test_offline_and_online(office: Office) -> None:
     assert office.ok("offline") == {"offline": True}
     assert office.ok("status")["offline"] is True

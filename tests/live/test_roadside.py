@@ -33,20 +33,21 @@ def office(tmp_path_factory):
 
 @pytest.fixture
 def sit(office, monkeypatch):
-    """Runs a command of officer N at node N on a terminal; gives the screen as one line."""
+    """Runs a command of officer N at node N on a terminal; gives the screen as one line. typed None: by `input`."""
     monkeypatch.setattr(sending, "delivery", lambda node, id_, units, wait_s: delivery(node, id_, units, wait_s * 30))
     monkeypatch.setenv("COLUMNS", "80")
     monkeypatch.setenv("LINES", "40")
 
     def run(at, *words, typed=(), secrets=("secret",), status=0):
-        screen, lines, passphrases = Terminal(), iter(typed), iter(secrets)
+        screen, lines, passphrases = Terminal(), iter(typed or ()), iter(secrets)
         ours, theirs = os.openpty()
         with monkeypatch.context() as patch, open(ours), open(theirs) as keyboard:  # noqa: PTH123
             for name, stream in (("stdin", keyboard), ("stdout", screen), ("stderr", screen)):
                 patch.setattr(sys, name, stream)
             patch.setenv("HAMKOR_KEY", str(office.keys[at]))
             for module in ("session.typed_text", "session.prompt", "commands.records.questionnaire"):
-                patch.setattr(f"node.{module}.line", lambda _prompt, there="": next(lines, "") or there)
+                if typed is not None:
+                    patch.setattr(f"node.{module}.line", lambda _prompt, there="": next(lines, "") or there)
             patch.setattr(getpass, "getpass", lambda _prompt: next(passphrases))
             assert main(["--home", str(office.nodes[at].home.path), *words]) == status, screen.getvalue()
         text = re.sub("\x1b\\[[0-9]*m", "", screen.getvalue())
@@ -231,7 +232,7 @@ def test_what_another_agency_proposes_is_not_told_as_corrected(sit, office):
         screen = sit(0, *words)
         assert "[proposed] seized: opium 4 kg liquid" in screen
         assert "[proposed] retracted: it was tea" in screen
-        assert not re.search("corrected: seized|[{]", screen)
+        assert not re.search("corrected: seized|as written|[{]", screen)
     assert "изъято: опий 4 кг" in sit(0, "--lang", "ru", "conflicts", record)
 
 
@@ -242,3 +243,13 @@ def test_reader_gets_words_for_grades_and_relations_and_no_whole_ids(sit):
     assert "B – reliable in most cases" in sit(0, "show", report)
     for words in (("show", report), ("history", exhibit), ("log", "--limit=5")):
         assert not re.search("related|[0-9a-f]{13}", sit(0, "--lang", "ru", *words)), words
+
+
+def test_ctrl_d_at_a_question_is_no_fault_of_the_program(sit, monkeypatch):
+    def ended(*_):
+        raise EOFError
+
+    exhibit = id_in(sit(0, "add", "evidence", "exhibit_no=10", "object=box"))
+    monkeypatch.setattr("builtins.input", ended)
+    screen = sit(0, "evidence", "give", exhibit, "--to=unit-1", typed=None, status=3)
+    assert screen.endswith("no answer was given; the command has stopped there")

@@ -2,18 +2,19 @@
 
 import errno
 import os
+from contextlib import chdir
 from pathlib import Path
 from typing import BinaryIO
 
 import pytest
 
 from keys import keyfile
-from keys.errors import KeyFileError
+from keys.errors import KeyFileError, LocalError
 from keys.files import create_file, replace_file, replace_files, written_file
 from keys.keyfile import KdfCost, KeyOwner, create_key_file, load_key_file
 from keys.signing import SigningKey
 from node.home import SETTINGS, Settings, create_home
-from node.session.files import write_key
+from node.session.files import rewrite, write_key
 from protocol.card import Card
 
 CHEAP = KdfCost(1, 8192)
@@ -52,6 +53,17 @@ def test_a_key_whose_card_cannot_be_written_is_not_left_in_the_way(tmp_path: Pat
         write_key(tmp_path / "scc.key", KEY, b"secret", card, tmp_path / "none" / "scc.card", CHEAP)
     assert not list(tmp_path.iterdir())
     write_key(tmp_path / "scc.key", KEY, b"secret", card, tmp_path / "scc.card", CHEAP)
+
+
+@pytest.mark.parametrize("name", [".", "folder"])
+def test_a_folder_is_not_replaced_and_nothing_is_left_beside_it(tmp_path: Path, name: str) -> None:
+    (tmp_path / "folder").mkdir()
+    with chdir(tmp_path):
+        with pytest.raises(LocalError, match="is a folder"):
+            rewrite(Path(name), b"hamkor heads 1")
+        with pytest.raises(OSError, match=r"directory|busy"):
+            replace_file(Path(name), b"1")
+    assert [path.name for path in tmp_path.rglob("*")] == ["folder"]
 
 
 def test_a_key_file_that_cannot_be_written_leaves_no_mark(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -4,7 +4,19 @@ from keys.errors import UsageError
 from node.cli.arguments import Parser, add_key, add_why, runs
 from node.commands.records.write import target_of, write_changes
 from node.i18n import _
-from node.render import field_shown, masked_text, note, print_json, say, say_row, type_shown, value_shown, when, who_of
+from node.render import (
+    field_shown,
+    masked_text,
+    note,
+    print_json,
+    proposed_values,
+    say,
+    say_row,
+    type_shown,
+    value_shown,
+    when,
+    who_of,
+)
 from node.requests.arguments import LIMIT_MAX
 from node.session import Session
 from node.session.answers import answer_map, answer_rows, open_reading, tell_cut
@@ -48,7 +60,7 @@ def conflicts(session: Session, *, id_: str | None, take: list[str] | None) -> i
         for proposal in row["proposals"]:
             say("    " + _("proposal {id} by {who}, {time}").format(
                 id=proposal["short"], who=who_of(proposal), time=when(proposal["time_ms"])))  # fmt: skip
-            for name, value in proposal["set"].items():
+            for name, value in proposed_values(proposal).items():
                 after = _("removed") if value is None else value_shown(name, value)
                 say_row(f"        {field_shown(name)}: {after}")
     tell_masked(rows)

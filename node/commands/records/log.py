@@ -9,6 +9,7 @@ from node.session import Session
 from node.session.answers import answer_map, answer_rows, open_reading, tell_cut
 from node.session.purpose import tell_masked
 from protocol.codec import Value
+from protocol.limits import SEQ_MAX
 
 
 def declare(parser: Parser) -> None:
@@ -31,7 +32,7 @@ def log(session: Session, *, key: str | None, limit: int, since: int | None, fol
     if key:
         query["key"] = key
     if since is not None:
-        query["cursor"] = since
+        query["cursor"] = max(-1, min(since, SEQ_MAX + 1))  # the node refuses both ends; no request holds more
     elif not key:
         query["newest"] = True
     with open_reading(session) as node:

@@ -125,7 +125,7 @@ def evidence_take(
     tell_readers(session, target)
     if seal is None or mass is None:
         told = _("{who} hands it to {unit}. Read the seal and weigh it yourself.")
-        note(told.format(who=who_of(give), unit=give["to"]))
+        note(told.format(who=who_of(give), unit=give.get("to", "-")))
     values = given_values(fields, give=give["id"], seal_no=ask_seal(seal), net_mass_g=ask_mass(mass), remark=remark)
     values = fill_step("evidence", "take", values, wall_ms())
     if not session.json and (lines := difference_lines(give, values)):
