@@ -1,5 +1,6 @@
 """A network is founded and grows as people do it: typed at terminals of 80 by 24, over a call or by mail."""
 
+import codecs
 import fcntl
 import os
 import pty
@@ -10,7 +11,9 @@ import subprocess
 import sys
 import termios
 import time
+from collections.abc import Iterator
 from pathlib import Path
+from typing import ClassVar
 
 import pytest
 
@@ -29,10 +32,9 @@ TEXT = re.compile(r"BEGIN HAMKOR (\w+)\r\n.*?END HAMKOR \1", re.S)
 class Terminal:
     """Somebody who types one command, and answers what it asks."""
 
-    typed = 0
+    begun: ClassVar[list[subprocess.Popen]] = []  # in this test
 
     def __init__(self, folder: Path, command: str) -> None:
-        Terminal.typed += 1
         self._folder = folder
         self._ours, theirs = pty.openpty()
         fcntl.ioctl(theirs, termios.TIOCSWINSZ, struct.pack("4H", 24, 80, 0, 0))
@@ -48,6 +50,11 @@ class Terminal:
         os.close(theirs)
         self.seen = ""
         self._read = 0
+        self._decoder = codecs.getincrementaldecoder("utf-8")()  # a letter may come in two pieces
+        Terminal.begun.append(self._process)
+
+    def _look(self) -> None:
+        self.seen += self._decoder.decode(os.read(self._ours, 1 << 16))
 
     def reads(self, told: str) -> str:
         """Wait until this stands there, after what was read before; gives all between."""
@@ -56,7 +63,7 @@ class Terminal:
             assert time.monotonic() < give_up, f"{told!r} never came: {self.seen[-2000:]}"
             if select.select([self._ours], [], [], 0.2)[0]:
                 try:
-                    self.seen += os.read(self._ours, 1 << 16).decode()
+                    self._look()
                 except OSError:
                     assert told in self.seen[self._read :], f"it ended without {told!r}: {self.seen[-2000:]}"
         start, self._read = self._read, self.seen.index(told, self._read) + len(told)
@@ -71,7 +78,7 @@ class Terminal:
         """Wait for the end of the command."""
         while select.select([self._ours], [], [], HANGS_S)[0]:
             try:
-                self.seen += os.read(self._ours, 1 << 16).decode()
+                self._look()
             except OSError:
                 break
         assert self._process.wait(HANGS_S) == status, self.seen
@@ -85,6 +92,14 @@ class Terminal:
         self._process.terminate()
         self._process.wait(HANGS_S)
         os.close(self._ours)
+
+
+@pytest.fixture(autouse=True)
+def _no_command_outlives_its_test() -> Iterator[None]:
+    yield
+    while Terminal.begun:
+        with Terminal.begun.pop() as process:
+            process.kill()
 
 
 def founder(folder: Path, command: str, agency: str, port: int, network: tuple[str, ...] = ()) -> Terminal:
@@ -113,7 +128,6 @@ def linked(folder: Path, count: int) -> bool:
 @pytest.mark.slow
 @pytest.mark.ci
 def test_three_agencies_and_four_nodes_are_set_up_over_a_call(tmp_path: Path) -> None:
-    Terminal.typed = 0
     ports = free_ports(4)
     first = founder(tmp_path / "mia", "hamkor found", "mia", ports[0], ("Uzbekistan", "3"))
     first.reads("hamkor found")
@@ -168,7 +182,7 @@ def test_three_agencies_and_four_nodes_are_set_up_over_a_call(tmp_path: Path) ->
         nodes[-1].reads("ready")
         for agency in ("mia", "scc", "sss", "team"):
             until(lambda agency=agency: linked(tmp_path / agency, 3), 60, f"{agency} is linked to all")  # type: ignore[misc]
-        assert Terminal.typed == 9
+        assert len(Terminal.begun) == 9
         officer = Terminal(tmp_path / "team", "hamkor add case title=x")
         officer.answers("Passphrase for O‘ktam Aliyev", "mine")
         officer.ends()
