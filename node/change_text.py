@@ -82,12 +82,9 @@ def step_told(step: Mapping[str, Any], record: Mapping[str, Any]) -> str:
     return step_sentence(step["type"], step["fields"])
 
 
-def take_differences(step: Mapping[str, Any], record: Mapping[str, Any]) -> list[str]:
-    """`difference_lines`, if a step takes an exhibit. What was given comes with it, or is among the record's steps."""
-    if step["type"] != "take":
-        return []
-    gives = {one["id"]: one["fields"] for one in record.get("steps") or () if one["type"] == "give"}
-    given = step.get("given") or gives.get(str(step["fields"].get("give")))
+def take_differences(step: Mapping[str, Any]) -> list[str]:
+    """`difference_lines`, if a step takes an exhibit and has the fields of its give under "given"."""
+    given = step.get("given") if step["type"] == "take" else None
     return difference_lines(given, step["fields"]) if given else []
 
 

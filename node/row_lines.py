@@ -40,12 +40,12 @@ def step_lines(step: _Row, record: _Row, now_ms: int, indent: int) -> list[str]:
     """What somebody added to a record: when, who, and all their words."""
     state = "" if step["status"] == "ok" else f"[{_(str(step['status']))}] "
     start = " " * indent + bold(f"{clock_time(step['time_ms'], now_ms)} {sender(step)}") + " "
-    return hanging(start, state + step_told(step, record), indent + 2) + warning_lines(step, record, indent + 2)
+    return hanging(start, state + step_told(step, record), indent + 2) + warning_lines(step, indent + 2)
 
 
-def warning_lines(step: _Row, record: _Row, indent: int) -> list[str]:
+def warning_lines(step: _Row, indent: int) -> list[str]:
     """What differed when a step took an exhibit over."""
-    return [line for text in take_differences(step, record) for line in hanging(" " * indent, text, indent + 2, red)]
+    return [line for text in take_differences(step) for line in hanging(" " * indent, text, indent + 2, red)]
 
 
 def people_text(people: Sequence[str], shown: str) -> str:

@@ -10,6 +10,8 @@ from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
 from node.cli import main
 from node.clock import wall_ms
+from node.commands.teamwork import exhibit_questions
+from node.session import Session
 from protocol.body import encode_record, encode_step
 from protocol.frame import sign_run
 from protocol.schema import step_schemas, type_names, type_schema
@@ -103,3 +105,12 @@ def test_a_move_of_an_exhibit_cannot_name_another_author_or_time(units):
     [row] = units.run("tosheva", "evidence", "list")["rows"]
     shown = row["moves"][0]["take"]
     assert (shown["id"], shown["author"]["name"], shown["time_ms"] > 1) == (take.hex(), "A. Karimov", True)
+
+
+@pytest.mark.parametrize("fields", [{}, {"to": ["oct"]}])
+def test_exhibit_that_is_given_to_no_name_is_offered_for_taking(units, monkeypatch, fields):
+    exhibit = units.write("tosheva", "add", "evidence", "exhibit_no=1", "object=bag")
+    sign(units, "step", [encode_step(bytes.fromhex(exhibit), "give", fields)])
+    monkeypatch.setattr(exhibit_questions, "choose", lambda _question, _options: 0)
+    session = Session(home_option=units.nodes["tosheva"].home.path, key_option=units.key("tosheva"))
+    assert exhibit_questions.chosen_exhibit(session, None, giving=False) == exhibit

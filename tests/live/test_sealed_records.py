@@ -342,7 +342,7 @@ def test_a_new_colleague_reads_without_asking_anybody_until_revoked(office: Offi
     create_key_file(path, newcomer, SECRET, owner, cost=CHEAP)
     office.keys.append(path)
     number = len(office.keys) - 1
-    until(lambda: WORD in office.run(1, "show", sealed, by=number)[1], 60, "a node of theirs gives them the key")
+    until(lambda: WORD in office.ok(1, "show", sealed, by=number), 60, "a node of theirs gives them the key")
     act(office, Revoke(PublicKey(newcomer.public), 0, None, "left"))
     later = write(office, f"{WORD} keyin", "--to", "unit-0", "--yes", by=2)
     assert WORD in office.ok(1, "show", later, by=0)

@@ -54,10 +54,13 @@ def record_page(record: Mapping[str, Any], now_ms: int) -> None:
             say_lines(hanging(f"  {'' if at else field_shown(name):<{width}}  ", part, width + 4))
     entry_ties(record)
     steps = [step for step in record["steps"] if not (brief and step["type"] in BY_NODES)]
+    gives = {step["id"]: step["fields"] for step in steps if step["type"] == "give"}
     for step, start in zip(steps, starts(steps, now_ms), strict=True):
         state = "" if step["status"] == "ok" else f"[{_(str(step['status']))}] "
         text = masked_text(step) or entry_note(step) or step_told(step, record)
-        say_lines(hanging("  " + bold(step["short"]) + start + red(state), text, 6) + warning_lines(step, record, 6))
+        say_lines(hanging("  " + bold(step["short"]) + start + red(state), text, 6))
+        if step["type"] == "take":
+            say_lines(warning_lines(step | {"given": gives.get(str(step["fields"].get("give")))}, 6))
     entry_faults(record)
 
 

@@ -88,13 +88,13 @@ def _is_ours(session: Session, row: Mapping[str, Any]) -> bool:
 def _waiting_for_us(session: Session, rows: list[dict[str, Any]]) -> list[dict[str, Any]]:
     """Those that are given and not taken, unless to another unit: `to` may name a person in any spelling."""
     others = {unit for unit, _shown in other_units(session)}
-    return [row for row in rows if any(give.get("to") not in others for give in pending_gives(row))]
+    return [row for row in rows if any(str(give.get("to")) not in others for give in pending_gives(row))]
 
 
 def _exhibit_text(row: Mapping[str, Any]) -> str:
     if row.get("masked"):
         return f"{row['short']} {masked_text(row)}"
-    given = [f"→ {give['to']}" for give in pending_gives(row)]
+    given = [f"→ {give.get('to', '-')}" for give in pending_gives(row)]
     return ", ".join([str(row["object"]), str(row["exhibit_no"]), *given])
 
 
