@@ -65,9 +65,14 @@ class KeyOwner:
 
 
 def create_key_file(
-    path: Path, key: SigningKey, passphrase: bytes, owner: KeyOwner, *, cost: KdfCost = COSTS["moderate"],
+    path: Path,
+    key: SigningKey,
+    passphrase: bytes,
+    owner: KeyOwner,
+    *,
+    cost: KdfCost = COSTS["moderate"],
     entropy: Entropy = system_entropy,
-) -> None:  # fmt: skip
+) -> None:
     """Write a new key file, mode 0600, and its mark beside it. Raises KeyFileError when `path` exists."""
     if path.exists():
         raise KeyFileError("{path} exists already; a key file is never overwritten", path=path)

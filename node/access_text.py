@@ -43,12 +43,17 @@ def sole_reader_text(row: Mapping[str, Any]) -> str:
 
 def crossing_text(row: Mapping[str, Any]) -> str:
     """That two changes of a list crossed, and how to settle it."""
-    text = _("{list}: {adder} added {reader} while {remover} removed them. The removal holds. To settle it, give"
-             " --add or --remove again: {command}")  # fmt: skip
+    text = _(
+        "{list}: {adder} added {reader} while {remover} removed them. The removal holds. To settle it, give"
+        " --add or --remove again: {command}"
+    )
     return text.format(
-        list=row["list"], reader=row["reader"], adder=row["added_by"]["name"], remover=row["removed_by"]["name"],
+        list=row["list"],
+        reader=row["reader"],
+        adder=row["added_by"]["name"],
+        remover=row["removed_by"]["name"],
         command=shlex.join(["hamkor", "readers", row["list"], "--add", row["reader"]]),
-    )  # fmt: skip
+    )
 
 
 def list_change_text(row: Mapping[str, Any]) -> str:

@@ -43,7 +43,7 @@ class Import:
 
     def __init__(
         self, path: str, waits: Callable[[], bool] = lambda: False, stops: Callable[[], bool] = lambda: False
-    ) -> None:  # fmt: skip
+    ) -> None:
         self._path = path
         self._waits = waits
         self._stops = stops

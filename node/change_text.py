@@ -99,9 +99,10 @@ def difference_lines(given: Mapping[str, Value], taken: Mapping[str, Value]) -> 
         lines.append(line.format(given=given.get("seal_no"), taken=taken.get("seal_no")))
     if grams:
         line = (
-            _("{grams} g LESS: given {given} g, taken {taken} g") if grams < 0
+            _("{grams} g LESS: given {given} g, taken {taken} g")
+            if grams < 0
             else _("{grams} g MORE: given {given} g, taken {taken} g")
-        )  # fmt: skip
+        )
         masses = {"grams": f"{abs(grams):f}", "given": given["net_mass_g"], "taken": taken["net_mass_g"]}
         lines.append(line.format(**{name: amount_shown(str(mass)) for name, mass in masses.items()}))
     return lines

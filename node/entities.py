@@ -4,11 +4,19 @@ from collections.abc import Iterator, Mapping
 from typing import Final
 
 _LINKED: Final = {  # field -> (what it names, how that is tied to the record)
-    "suspects": ("Person", "suspect"), "names": ("Person", "name"), "owner": ("Person", "owner"),
-    "vehicles": ("Vehicle", "vehicle"), "plate": ("Vehicle", "plate"), "phones": ("Phone", "phone"),
-    "msisdn": ("Phone", "number"), "place": ("Location", "place"), "region": ("Location", "region"),
-    "persons": ("Person", "person"), "aliases": ("Person", "alias"), "holder": ("Person", "holder"),
-}  # fmt: skip
+    "suspects": ("Person", "suspect"),
+    "names": ("Person", "name"),
+    "owner": ("Person", "owner"),
+    "vehicles": ("Vehicle", "vehicle"),
+    "plate": ("Vehicle", "plate"),
+    "phones": ("Phone", "phone"),
+    "msisdn": ("Phone", "number"),
+    "place": ("Location", "place"),
+    "region": ("Location", "region"),
+    "persons": ("Person", "person"),
+    "aliases": ("Person", "alias"),
+    "holder": ("Person", "holder"),
+}
 
 
 def entities_in(fields: Mapping[str, object]) -> Iterator[tuple[str, str, str, str]]:

@@ -45,9 +45,10 @@ def state_sentences(row: _Row, now_ms: int) -> list[str]:
         sentences.append(f"{_('EXPIRED')} {clock_time(row['ended_ms'], now_ms)}")
     for other in () if sentences else row.get("followed_by") or ():
         sentence = (
-            _("CANCELLED BY ANOTHER AGENCY, not confirmed by {unit}") if other["relation"] == "cancels"
+            _("CANCELLED BY ANOTHER AGENCY, not confirmed by {unit}")
+            if other["relation"] == "cancels"
             else _("CHANGED BY ANOTHER AGENCY, not confirmed by {unit}")
-        )  # fmt: skip
+        )
         sentences.append(f"{sentence.format(unit=sender(row))}; {_quoted(other, now_ms)}")
     return sentences
 

@@ -85,8 +85,9 @@ def hanging(start: str, text: str, indent: int, style: Callable[[str], str] = st
     lines: list[str] = []
     for paragraph in filter(str.strip, _whole(safe(text)).split("\n")):
         first = " " * (indent if lines else used)
-        for part in wrap(paragraph, room(), initial_indent=first, subsequent_indent=" " * indent,
-                         break_on_hyphens=False):  # fmt: skip
+        for part in wrap(
+            paragraph, room(), initial_indent=first, subsequent_indent=" " * indent, break_on_hyphens=False
+        ):
             lines.append((" " * indent if lines else start) + style(part.strip().replace("\xa0", " ")))
     return lines or [start]
 
@@ -441,8 +442,12 @@ def _printable(entry: Mapping[str, Any]) -> Any:
 def _readers(sealed: Any, indent: str) -> None:
     if not isinstance(sealed, Mapping):
         return
-    say(f"{indent}  " + _("sealed: {who} first named these readers on {time}").format(
-        time=when(sealed["since_ms"]), who=who_of(sealed)))  # fmt: skip
+    say(
+        f"{indent}  "
+        + _("sealed: {who} first named these readers on {time}").format(
+            time=when(sealed["since_ms"]), who=who_of(sealed)
+        )
+    )
     for line in reader_lines(sealed):
         say_row(f"{indent}  {line}")
 

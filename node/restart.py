@@ -85,9 +85,11 @@ def _begin_again(home: "Home", secret: bytes, options: Sequence[str]) -> None:
     times, since_s = (0, now_s) if now_s - since_s > _HOUR_S else (times, since_s)
     again = times < _TIMES_MAX
     line = {
-        "time": time.strftime("%Y-%m-%dT%H:%M:%S%z"), "level": "error",
-        "event": "the disk does not give back a part of the store", "begins_again": again,
-    }  # fmt: skip
+        "time": time.strftime("%Y-%m-%dT%H:%M:%S%z"),
+        "level": "error",
+        "event": "the disk does not give back a part of the store",
+        "begins_again": again,
+    }
     with suppress(OSError):
         file = os.open(home.log_path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o600)
         os.write(file, json.dumps(line).encode() + b"\n")

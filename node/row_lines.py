@@ -66,10 +66,15 @@ def hit_line(hit: _Row, query: str = "") -> None:
     if day_written:
         marks.append(_("written {day}").format(day=day_written) if terminal else _("happened {day}").format(day=day))
     region = str((hit.get("fields") or {}).get("region", ""))
-    start = "  ".join((
-        day if terminal else when(hit["time_ms"]), f"{fit(place_of(hit), _PLACE_CHARS):<13}",
-        f"{type_shown(hit):<7}", *([] if terminal else [f"{region:<5}"]), "",
-    ))  # fmt: skip
+    start = "  ".join(
+        (
+            day if terminal else when(hit["time_ms"]),
+            f"{fit(place_of(hit), _PLACE_CHARS):<13}",
+            f"{type_shown(hit):<7}",
+            *([] if terminal else [f"{region:<5}"]),
+            "",
+        )
+    )
     whole = message(hit) or report_text(hit)
     text, left = masked_text(hit) or whole or gist(hit), room() - len(hit["short"]) - 2 - len(start)
     if marks:
@@ -99,8 +104,11 @@ def _details(hit: _Row, query: str, shown: str) -> list[str]:
 def row_marks(hit: _Row) -> list[str]:
     """Words for what is unsettled in a row, or limits it."""
     flags = {
-        "conflicts": _("conflict"), "proposals": _("proposed"), "sealed": _("sealed"), "alike": _("similar spelling"),
-    }  # fmt: skip
+        "conflicts": _("conflict"),
+        "proposals": _("proposed"),
+        "sealed": _("sealed"),
+        "alike": _("similar spelling"),
+    }
     if not sys.stdout.isatty():  # scripts filter by these
         flags |= {"retracted": _("retracted"), "ended_ms": _("expired")}
     status = [] if "units" in hit or hit.get("status", "ok") == "ok" else [_(str(hit.get("status")))]

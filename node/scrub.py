@@ -59,6 +59,7 @@ def drop_copies(home: Home) -> None:
                 rmtree(copy)
     except OSError as error:
         raise StorageError(
-            "copies in {path} hold erased texts and cannot be deleted: {strerror}", path=home.pasts_path,
+            "copies in {path} hold erased texts and cannot be deleted: {strerror}",
+            path=home.pasts_path,
             strerror=error.strerror,
-        ) from None  # fmt: skip
+        ) from None

@@ -72,9 +72,14 @@ def batch_size(drafts: Sequence[Draft]) -> int:
 
 
 def sign_batch(
-    signer: SigningKey, network_id: NetworkId, mark: Mark, place: Place, drafts: Sequence[Draft], time_ms: int,
+    signer: SigningKey,
+    network_id: NetworkId,
+    mark: Mark,
+    place: Place,
+    drafts: Sequence[Draft],
+    time_ms: int,
     spaces: Sequence[bytes | None] = (),
-) -> tuple[Run, list[EntryId]]:  # fmt: skip
+) -> tuple[Run, list[EntryId]]:
     """Sign `drafts` as the next entries at `place`; the mark is durable when this returns.
 
     time_ms: of all of them; not before the log's last entry. spaces: as for `sign_run`. Returns the run to submit and

@@ -142,9 +142,15 @@ def encode_act(act: Act) -> bytes:
     match act:
         case Certify():
             value = {
-                "act": "certify", "agency": act.agency, "consent": act.consent, "name": act.name, "rank": act.rank,
-                "roles": act.roles, "subject": act.subject, "unit": act.unit,
-            }  # fmt: skip
+                "act": "certify",
+                "agency": act.agency,
+                "consent": act.consent,
+                "name": act.name,
+                "rank": act.rank,
+                "roles": act.roles,
+                "subject": act.subject,
+                "unit": act.unit,
+            }
         case Revoke():
             value = {"act": "revoke", "id": act.id, "reason": act.reason, "seq": act.seq, "subject": act.subject}
         case Unit():
@@ -209,10 +215,14 @@ def _certify(fields: dict[str, Value]) -> Certify:
     for role in roles:
         one_of({"roles": role}, "roles", ROLES)
     return Certify(
-        public_key(fields, "subject"), one_of(fields, "rank", CERTIFIED_RANKS), text(fields, "name"),
-        code(fields, "agency"), code(fields, "unit", empty=True), roles,
+        public_key(fields, "subject"),
+        one_of(fields, "rank", CERTIFIED_RANKS),
+        text(fields, "name"),
+        code(fields, "agency"),
+        code(fields, "unit", empty=True),
+        roles,
         None if fields["consent"] is None else Signature(fixed_bytes(fields, "consent", 64)),
-    )  # fmt: skip
+    )
 
 
 def _revoke(fields: dict[str, Value]) -> Revoke:

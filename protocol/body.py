@@ -261,10 +261,13 @@ def reading_of(fields: Mapping[str, Value]) -> Reading:
         raise FormatError("path is an array of at most {count} hashes", count=PROOF_HASHES_MAX)
     size = number(fields, "size", 1, SEQ_MAX)
     return Reading(
-        Signature(fixed_bytes(fields, "signature", SIGNATURE_BYTES)), number(fields, "time_ms", 0, TIME_MS_MAX),
-        fixed_bytes(fields, "salt", SALT_BYTES), number(fields, "index", 0, size - 1), size,
+        Signature(fixed_bytes(fields, "signature", SIGNATURE_BYTES)),
+        number(fields, "time_ms", 0, TIME_MS_MAX),
+        fixed_bytes(fields, "salt", SALT_BYTES),
+        number(fields, "index", 0, size - 1),
+        size,
         tuple(fixed_bytes({"a hash": known}, "a hash", 32) for known in path),
-    )  # fmt: skip
+    )
 
 
 def _time(fields: Mapping[str, Value]) -> int | None:

@@ -41,9 +41,16 @@ class Card:
     def value(self) -> dict[str, object]:
         """The map that is signed and stored in the file."""
         return {
-            "addresses": self.addresses, "agency": self.agency, "consent": self.consent, "key": self.key,
-            "name": self.name, "rank": self.rank, "roles": self.roles, "unit": self.unit, "version": 1,
-        }  # fmt: skip
+            "addresses": self.addresses,
+            "agency": self.agency,
+            "consent": self.consent,
+            "key": self.key,
+            "name": self.name,
+            "rank": self.rank,
+            "roles": self.roles,
+            "unit": self.unit,
+            "version": 1,
+        }
 
 
 def encode_card_file(card: Card, signer: SigningKey) -> bytes:
@@ -85,8 +92,12 @@ def _parse(fields: dict[str, Value]) -> Card:
     for role in roles:
         one_of({"roles": role}, "roles", ROLES)
     return Card(
-        one_of(fields, "rank", CARD_RANKS), public_key(fields, "key"), text(fields, "name"), code(fields, "agency"),
-        code(fields, "unit", empty=True), roles,
+        one_of(fields, "rank", CARD_RANKS),
+        public_key(fields, "key"),
+        text(fields, "name"),
+        code(fields, "agency"),
+        code(fields, "unit", empty=True),
+        roles,
         texts(fields, "addresses", most=ADDRESSES_MAX, bytes_max=ADDRESS_BYTES_MAX),
         Signature(fixed_bytes(fields, "consent", 64)),
-    )  # fmt: skip
+    )

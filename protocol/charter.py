@@ -55,9 +55,13 @@ class Charter:
         """The map that is hashed, signed and stored in the file."""
         agencies = [{"key": agency.key, "name": agency.name, "title": agency.title} for agency in self.agencies]
         return {
-            "agencies": agencies, "founded_ms": self.founded_ms, "network": self.network, "nonce": self.nonce,
-            "threshold": self.threshold, "version": 1,
-        }  # fmt: skip
+            "agencies": agencies,
+            "founded_ms": self.founded_ms,
+            "network": self.network,
+            "nonce": self.nonce,
+            "threshold": self.threshold,
+            "version": 1,
+        }
 
     def encode(self) -> bytes:
         """The canonical bytes of `value`."""
@@ -199,6 +203,9 @@ def _parse(value: Value) -> Charter:
     if len({agency.key for agency in agencies}) != len(agencies):
         raise FormatError("two agencies of the charter have the same root key")
     return Charter(
-        text(fields, "network"), tuple(agencies), number(fields, "threshold", 1, len(agencies)),
-        number(fields, "founded_ms", 0, TIME_MS_MAX), fixed_bytes(fields, "nonce", NONCE_BYTES),
-    )  # fmt: skip
+        text(fields, "network"),
+        tuple(agencies),
+        number(fields, "threshold", 1, len(agencies)),
+        number(fields, "founded_ms", 0, TIME_MS_MAX),
+        fixed_bytes(fields, "nonce", NONCE_BYTES),
+    )

@@ -226,10 +226,12 @@ def parse_caller(value: Value) -> Inquirer:
     """Who asks, as a box or a row has it. Raises FormatError."""
     fields = _row(value, Inquirer._fields, "caller")
     return Inquirer(
-        text(fields, "name", bytes_max=ASKER_NAME_BYTES_MAX), code(fields, "unit", empty=True),
+        text(fields, "name", bytes_max=ASKER_NAME_BYTES_MAX),
+        code(fields, "unit", empty=True),
         text(fields, "phone", bytes_max=PHONE_BYTES_MAX, empty=True),
-        text(fields, "why", bytes_max=WHY_BYTES_MAX, empty=True), fixed_bytes(fields, "words", WORDS_BYTES),
-    )  # fmt: skip
+        text(fields, "why", bytes_max=WHY_BYTES_MAX, empty=True),
+        fixed_bytes(fields, "words", WORDS_BYTES),
+    )
 
 
 def cut(raw: bytes, size: int) -> tuple[bytes, ...]:
@@ -258,10 +260,12 @@ def _target(fields: _Fields) -> TargetBody:
     )
     record = None if fields["record"] is None else _id(fields, "record")
     target = TargetBody(
-        selectors, one_of(fields, "mode", (ONCE, KEEP, SILENT)),
+        selectors,
+        one_of(fields, "mode", (ONCE, KEEP, SILENT)),
         text(fields, "why", bytes_max=WHY_BYTES_MAX, empty=record is not None),
-        text(fields, "phone", bytes_max=PHONE_BYTES_MAX, empty=True), record,
-    )  # fmt: skip
+        text(fields, "phone", bytes_max=PHONE_BYTES_MAX, empty=True),
+        record,
+    )
     number({"selectors": len(selectors)}, "selectors", 1, SELECTORS_MAX)
     number({"forms": min(len(one.forms) for one in selectors) and len(target.masks())}, "forms", 1, FORMS_MAX)
     return target
@@ -298,14 +302,20 @@ def _heard(fields: _Fields) -> HeardBody:
     responses = tuple(
         Response(
             _id(row, "target"), code(row, "agency"), _progress(row), _mask(row), fixed_bytes(row, "words", WORDS_BYTES)
-        ) for row in _rows(fields, "responses", Response._fields)
-    )  # fmt: skip
+        )
+        for row in _rows(fields, "responses", Response._fields)
+    )
     inquiries = tuple(
         Inquiry(
-            _id(row, "target"), code(row, "agency"), _mask(row), number(row, "time_ms", 0, TIME_MS_MAX),
-            number(row, "kept", 0, 1), parse_caller(row["caller"]),
-        ) for row in _rows(fields, "inquiries", Inquiry._fields)
-    )  # fmt: skip
+            _id(row, "target"),
+            code(row, "agency"),
+            _mask(row),
+            number(row, "time_ms", 0, TIME_MS_MAX),
+            number(row, "kept", 0, 1),
+            parse_caller(row["caller"]),
+        )
+        for row in _rows(fields, "inquiries", Inquiry._fields)
+    )
     return HeardBody(questions, responses, inquiries, number(fields, "more", 0, TIME_MS_MAX), _fill(fields))
 
 

@@ -152,14 +152,20 @@ def encode_payload(proof: Proof) -> bytes:
     """The canonical payload. Raises FormatError when it breaks a rule."""
     sealed = any(item.seal for item in proof.entries)
     entries = [[*_value(item), _seal_value(item.seal)] if sealed else _value(item) for item in proof.entries]
-    payload = encode({
-        "acts": [_value(item) for item in proof.acts], "entries": entries, "network": proof.network, "page": proof.page,
-        "attestations": [
-            [_value(one.item), [[p.entry, p.size, p.log, p.leaf, p.ledger] for p in one.paths]]
-            for one in proof.attestations
-        ],
-        "record": proof.record, "version": _ERASED if proof.erased else _SEALED if sealed else _PLAIN,
-    })  # fmt: skip
+    payload = encode(
+        {
+            "acts": [_value(item) for item in proof.acts],
+            "entries": entries,
+            "network": proof.network,
+            "page": proof.page,
+            "attestations": [
+                [_value(one.item), [[p.entry, p.size, p.log, p.leaf, p.ledger] for p in one.paths]]
+                for one in proof.attestations
+            ],
+            "record": proof.record,
+            "version": _ERASED if proof.erased else _SEALED if sealed else _PLAIN,
+        }
+    )
     parse_payload(payload)
     return payload
 
@@ -189,9 +195,14 @@ def parse_payload(payload: bytes) -> Proof:
     listed = _array(fields["attestations"], 0, PROOF_ATTESTATIONS_MAX, "attestations")
     attestations = tuple(_attestation(value, len(entries)) for value in listed)
     return Proof(
-        NetworkId(fixed_bytes(fields, "network", 32)), EntryId(fixed_bytes(fields, "record", 32)), tuple(acts),
-        tuple(entries), attestations, fixed_bytes(fields, "page", 32), version == _ERASED,
-    )  # fmt: skip
+        NetworkId(fixed_bytes(fields, "network", 32)),
+        EntryId(fixed_bytes(fields, "record", 32)),
+        tuple(acts),
+        tuple(entries),
+        attestations,
+        fixed_bytes(fields, "page", 32),
+        version == _ERASED,
+    )
 
 
 def _array(value: Value, least: int, most: int, what: str) -> list[Value]:
@@ -238,9 +249,12 @@ def _path(value: Value, entries: int) -> Path:
     entry, size, log, leaf, ledger = _array(value, 5, 5, "a path")
     numbers = {"entry": entry, "size": size, "leaf": leaf}
     return Path(
-        number(numbers, "entry", 0, entries - 1), number(numbers, "size", 0, SEQ_MAX), _hashes(log),
-        number(numbers, "leaf", 0, SEQ_MAX), _hashes(ledger),
-    )  # fmt: skip
+        number(numbers, "entry", 0, entries - 1),
+        number(numbers, "size", 0, SEQ_MAX),
+        _hashes(log),
+        number(numbers, "leaf", 0, SEQ_MAX),
+        _hashes(ledger),
+    )
 
 
 def _hashes(value: Value) -> tuple[bytes, ...]:

@@ -71,9 +71,11 @@ class DeskKey:
         text = (encode(list(caller)) + _END).ljust(CALLER_BYTES, b"\x00")
         content = derived(self._secret, _purpose("box") + tag + text)
         names = [
-            derived(self._secret, _purpose("decoy") + tag + _index(at)) if target.mode == SILENT
-            else self.code_name(form) for at, form in enumerate(forms)
-        ]  # fmt: skip
+            derived(self._secret, _purpose("decoy") + tag + _index(at))
+            if target.mode == SILENT
+            else self.code_name(form)
+            for at, form in enumerate(forms)
+        ]
         tagged = item_tagger(salt)
         items = tuple(tagged(name) + _locked(content, name, tag) for name in names)
         kept = () if target.mode == ONCE else forms

@@ -27,9 +27,9 @@ def read_leaf(salt: bytes, records: Sequence[EntryId]) -> bytes:
 
 def statement(network_id: NetworkId, node: PublicKey, time_ms: int, root: bytes, command: str, why: str) -> bytes:
     """The bytes that a reader signs. root: over the results. The account is left out: the node states it."""
-    return _READING + network_id + encode(
-        {"command": command, "node": node, "read": root, "time_ms": time_ms, "why": why}
-    )  # fmt: skip
+    return (
+        _READING + network_id + encode({"command": command, "node": node, "read": root, "time_ms": time_ms, "why": why})
+    )
 
 
 def is_signed(read: Consultation, network_id: NetworkId, node: PublicKey) -> bool:

@@ -14,9 +14,20 @@ Fits: TypeAlias = Callable[[Any], object]  # true: it does
 
 _KINDS: Final = {"string": str, "integer": int, "boolean": bool, "array": list, "object": dict}
 _OF_TEXT: Final = frozenset({"type", "minLength", "maxLength", "pattern"})
-_TOLD: Final = frozenset({  # words that ask nothing of a value
-    "$schema", "$id", "title", "description", "examples", "words", "steps", "happened", "ends", "review_months",
-})  # fmt: skip
+_TOLD: Final = frozenset(
+    {  # words that ask nothing of a value
+        "$schema",
+        "$id",
+        "title",
+        "description",
+        "examples",
+        "words",
+        "steps",
+        "happened",
+        "ends",
+        "review_months",
+    }
+)
 
 
 def is_time(value: object) -> bool:
@@ -98,10 +109,15 @@ def _at_most(most: int) -> Fits:
 
 
 _RULES: Final[Mapping[tuple[type, str], Callable[[Any], Fits]]] = {
-    (str, "minLength"): _at_least, (str, "maxLength"): _at_most, (str, "pattern"): lambda rule: re.compile(rule).search,
+    (str, "minLength"): _at_least,
+    (str, "maxLength"): _at_most,
+    (str, "pattern"): lambda rule: re.compile(rule).search,
     (str, "format"): lambda rule: is_time if rule == "date-time" else _nothing,
     (int, "minimum"): lambda least: lambda value: value >= least,
     (int, "maximum"): lambda most: lambda value: value <= most,
-    (list, "minItems"): _at_least, (list, "maxItems"): _at_most, (list, "items"): _each,
-    (dict, "minProperties"): _at_least, (dict, "maxProperties"): _at_most,
-}  # fmt: skip
+    (list, "minItems"): _at_least,
+    (list, "maxItems"): _at_most,
+    (list, "items"): _each,
+    (dict, "minProperties"): _at_least,
+    (dict, "maxProperties"): _at_most,
+}

@@ -26,9 +26,20 @@ from protocol.sealed_keys import EPOCH_BYTES, epoch_name
 from protocol.shape import code
 
 # Kinds that decide anything are never sealed: nodes that can read them and nodes that cannot would differ.
-DECIDING: Final = frozenset({
-    "act", "address", "alarm", "checkpoint", "erasure", "keys", "readers", "sealed", "team", "version",
-})  # fmt: skip
+DECIDING: Final = frozenset(
+    {
+        "act",
+        "address",
+        "alarm",
+        "checkpoint",
+        "erasure",
+        "keys",
+        "readers",
+        "sealed",
+        "team",
+        "version",
+    }
+)
 _VERSION: Final = b"\x01"
 _CONTEXT: Final = b"hamkor/body/1\x00"
 COMMITMENT: Final = b"hamkor/commitment/1"

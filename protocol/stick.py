@@ -91,9 +91,13 @@ class StickWriter:
     """
 
     def __init__(
-        self, write: Callable[[bytes], object], network_id: bytes, readers: Collection[PublicKey], entropy: Entropy,
+        self,
+        write: Callable[[bytes], object],
+        network_id: bytes,
+        readers: Collection[PublicKey],
+        entropy: Entropy,
         room_bytes: int = STICK_BYTES_MAX,
-    ) -> None:  # fmt: skip
+    ) -> None:
         if len(readers) > STICK_BOXES_MAX:
             raise FormatError("a stick can be sealed for at most {most} nodes", most=STICK_BOXES_MAX)
         private, self._key = entropy(SECRET_BYTES), entropy(SECRET_BYTES)

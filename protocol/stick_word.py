@@ -100,11 +100,14 @@ def read_word(raw: bytes) -> SignedWord:
     """The word in a signature and a map; other names in it are a newer program's. Raises FormatError."""
     fields = mapping(decode(raw[SIGNATURE_BYTES:], size_max=STICK_WORDS_BYTES_MAX), "a word")
     word = Word(
-        public_key(fields, "node"), number(fields, "serial", 0, SEQ_MAX), number(fields, "time_ms", 0, TIME_MS_MAX),
-        number(fields, "signed", 0, SEQ_MAX), _items(fields, "heads", _HEAD.size, STICK_WORDS_BYTES_MAX // _HEAD.size),
+        public_key(fields, "node"),
+        number(fields, "serial", 0, SEQ_MAX),
+        number(fields, "time_ms", 0, TIME_MS_MAX),
+        number(fields, "signed", 0, SEQ_MAX),
+        _items(fields, "heads", _HEAD.size, STICK_WORDS_BYTES_MAX // _HEAD.size),
         _items(fields, "bodies", _SPAN.size, STICK_SPANS_MAX),
         *(_items(fields, name, _HASH_BYTES, STICK_FILES_MAX) for name in ("wants", "offers", "took")),
-    )  # fmt: skip
+    )
     sizes = [size for _, size, _ in _HEAD.iter_unpack(word.heads)] + [max(span[1:]) for span in word.spans()]
     if max(sizes, default=0) > SEQ_MAX:
         raise FormatError("a word names more entries than a log can have")

@@ -88,8 +88,9 @@ def _file(between: str | None, kind: str) -> bytes:
     if between is None:
         raise FormatError(
             "this {kind} is cut short: copy it whole, from BEGIN HAMKOR {name} to END HAMKOR {name}",
-            kind=told(kind), name=name,
-        )  # fmt: skip
+            kind=told(kind),
+            name=name,
+        )
     letters = "".join(filter(str.isalnum, _QUOTING.sub("", between))).upper()
     try:
         raw = b32decode(letters + "=" * (-len(letters) % 8))
@@ -97,7 +98,5 @@ def _file(between: str | None, kind: str) -> bytes:
         raw = b""
     file, check = raw[:-_CHECK_BYTES], raw[-_CHECK_BYTES:]
     if not file.startswith(f"hamkor {kind} ".encode()) or sha256(file).digest()[:_CHECK_BYTES] != check:
-        raise FormatError(
-            "some letters of this {kind} were lost or changed on the way: copy it again", kind=told(kind)
-        )  # fmt: skip
+        raise FormatError("some letters of this {kind} were lost or changed on the way: copy it again", kind=told(kind))
     return file

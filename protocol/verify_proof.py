@@ -95,18 +95,30 @@ def signed(key: bytes, signature: bytes, message: bytes) -> bool:
 SHORT = {  # what a first byte says by itself: what comes, and its number or size
     byte: (what, byte - base)
     for what, low, high, base in (
-        ("integer", 0x00, 0x7F, 0), ("map", 0x80, 0x8F, 0x80), ("array", 0x90, 0x9F, 0x90), ("text", 0xA0, 0xBF, 0xA0),
-        ("nil", 0xC0, 0xC0, 0xC0), ("bool", 0xC2, 0xC3, 0xC2), ("integer", 0xE0, 0xFF, 0x100),
+        ("integer", 0x00, 0x7F, 0),
+        ("map", 0x80, 0x8F, 0x80),
+        ("array", 0x90, 0x9F, 0x90),
+        ("text", 0xA0, 0xBF, 0xA0),
+        ("nil", 0xC0, 0xC0, 0xC0),
+        ("bool", 0xC2, 0xC3, 0xC2),
+        ("integer", 0xE0, 0xFF, 0x100),
     )
     for byte in range(low, high + 1)
-}  # fmt: skip
+}
 LONG = {  # what comes, how many bytes its number or size takes, and the least that needs so many
-    0xC4: ("bytes", 1, 0), 0xC5: ("bytes", 2, 1 << 8), 0xC6: ("bytes", 4, 1 << 16),
-    0xD9: ("text", 1, 32), 0xDA: ("text", 2, 1 << 8), 0xDB: ("text", 4, 1 << 16),
-    0xDC: ("array", 2, 16), 0xDE: ("map", 2, 16),
-    0xCC: ("integer", 1, 128), 0xCD: ("integer", 2, 1 << 8), 0xCE: ("integer", 4, 1 << 16),
+    0xC4: ("bytes", 1, 0),
+    0xC5: ("bytes", 2, 1 << 8),
+    0xC6: ("bytes", 4, 1 << 16),
+    0xD9: ("text", 1, 32),
+    0xDA: ("text", 2, 1 << 8),
+    0xDB: ("text", 4, 1 << 16),
+    0xDC: ("array", 2, 16),
+    0xDE: ("map", 2, 16),
+    0xCC: ("integer", 1, 128),
+    0xCD: ("integer", 2, 1 << 8),
+    0xCE: ("integer", 4, 1 << 16),
     0xCF: ("integer", 8, 1 << 32),
-}  # fmt: skip
+}
 NEGATIVE = {0xD0: (1, -33), 0xD1: (2, -129), 0xD2: (4, -(1 << 15) - 1), 0xD3: (8, -(1 << 31) - 1)}  # and the most
 
 
@@ -245,9 +257,8 @@ def is_ascending(values: list[Any]) -> bool:
 def many(rule: Rule, most: int, *, ascending: bool = True) -> Rule:
     """A rule for arrays: at most so many items, each by `rule`, strictly ascending unless it is said otherwise."""
     return lambda value: (
-        type(value) is list and len(value) <= most and all(map(rule, value))
-        and (not ascending or is_ascending(value))
-    )  # fmt: skip
+        type(value) is list and len(value) <= most and all(map(rule, value)) and (not ascending or is_ascending(value))
+    )
 
 
 def anything(_: Any) -> bool:
@@ -274,9 +285,13 @@ is_id, is_number, is_code = sized(32), between(0, NUMBER_MAX), like("[a-z0-9-]{1
 is_word = like("[a-z][a-z0-9_]{0,23}")
 AGENCY: dict[str, Rule] = {"key": is_id, "name": is_code, "title": is_text}
 CHARTER: dict[str, Rule] = {
-    "agencies": many(lambda one: fits(one, AGENCY), 64, ascending=False), "founded_ms": is_number, "network": is_text,
-    "nonce": sized(16), "threshold": between(1, 64), "version": between(1, 1),
-}  # fmt: skip
+    "agencies": many(lambda one: fits(one, AGENCY), 64, ascending=False),
+    "founded_ms": is_number,
+    "network": is_text,
+    "nonce": sized(16),
+    "threshold": between(1, 64),
+    "version": between(1, 1),
+}
 CHANGES: dict[str, Rule] = {
     "admit": lambda terms: fits(terms, AGENCY),
     "rekey": lambda terms: (
@@ -291,25 +306,35 @@ CHANGES: dict[str, Rule] = {
 }
 ACTS: dict[str, dict[str, Rule]] = {
     "certify": {
-        "agency": is_code, "consent": lambda value: value is None or sized(64)(value), "name": is_text,
-        "rank": like("admin|node|officer"), "roles": many(like("admin|auditor|coordinator|officer"), 8),
-        "subject": is_id, "unit": lambda value: value == "" or is_code(value),
+        "agency": is_code,
+        "consent": lambda value: value is None or sized(64)(value),
+        "name": is_text,
+        "rank": like("admin|node|officer"),
+        "roles": many(like("admin|auditor|coordinator|officer"), 8),
+        "subject": is_id,
+        "unit": lambda value: value == "" or is_code(value),
     },
     "unit": {"regions": many(like("[A-Z]{2}-[A-Z0-9]{1,3}"), 64), "title": is_text, "unit": is_code},
     "revoke": {"id": anything, "reason": lambda value: is_text(value, 0, 2000), "seq": anything, "subject": is_id},
     "propose": {"change": lambda value: type(value) is dict and len(value) == 1 and is_change(*value.items())},
     "approve": {"proposal": is_id},
-}  # fmt: skip
+}
 RECORD: dict[str, Rule] = {"fields": lambda value: type(value) is dict, "type": is_word}
 STEP: dict[str, Rule] = {"fields": RECORD["fields"], "record": is_id, "step": is_word}
 ERASURE: dict[str, Rule] = {
     "entries": lambda value: value != [] and many(is_id, 4096)(value),
-    "ground": like("court|expired|person|unfounded"), "reason": lambda value: is_text(value, 1, 2000),
-}  # fmt: skip
+    "ground": like("court|expired|person|unfounded"),
+    "reason": lambda value: is_text(value, 1, 2000),
+}
 CHECKPOINT: dict[str, Rule] = {
-    "entries": is_number, "full": lambda value: type(value) is bool, "heads": lambda value: type(value) is bytes,
-    "logs": is_number, "note": sized(64), "rest": between(0, 0), "root": is_id,
-}  # fmt: skip
+    "entries": is_number,
+    "full": lambda value: type(value) is bool,
+    "heads": lambda value: type(value) is bytes,
+    "logs": is_number,
+    "note": sized(64),
+    "rest": between(0, 0),
+    "root": is_id,
+}
 
 
 def is_reader(value: Any) -> bool:
@@ -320,9 +345,10 @@ def is_reader(value: Any) -> bool:
 
 
 DEFINITION: dict[str, Rule] = {
-    "nonce": lambda value: value == b"" or sized(16)(value), "owner": lambda value: value is None or is_id(value),
+    "nonce": lambda value: value == b"" or sized(16)(value),
+    "owner": lambda value: value is None or is_id(value),
     "readers": lambda value: value != [] and many(is_reader, 256)(value),
-}  # fmt: skip
+}
 
 
 def is_change(change: tuple[str, Any]) -> bool:
@@ -893,15 +919,17 @@ def as_json(shown: Shown) -> dict[str, Any]:
         "threshold": shown.authority.threshold,
         "entries": [
             {
-                "id": entry.id.hex(), "author": entry.header.key.hex(),
-                "agency": shown.authority.agency(entry.header.key), "agencies": sorted(attested),
+                "id": entry.id.hex(),
+                "author": entry.header.key.hex(),
+                "agency": shown.authority.agency(entry.header.key),
+                "agencies": sorted(attested),
                 **({"sealed": True} if entry.seal else {}),
                 **({name: body_of(entry)[name] for name in ("ground", "reason")} if is_erasure(entry) else {}),
             }
             for entry, attested in zip(shown.proof.entries, shown.attested, strict=True)
         ],
         **({"erased": True} if shown.proof.version == ERASED else {}),
-    }  # fmt: skip
+    }
 
 
 def is_erasure(entry: Item) -> bool:

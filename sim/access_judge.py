@@ -52,7 +52,7 @@ class Judge:
 
     def __init__(
         self, stage: Stage, writers: Writers, sealing: SealedWriters, staff: Mapping[PublicKey, str], found: Found
-    ) -> None:  # fmt: skip
+    ) -> None:
         self._stage = stage
         self._sealing = sealing
         self._staff = staff
@@ -61,14 +61,19 @@ class Judge:
         self._made = _AFTER
         self._counted = {known for ids in found.counted.values() for known in ids}
         self._certified = [
-            (entry, act) for entry in self._signed.values()
-            if entry.kind == "act" and entry.space is None and isinstance(act := act_in(entry.body), Certify)
+            (entry, act)
+            for entry in self._signed.values()
+            if entry.kind == "act"
+            and entry.space is None
+            and isinstance(act := act_in(entry.body), Certify)
             and staff.get(entry.key) == act.agency
-        ]  # fmt: skip
+        ]
         self._changes = [
-            (entry, said) for entry in self._signed.values() if entry.kind == "readers"
+            (entry, said)
+            for entry in self._signed.values()
+            if entry.kind == "readers"
             if isinstance(said := parse_readers(entry.body), (Addition, Removal))
-        ]  # fmt: skip
+        ]
 
     def problems(self) -> list[str]:
         """The violations in a world that has converged."""
@@ -99,21 +104,25 @@ class Judge:
         """Who reads a compartment in the end."""
         judged = self._found.judgement
         writing = {
-            key: standing for key, standing in judged.standing.items()
+            key: standing
+            for key, standing in judged.standing.items()
             if key not in judged.cutoffs and key not in self._found.forks
-        }  # fmt: skip
+        }
         return {
-            key for reader in self._listed_readers(where) for key, standing in writing.items()
+            key
+            for reader in self._listed_readers(where)
+            for key, standing in writing.items()
             if is_(standing, reader, self._staff[reader.agency])
-        }  # fmt: skip
+        }
 
     def _listed_readers(self, where: Definition) -> set[Grantee]:
         """The readers, by 13.2."""
         standing, space = self._found.judgement.standing, where.space(self._sealing.network_id)
         said = [
-            (entry, change) for entry, change in self._changes
+            (entry, change)
+            for entry, change in self._changes
             if where.owner is not None and change.space == space and entry.id in self._counted
-        ]  # fmt: skip
+        ]
         owner = self._staff[where.owner] if where.owner is not None else ""
         named = set[Grantee]()
         for reader in {*where.readers, *(one for _, change in said for one in change.readers)}:
@@ -159,10 +168,13 @@ class Judge:
         """
         space = note.definition.space(self._sealing.network_id)
         return {
-            key for giver in self._sealing.givers if giver.has_all_of(note.heard, self._found.forks)
-            for key, who in giver.authority.standings.items() if who.ended is None and key not in giver.forks
+            key
+            for giver in self._sealing.givers
+            if giver.has_all_of(note.heard, self._found.forks)
+            for key, who in giver.authority.standings.items()
+            if who.ended is None and key not in giver.forks
             if any(is_(who, reader, self._staff[reader.agency]) for reader in giver.readers[space])
-        }  # fmt: skip
+        }
 
     def _is_news(self, note: SealedNote, entry: Written) -> bool:
         """Whether the writer may have missed this entry, by an author whom the writer thought still active.
@@ -220,7 +232,7 @@ class Judge:
     @staticmethod
     def _openers(
         held: Catalogue, rings: Mapping[PublicKey, Ring], row: Kept, content: Content, problems: list[str]
-    ) -> set[PublicKey]:  # fmt: skip
+    ) -> set[PublicKey]:
         """The keys that can open an entry. All must get the same content."""
         read = {key: read_sealed(held, ring, row) for key, ring in rings.items()}
         if any(isinstance(found, Content) and found != content for found in read.values()):
@@ -231,9 +243,10 @@ class Judge:
         """The catalogue plus the void `keys` entries that some machine still holds."""
         machines = self._stage.machines
         return held.with_rows(
-            self._row(entry, counts=False) for entry in self._signed.values()
+            self._row(entry, counts=False)
+            for entry in self._signed.values()
             if entry.kind == "keys" and any(machine.ledger.entry(entry.id) is not None for machine in machines)
-        )  # fmt: skip
+        )
 
     def _help(self, held: Catalogue, left: Catalogue, keys: Collection[SigningKey]) -> Catalogue | None:
         """The catalogue after one write to each compartment and all key repairs; None if the repairs never end.
@@ -263,14 +276,35 @@ class Judge:
         for draft in drafts:
             self._made += 1  # as an id, and as a seq that comes after all others
             known = EntryId(self._made.to_bytes(32, "big"))
-            rows.append(Kept(
-                0, known, author, self._made, draft.kind, 0, (), draft.space, draft.body, disputed=False, forked=False
-            ))  # fmt: skip
+            rows.append(
+                Kept(
+                    0,
+                    known,
+                    author,
+                    self._made,
+                    draft.kind,
+                    0,
+                    (),
+                    draft.space,
+                    draft.body,
+                    disputed=False,
+                    forked=False,
+                )
+            )
         return rows
 
     @staticmethod
     def _row(entry: Written, *, counts: bool) -> Kept:
         return Kept(
-            0, entry.id, entry.key, entry.seq, entry.kind, 0, entry.refs, entry.space, entry.body, disputed=not counts,
+            0,
+            entry.id,
+            entry.key,
+            entry.seq,
+            entry.kind,
+            0,
+            entry.refs,
+            entry.space,
+            entry.body,
+            disputed=not counts,
             forked=False,
-        )  # fmt: skip
+        )

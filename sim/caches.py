@@ -16,9 +16,12 @@ from node.engine import engine
 REMEMBERED: Final = 1 << 15  # results of each function: more than are new within a few virtual minutes
 EVALUATED: Final = 1 << 10  # a name of 0.1; nothing here needs it
 _SHARED: Final = (
-    (measure, "verify"), (store, "verify"), (measure, "read_row"), (ingest, "decode_frame"),
+    (measure, "verify"),
+    (store, "verify"),
+    (measure, "read_row"),
+    (ingest, "decode_frame"),
     (engine, "decode_message"),
-)  # fmt: skip
+)
 
 
 def share() -> None:

@@ -26,9 +26,11 @@ JOBS_MAX: Final = 256
 def add(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
     """Add `hamkor sim` to the command line."""
     parser = commands.add_parser(
-        "sim", help="a simulated network from a seed, with its invariants checked", description=__doc__,
+        "sim",
+        help="a simulated network from a seed, with its invariants checked",
+        description=__doc__,
         epilog="examples: hamkor sim --seed 7 --nodes 11 --hours 2; hamkor sim --seeds 1000 --nodes 12",
-    )  # fmt: skip
+    )
     which = parser.add_mutually_exclusive_group()
     which.add_argument("--seed", type=int, default=None, help="the one to play (default: 1)")
     which.add_argument("--seeds", type=int, metavar="N", help="play so many, in parallel")
@@ -70,9 +72,13 @@ def run(args: argparse.Namespace) -> int:
 def _check(args: argparse.Namespace) -> None:
     """Raise UsageError for what makes no sense."""
     for name, least, most in (
-        ("nodes", 2, NODES_MAX), ("hours", 1, HOURS_MAX), ("minutes", 1, 60 * HOURS_MAX), ("seeds", 1, SEEDS_MAX),
-        ("jobs", 1, JOBS_MAX), ("limit", 1, 7 * 86400),
-    ):  # fmt: skip
+        ("nodes", 2, NODES_MAX),
+        ("hours", 1, HOURS_MAX),
+        ("minutes", 1, 60 * HOURS_MAX),
+        ("seeds", 1, SEEDS_MAX),
+        ("jobs", 1, JOBS_MAX),
+        ("limit", 1, 7 * 86400),
+    ):
         value = getattr(args, name)
         if value is not None and not least <= value <= most:
             raise UsageError(
@@ -213,18 +219,23 @@ def summary(results: "list[Done]", asked: int, seconds: float) -> dict[str, obje
         faults.update(outcome.faults)
     slowest = max((item for item in outcomes if item.converged), key=lambda item: item.settled_s, default=None)
     return {
-        "asked": asked, "done": len(results), "seconds": round(seconds, 1),
+        "asked": asked,
+        "done": len(results),
+        "seconds": round(seconds, 1),
         "seeds_per_s": round(len(results) / seconds, 2) if seconds else 0.0,
-        "entries": sum(item.entries for item in outcomes), "steps": sum(item.steps for item in outcomes),
-        "forks": sum(item.forks for item in outcomes), "crashes": sum(item.crashes for item in outcomes),
-        "faults": dict(sorted(faults.items())), "never": sorted(name for name, count in faults.items() if not count),
+        "entries": sum(item.entries for item in outcomes),
+        "steps": sum(item.steps for item in outcomes),
+        "forks": sum(item.forks for item in outcomes),
+        "crashes": sum(item.crashes for item in outcomes),
+        "faults": dict(sorted(faults.items())),
+        "never": sorted(name for name, count in faults.items() if not count),
         "slowest": None if slowest is None else {"seed": slowest.seed, "settled_s": slowest.settled_s},
         "failed": [
             {"seed": done.case.seed, "violations": done.violations, "again": done.case.line()}
             for done in results
             if done.violations
         ],
-    }  # fmt: skip
+    }
 
 
 def _tell_many(told: "dict[str, object]") -> None:

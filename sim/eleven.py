@@ -116,9 +116,16 @@ class Demo:
             self.command("agency", "new", agency, "--title", title, "--key", self.key(agency), "--kdf", "interactive")
         cards = [self.key(agency).with_suffix(".card") for agency in AGENCIES]
         self.command(
-            "charter", "draft", *cards, "--network", "Uzbekistan interagency", "--threshold", THRESHOLD,
-            "-o", self.charter,
-        )  # fmt: skip
+            "charter",
+            "draft",
+            *cards,
+            "--network",
+            "Uzbekistan interagency",
+            "--threshold",
+            THRESHOLD,
+            "-o",
+            self.charter,
+        )
         for agency in AGENCIES:
             self.command("charter", "sign", self.charter, "--key", self.key(agency))
             self.say(f"  {agency} has signed the charter")
@@ -131,18 +138,40 @@ class Demo:
             node = DemoNode(unit, agency, self.folder / unit, port)
             self.nodes[unit] = node
             self.command(
-                "init", "--charter", self.charter, "--name", unit, "--agency", agency, "--unit", unit,
-                "--listen", f"/ip4/127.0.0.1/tcp/{port}", "--no-passphrase", node=node,
-            )  # fmt: skip
+                "init",
+                "--charter",
+                self.charter,
+                "--name",
+                unit,
+                "--agency",
+                agency,
+                "--unit",
+                unit,
+                "--listen",
+                f"/ip4/127.0.0.1/tcp/{port}",
+                "--no-passphrase",
+                node=node,
+            )
             settings = node.home / "hamkor.toml"
             settings.write_text(settings.read_text().replace("checkpoint_s = 300", f"checkpoint_s = {CHECKPOINT_S}"))
         for unit in UNITS:
             for agency in FIELD_AGENCIES:
                 role = ["--role", "coordinator"] if unit == "oct" else []
                 self.command(
-                    "officer", "new", "--name", f"{agency.upper()} officer, {unit}", "--agency", agency,
-                    "--unit", unit, *role, "-o", self.key(f"{agency}@{unit}"), "--kdf", "interactive",
-                )  # fmt: skip
+                    "officer",
+                    "new",
+                    "--name",
+                    f"{agency.upper()} officer, {unit}",
+                    "--agency",
+                    agency,
+                    "--unit",
+                    unit,
+                    *role,
+                    "-o",
+                    self.key(f"{agency}@{unit}"),
+                    "--kdf",
+                    "interactive",
+                )
         for agency in AGENCIES:
             cards = [node.home / "node.card" for node in self.nodes.values() if node.agency == agency]
             cards += [self.key(f"{agency}@{unit}").with_suffix(".card") for unit in UNITS if agency in FIELD_AGENCIES]
@@ -170,8 +199,9 @@ class Demo:
             self.await_ready(node)
         self.until(
             lambda: not any(self.status(node)["not_heard"] for node in self.nodes.values()),
-            START_WAIT_S, "the nodes are linked to one another",
-        )  # fmt: skip
+            START_WAIT_S,
+            "the nodes are linked to one another",
+        )
         self.say("  every node reaches every other")
 
     def start_node(self, node: DemoNode) -> None:
@@ -245,9 +275,18 @@ class Demo:
         """Customs tell state security alone what an informant said: nobody else can read it, nor find it on a disk."""
         name, reader, other = "Norqobilov", self.nodes["sss-hq"], self.nodes["ncdc-hq"]
         written = self.write(
-            "scc@imt-4", "add", "intel", "report_no=31", "reporting_unit=imt-4", "source_grade=B", "info_grade=2",
-            f"narrative={name} keeps the second key of the depot", "--to", "scc,sss", "--yes",
-        )  # fmt: skip
+            "scc@imt-4",
+            "add",
+            "intel",
+            "report_no=31",
+            "reporting_unit=imt-4",
+            "source_grade=B",
+            "info_grade=2",
+            f"narrative={name} keeps the second key of the depot",
+            "--to",
+            "scc,sss",
+            "--yes",
+        )
         known = str(written["ids"][-1])  # type: ignore[index]  # a list, in our own command's answer
         self.until(lambda: known in self.shown("find", name, "--format", "ids", node=reader), 20.0, "sss-hq finds it")
         self.until(partial(self.has, other, known), 10.0, "ncdc-hq carries it")
@@ -309,9 +348,10 @@ class Demo:
     def attest(self) -> None:
         """Every node signs what it holds, the others compare it, and then nobody has anything to add."""
         self.until(
-            lambda: all(map(_agreeing, map(self.status, self.nodes.values()))), CONVERGE_WAIT_S,
+            lambda: all(map(_agreeing, map(self.status, self.nodes.values()))),
+            CONVERGE_WAIT_S,
             "every node attests all that is here",
-        )  # fmt: skip
+        )
         seizure = self.records["seizure"]
         (found,) = self.rows("receipts", seizure, node=self.nodes["oct"])
         nodes: list[dict[str, Any]] = found["nodes"]

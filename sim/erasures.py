@@ -56,8 +56,9 @@ def still_held(machines: list[Machine], chosen: dict[EntryId, Written]) -> list[
             disk = b"\n".join(value for table in TABLES for _, value in view.scan(table))
         found += [
             f"machine {machine.number} holds the text of {record.id.hex()[:12]}, which was erased"
-            for record in gone if record.body in disk
-        ]  # fmt: skip
+            for record in gone
+            if record.body in disk
+        ]
     return found
 
 

@@ -115,9 +115,15 @@ class Hostile:
     ) -> None:
         place = Place(log.signer.public, len(log.ids), log.ids[-1] if log.ids else None)
         row = sign_row(
-            log.signer, self._network_id, place, kind=kind, body=body, refs=refs, space=space,
+            log.signer,
+            self._network_id,
+            place,
+            kind=kind,
+            body=body,
+            refs=refs,
+            space=space,
             time_ms=min(log.time_ms, TIME_MS_MAX),
-        )  # fmt: skip
+        )
         after = self._writers.note(row, place)
         assert after.prev is not None
         log.ids.append(after.prev)

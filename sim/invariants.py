@@ -159,8 +159,12 @@ def _alike(one: Ledger, other: Ledger) -> bool:
     """Whether two ledgers give the same to everybody."""
     mine, theirs = one.authority, other.authority
     return (mine.standings, mine.units, mine.council.members, mine.council.threshold, mine.council.cutoffs) == (
-        theirs.standings, theirs.units, theirs.council.members, theirs.council.threshold, theirs.council.cutoffs
-    )  # fmt: skip
+        theirs.standings,
+        theirs.units,
+        theirs.council.members,
+        theirs.council.threshold,
+        theirs.council.cutoffs,
+    )
 
 
 def _check_acknowledged(world: World, found: Found) -> list[str]:

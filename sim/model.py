@@ -161,9 +161,12 @@ def _judge(
 
 
 def _counts(
-    key: PublicKey, log: dict[EntryId, Written], forks: Mapping[PublicKey, int], judgement: Judgement,
+    key: PublicKey,
+    log: dict[EntryId, Written],
+    forks: Mapping[PublicKey, int],
+    judgement: Judgement,
     endorsed: Mapping[PublicKey, EntryId],
-) -> list[Written]:  # fmt: skip
+) -> list[Written]:
     """SPEC.md 4.4.4, in its order."""
     if key not in judgement.standing:
         return []

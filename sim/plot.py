@@ -140,8 +140,12 @@ class Plot:
         hours = f"{case.minutes / 60:g} virtual hours" if case.minutes > 60 else f"{case.minutes} virtual minutes"
         figure.suptitle(
             f"seed {case.seed}: {case.nodes} nodes, {hours}, {outcome.entries:,} entries\n",
-            fontsize=14, fontweight="bold", linespacing=0.9, x=0.02, ha="left",
-        )  # fmt: skip
+            fontsize=14,
+            fontweight="bold",
+            linespacing=0.9,
+            x=0.02,
+            ha="left",
+        )
         figure.text(0.02, 0.972, end, fontsize=10.5, color=color, ha="left", va="top")
 
     def _shade(self, axis: Any, at: list[float], end: float, unit_s: int) -> None:
@@ -182,9 +186,14 @@ class Plot:
     def _lag(self, axis: Any, _at: list[float], unit_s: int) -> None:
         shown = [(when / unit_s, max(took, self.every_s)) for when, took in self.samples.lag]  # finer was not looked
         axis.plot(
-            [when for when, _ in shown], [took for _, took in shown],
-            ".", color=BLUE, markersize=4, alpha=0.5, label=f"an entry is on all\nnodes (to {self.every_s} s)",
-        )  # fmt: skip
+            [when for when, _ in shown],
+            [took for _, took in shown],
+            ".",
+            color=BLUE,
+            markersize=4,
+            alpha=0.5,
+            label=f"an entry is on all\nnodes (to {self.every_s} s)",
+        )
         axis.set_yscale("log")
         axis.set_ylim(self.every_s * 0.7, max([10 * self.every_s, *(took for _, took in shown)]) * 1.6)
         axis.set_ylabel("lag, s")
@@ -199,9 +208,13 @@ class Plot:
         for row, name in enumerate(kinds):
             found = [(when / unit_s, count) for when, kind, count in self.samples.faults if kind == name]
             axis.scatter(
-                [when for when, _ in found], [row] * len(found), s=[min(30 + 6 * count, 70) for _, count in found],
-                marker="|", color=RED, linewidths=1.2 if len(found) < 200 else 0.6,
-            )  # fmt: skip
+                [when for when, _ in found],
+                [row] * len(found),
+                s=[min(30 + 6 * count, 70) for _, count in found],
+                marker="|",
+                color=RED,
+                linewidths=1.2 if len(found) < 200 else 0.6,
+            )
         total: Counter[str] = Counter()
         for _, name, count in self.samples.faults:
             total[name] += count

@@ -49,9 +49,12 @@ class RandomActs:
     """Draws what hostile agencies write."""
 
     def __init__(
-        self, rng: Random, mine: Sequence[tuple[SigningKey, str]], nodes: Sequence[PublicKey],
+        self,
+        rng: Random,
+        mine: Sequence[tuple[SigningKey, str]],
+        nodes: Sequence[PublicKey],
         spares: Callable[[Change], bool],
-    ) -> None:  # fmt: skip
+    ) -> None:
         """mine: the keys that write, and of which agency each is; an agency's root key is the first of them.
 
         nodes: the keys of machines. spares: whether others may agree to a change, too.

@@ -110,8 +110,9 @@ class SealedWriters:
         roots = [key_of(founding.name, agency).public for agency in AGENCIES]
         self.people = [
             self._join(which, n, stage.machines[(which + n) % len(stage.machines)])
-            for which in range(len(AGENCIES)) for n in range(2)
-        ]  # fmt: skip
+            for which in range(len(AGENCIES))
+            for n in range(2)
+        ]
         self.definitions = _definitions(roots)
         self.list = list_definition(roots[OWNER], "shamol")
         if stage.weather.lists_every_s:
@@ -301,9 +302,7 @@ class SealedWriters:
             return []
         self._stage.faults["copied key"] += 1
         made = tuple(sorted(Known(log, seq) for log, seq in held.last.items()))
-        return [
-            ("keys", encode_keys(replace(self._rng.choice(entries), made=made)), (), where.space(self.network_id))
-        ]  # fmt: skip
+        return [("keys", encode_keys(replace(self._rng.choice(entries), made=made)), (), where.space(self.network_id))]
 
 
 def _definitions(roots: Sequence[PublicKey]) -> list[Definition]:

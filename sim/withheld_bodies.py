@@ -33,6 +33,7 @@ def _lacking(machine: Machine) -> list[bytes]:
         rows = [view.get("rows", value[:12]) for value in places]
     sizes = {head.key: head.size for head in machine.ledger.heads}
     return [
-        row[:32] for value, key, row in zip(places, keys, rows, strict=True)
+        row[:32]
+        for value, key, row in zip(places, keys, rows, strict=True)
         if row is not None and key is not None and SEEN.unpack(value)[1] < sizes.get(key, 0)  # type: ignore[call-overload]
-    ]  # fmt: skip
+    ]

@@ -32,7 +32,7 @@ from node.engine.events import (
     Reply,
     Send,
     TimerFired,
-)  # fmt: skip
+)
 from node.engine.settings import EngineSettings
 from sim.agencies import Agencies
 from sim.attesters import Attesters

@@ -78,15 +78,21 @@ class Opener:
                     )
 
     def _check(
-        self, space: Space, secret: Secret, given: Given, known: frozenset[PublicKey], circles: set[bytes],
+        self,
+        space: Space,
+        secret: Secret,
+        given: Given,
+        known: frozenset[PublicKey],
+        circles: set[bytes],
         findings: Findings,
-    ) -> None:  # fmt: skip
+    ) -> None:
         row, keys = given
         wrong = [*_bad_boxes(secret, row.author, keys)]
         wrong += [
-            name for name, hidden in keys.carries.items()
+            name
+            for name, hidden in keys.carries.items()
             if not self._is_open(space, name, carry(Secret(hidden), secret, row.author, name))
-        ]  # fmt: skip
+        ]
         right = (keys.people.keys() | keys.circles.keys() | keys.carries.keys()) - set(wrong)
         if keys.proof != proof_of(secret, row.author):
             found = told("its author does not have the key that it offers")
@@ -100,8 +106,11 @@ class Opener:
             _fault(findings, "boxes", row, found, told("keys that all open"), means)
         others = (right & keys.people.keys()) - known | (right & keys.circles.keys()) - circles
         if others and known:
-            found = told("it gives a key to {count} who were never among its readers, the first {one}",
-                         count=len(others), one=min(others).hex()[:12])  # fmt: skip
+            found = told(
+                "it gives a key to {count} who were never among its readers, the first {one}",
+                count=len(others),
+                one=min(others).hex()[:12],
+            )
             if row.author in self._sealing.ahead:
                 means = told("or their certificates are not here yet: its author knew acts that are not")
                 findings.note("given", row.author, row.seq, row.fact.id, found, means)
@@ -116,7 +125,7 @@ class Opener:
 
     def check_bodies(
         self, rows: Iterable[Hidden], findings: Findings, take: Callable[[Hidden, Content], None] | None = None
-    ) -> Counter[Space]:  # fmt: skip
+    ) -> Counter[Space]:
         """Open every sealed entry that counts, and show it to `take`; how many open in each compartment."""
         opened, handed = Counter[Space](), self._handed(findings)
         for row in rows:

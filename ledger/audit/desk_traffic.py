@@ -58,7 +58,7 @@ def readers_of(sealing: SealedInventory, row: Hidden) -> tuple[Grantee, ...]:
 
 def desks_view(
     desks: Mapping[str, AuditedDesk], sealing: SealedInventory, rows: Iterable[Hidden]
-) -> list[dict[str, object]]:  # fmt: skip
+) -> list[dict[str, object]]:
     """A row for each desk. Erased questions count too: their headers keep their size."""
     agency_of = {node: code for code, desk in desks.items() for node in desk.nodes}
     circles = {desk.circle for desk in desks.values()}
@@ -72,8 +72,12 @@ def desks_view(
                 items[code][row.fact.time_ms // ASKED_MS] += max(0, row.fact.body_size - _BESIDE_ITEMS) // ITEM_BYTES
     return [
         {
-            "agency": code, "unit": desk.circle.unit, "questions": questions[code], "for_one": for_one[code],
-            "items_max": items[code].total(), "day_items_max": max(items[code].values(), default=0),
+            "agency": code,
+            "unit": desk.circle.unit,
+            "questions": questions[code],
+            "for_one": for_one[code],
+            "items_max": items[code].total(),
+            "day_items_max": max(items[code].values(), default=0),
         }
         for code, desk in desks.items()
-    ]  # fmt: skip
+    ]

@@ -38,9 +38,12 @@ def without(fact: Facts) -> Told:
 
 
 def judge_holes(
-    holes: list[Hole], rows: Iterable[_Row], standing: Mapping[PublicKey, AuditedStanding], findings: Findings,
+    holes: list[Hole],
+    rows: Iterable[_Row],
+    standing: Mapping[PublicKey, AuditedStanding],
+    findings: Findings,
     is_owner: Callable[[PublicKey, PublicKey], bool] | None = None,
-) -> None:  # fmt: skip
+) -> None:
     """Note erased bodies, and report other missing ones as faults. Even a void erasure explains a missing body.
 
     is_owner: whether a key is of an agency that owns an author's texts; by default their codes are compared.
@@ -71,9 +74,11 @@ def judge_holes(
 
 
 def _erasure_note(
-    hole: Hole, said: Mapping[PublicKey, Erasure], standing: Mapping[PublicKey, AuditedStanding],
+    hole: Hole,
+    said: Mapping[PublicKey, Erasure],
+    standing: Mapping[PublicKey, AuditedStanding],
     is_owner: Callable[[PublicKey, PublicKey], bool],
-) -> Told | None:  # fmt: skip
+) -> Told | None:
     """A sentence on who erased a text and why; None if it was not erased."""
     if hole.key not in standing or hole.kind not in ERASABLE:
         return None

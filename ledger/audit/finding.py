@@ -40,10 +40,18 @@ class Finding:
         """The finding with bytes as hexadecimal."""
         key, known = (None if raw is None else raw.hex() for raw in (self.key, self.id))
         return {
-            "kind": self.kind, "key": key, "owner": self.owner, "agency": self.agency, "seq": self.seq, "id": known,
-            "found": self.found, "expected": self.expected, "means": self.means, "detail": self.detail,
+            "kind": self.kind,
+            "key": key,
+            "owner": self.owner,
+            "agency": self.agency,
+            "seq": self.seq,
+            "id": known,
+            "found": self.found,
+            "expected": self.expected,
+            "means": self.means,
+            "detail": self.detail,
             "source": self.source,
-        }  # fmt: skip
+        }
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,18 +102,33 @@ class Findings:
         self.note_count = 0
 
     def fault(
-        self, kind: str, key: bytes | None, seq: int | None, known: bytes | None, found: str, expected: str, means: str,
-        *, source: str | None = None,
-    ) -> None:  # fmt: skip
+        self,
+        kind: str,
+        key: bytes | None,
+        seq: int | None,
+        known: bytes | None,
+        found: str,
+        expected: str,
+        means: str,
+        *,
+        source: str | None = None,
+    ) -> None:
         """Record a fault."""
         self.fault_count += 1
         if len(self.faults) < LISTED_MAX:
             self.faults.append(Finding(kind, key, seq, known, found, expected, means, source=source))
 
     def note(
-        self, kind: str, key: bytes | None, seq: int | None, known: bytes | None, found: str, means: str,
-        *, source: str | None = None,
-    ) -> None:  # fmt: skip
+        self,
+        kind: str,
+        key: bytes | None,
+        seq: int | None,
+        known: bytes | None,
+        found: str,
+        means: str,
+        *,
+        source: str | None = None,
+    ) -> None:
         """Record a note: not a fault, but the auditor must see it."""
         self.note_count += 1
         if len(self.notes) < LISTED_MAX:

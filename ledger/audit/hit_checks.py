@@ -126,13 +126,19 @@ class _Check:
         """A target, as the report has it."""
         at, target = self._papers.targets[known]
         return {
-            "id": known.hex(), "time_ms": at.time_ms, "by": at.by, "selectors": [one.text for one in target.selectors],
-            "forms": list(target.masks()), "mode": "silent" if target.mode == SILENT else target.mode,
-            "why": target.why, "record": target.record and target.record.hex(),
-            "until_ms": self._papers.until_ms(known), "agreed": self._papers.seconds(known),
+            "id": known.hex(),
+            "time_ms": at.time_ms,
+            "by": at.by,
+            "selectors": [one.text for one in target.selectors],
+            "forms": list(target.masks()),
+            "mode": "silent" if target.mode == SILENT else target.mode,
+            "why": target.why,
+            "record": target.record and target.record.hex(),
+            "until_ms": self._papers.until_ms(known),
+            "agreed": self._papers.seconds(known),
             "askers": sorted(self._askers.get(known, ())),
             "calls": sorted({row.agency for _, row in self._papers.responses.get(known, ()) if any(row.mask)}),
-        }  # fmt: skip
+        }
 
     def _proved(self, known: EntryId, agency: str) -> Iterator[tuple[Progress, int]]:
         """Each reply of that agency about a target, with the selectors that it proves."""
@@ -184,8 +190,11 @@ class _Check:
         """A node that says "done" has the code names of all targets whose questions it wrote or named before."""
         knew = [at for at, _ in (*self._made[target], *self._papers.askings.get(target, ()))]
         hiding = [at for at in done if any(one.author == at.author and one.seq < at.seq for one in knew)]
-        found = told("it leaves out that {question} asks about the kept target {target}", question=short(question),
-                     target=short(target))  # fmt: skip
+        found = told(
+            "it leaves out that {question} asks about the kept target {target}",
+            question=short(question),
+            target=short(target),
+        )
         if hiding:
             self._fault(hiding[0], found, told("the desk hid a hit"))
         else:

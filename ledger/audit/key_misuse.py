@@ -29,9 +29,10 @@ def note_late(
     """Note both for each entry. rows, named: see `hidden_rows`. Cost: O(boxes) for each key in use, 2 us an entry."""
     places = {act.id: (act.key, act.seq) for act in sealing.people.acts}
     ended = {
-        key: places[by] for key, by in sealing.people.judgement.settled_by.items()
+        key: places[by]
+        for key, by in sealing.people.judgement.settled_by.items()
         if by in places and key in sealing.people.judgement.cutoffs
-    }  # fmt: skip
+    }
 
     @cache
     def others(space: Space, epoch: bytes) -> list[PublicKey]:

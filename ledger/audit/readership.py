@@ -70,20 +70,25 @@ class Readership:
         """The keys that belong to a circle or person now. Cost: O(keys), once."""
         if reader not in self._now:
             self._now[reader] = frozenset(
-                key for key, one in self.judgement.standing.items()
-                if key not in self.judgement.cutoffs and key not in self.forked
-                and self.agencies[key] == reader.agency and _is(reader, one.rank, one.agency, one.unit, one.name)
-            )  # fmt: skip
+                key
+                for key, one in self.judgement.standing.items()
+                if key not in self.judgement.cutoffs
+                and key not in self.forked
+                and self.agencies[key] == reader.agency
+                and _is(reader, one.rank, one.agency, one.unit, one.name)
+            )
         return self._now[reader]
 
     def ever(self, reader: Grantee) -> frozenset[PublicKey]:
         """The keys that their agency ever certified for a reader, whatever became of it. Cost: O(acts), once."""
         if reader not in self._ever:
             self._ever[reader] = frozenset(
-                one.subject for by, one in self._certificates
-                if self.agencies[by] == reader.agency and self.judgement.standing[by].agency == one.agency
+                one.subject
+                for by, one in self._certificates
+                if self.agencies[by] == reader.agency
+                and self.judgement.standing[by].agency == one.agency
                 and _is(reader, one.rank, one.agency, one.unit, one.name)
-            )  # fmt: skip
+            )
         return self._ever[reader]
 
     @cached_property

@@ -136,7 +136,7 @@ def hidden_rows(logs: Logs, source: Source, named: dict[PublicKey, set[EntryId]]
 
 def read_sealing(
     network_id: NetworkId, people: Readership, logs: Logs, source: Source, findings: Findings
-) -> SealedInventory:  # fmt: skip
+) -> SealedInventory:
     """Take the inventory of compartments, and note malformed entries."""
     named: dict[PublicKey, set[EntryId]] = {}
     definitions, stated = dict[Space, Definition](), dict[Space, Hidden]()
@@ -217,15 +217,21 @@ def sealing_view(sealing: SealedInventory, owners: Owners, opened: Mapping[Space
                 "readers": [sealing.people.text(one) for one in readers],
                 "since_ms": None if stated is None else stated.fact.time_ms,
                 "by": None if stated is None else _name(owners, stated.author),
-                "people": _names(owners, now), "once": _names(owners, holders - now),
+                "people": _names(owners, now),
+                "once": _names(owners, holders - now),
                 "without_key": _names(owners, now - holders),
-            }  # fmt: skip
+            }
         rows.append(row if opened is None else row | {"opened": opened.get(space, 0)})
     tells = [
-        {"record": grant.record.hex(), "by": _name(owners, entry.author), "time_ms": entry.fact.time_ms,
-         "readers": [sealing.people.text(one) for one in sealing.now(Space(entry.fact.space or b""))]}
-        for entry, grant in sealing.grants if grant.tell is None and entry.fact.space in sealing.definitions
-    ]  # fmt: skip
+        {
+            "record": grant.record.hex(),
+            "by": _name(owners, entry.author),
+            "time_ms": entry.fact.time_ms,
+            "readers": [sealing.people.text(one) for one in sealing.now(Space(entry.fact.space or b""))],
+        }
+        for entry, grant in sealing.grants
+        if grant.tell is None and entry.fact.space in sealing.definitions
+    ]
     view: dict[str, object] = {"entries": sum(used.entries for used in sealing.used.values()), "compartments": rows}
     return view | ({"tells": tells} if tells else {})
 

@@ -47,9 +47,11 @@ class Audiences:
     def owed(self, space: Space, entries: Iterable[EntryId]) -> list[EntryId]:
         """Those of the record's entries whose keys no reader has handed to an audience."""
         given = {
-            entry for one in self.held.grants[self.record]
-            if one.space == space and one.counts and self.trusts(one.author) for entry in one.grant.entries
-        }  # fmt: skip
+            entry
+            for one in self.held.grants[self.record]
+            if one.space == space and one.counts and self.trusts(one.author)
+            for entry in one.grant.entries
+        }
         return sorted(set(entries) - given)
 
 
@@ -68,9 +70,10 @@ def audiences_of(held: Catalogue, record: EntryId, home: Definition, only_by: Pu
     tells = sorted(one for one in counting if _is_tell(held, one) and only_by in (None, who.agency(one.author)))
     result = Audiences(held, record, home, grantees, stand_ins, {})
     while more := {
-        one.space: one for one in tells
+        one.space: one
+        for one in tells
         if one.space not in result.tells and any(map(result.trusts, backers[one.id, one.space]))
-    }:  # fmt: skip
+    }:
         grantees = grantees.union(*(readers_of(held, held.definitions[space])[0] for space in more))
         result = Audiences(held, record, home, grantees, stand_ins, {**result.tells, **more})
     return result

@@ -156,11 +156,15 @@ class Catalogue:
                 continue  # it stays in its log, and is shown there as malformed
         more_used = {space: self.used.get(space, frozenset()) | names for space, names in used.items()}
         return replace(
-            self._with_grants(grants), last=last, definitions={**self.definitions, **definitions},
+            self._with_grants(grants),
+            last=last,
+            definitions={**self.definitions, **definitions},
             stated=self.stated | stated,
-            changes=_merge(self.changes, changes), circles=_merge(self.circles, circles),
-            epochs=_merge(self.epochs, epochs), used={**self.used, **more_used},
-        )  # fmt: skip
+            changes=_merge(self.changes, changes),
+            circles=_merge(self.circles, circles),
+            epochs=_merge(self.epochs, epochs),
+            used={**self.used, **more_used},
+        )
 
     def _with_grants(self, entries: Sequence[GrantEntry]) -> "Catalogue":
         if not entries:

@@ -22,7 +22,7 @@ class Leaving:
 
     def __init__(
         self, authority: Authority, acts: Iterable[tuple[ActEntry, Act | None]], forks: Mapping[PublicKey, int]
-    ) -> None:  # fmt: skip
+    ) -> None:
         """acts: every act held, with its parsed body. Cost: O(acts)."""
         self._authority = authority
         self._forks = forks

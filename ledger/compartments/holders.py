@@ -77,10 +77,12 @@ class Holders:
         ever = {key for grantee in grantees for key in self.held.people.ever.get(grantee, ())}
         members = {name: keys for one in grantees if not one.name for name, keys in self._circle(one).items()}
         offers = [
-            one.keys if one.author in ever
+            one.keys
+            if one.author in ever
             else replace(one.keys, people={k: box for k, box in one.keys.people.items() if k in ever}, carries={})
-            for one in self.held.epochs.get(space, ()) if one.author in ever or one.keys.made is not None
-        ]  # fmt: skip
+            for one in self.held.epochs.get(space, ())
+            if one.author in ever or one.keys.made is not None
+        ]
         return openers(offers, members)
 
     def _circle(self, grantee: Grantee) -> Mapping[bytes, Set[PublicKey]]:

@@ -76,13 +76,15 @@ def _carry_out(
         made, only = known_by(held, scope.left), None
     secret, giver = secrets[name], ring.public
     people = {
-        one: box for one in sorted(plan.people)
+        one: box
+        for one in sorted(plan.people)
         if (only is None or one in only) and (box := seal_to(secret, giver, one)) is not None
-    }  # fmt: skip
+    }
     circles = {
-        one: box for one in sorted(plan.circles)
+        one: box
+        for one in sorted(plan.circles)
         if (only is None or one in only) and (box := seal_secret(secret, giver, one)) is not None
-    }  # fmt: skip
+    }
     carries = {one: carry(secrets[one], secret, giver, one) for one in plan.carries}
     first = Keys(name, made=made, proof=proof_of(secret, giver))
     return Mended(secret, tuple(_entries(first, people, circles, carries)))
@@ -113,9 +115,10 @@ def lacks(held: Catalogue, ring: Ring) -> list[Lack]:
 def lacks_now(held: Catalogue, ring: Ring) -> list[Lack]:
     """The missing keys that a person can give at once, without waiting for nodes."""
     return [
-        Lack(scope, asked, 0) for scope, asked in _missing_keys(held, ring)
+        Lack(scope, asked, 0)
+        for scope, asked in _missing_keys(held, ring)
         if scope.circles is not None or not awaits(held, ring, scope)
-    ]  # fmt: skip
+    ]
 
 
 def wanting(held: Catalogue, ring: Ring) -> list[tuple[PublicKey, list[PublicKey]]]:
@@ -219,8 +222,9 @@ def _to_pass_on(held: Catalogue, ring: Ring, scope: Scope) -> set[bytes]:
     """
     claims = [
         (one.keys.key, is_known(held, one.keys.made), one.counts and one.author in scope.people)
-        for one in ring.true(scope.space, sealings(held, scope)) if one.keys.made is not None
-    ]  # fmt: skip
+        for one in ring.true(scope.space, sealings(held, scope))
+        if one.keys.made is not None
+    ]
     return {key for key, known, _ in claims if known} - {key for key, known, reads in claims if reads and not known}
 
 
@@ -254,9 +258,11 @@ def _helpers(held: Catalogue, scope: Scope, asked: bytes) -> list[PublicKey]:
 
 
 def _entries(
-    first: Keys, people: Mapping[PublicKey, bytes], circles: Mapping[SealingPublic, bytes],
+    first: Keys,
+    people: Mapping[PublicKey, bytes],
+    circles: Mapping[SealingPublic, bytes],
     carries: Mapping[bytes, bytes],
-) -> Iterable[Keys]:  # fmt: skip
+) -> Iterable[Keys]:
     """Split boxes and carried keys over as many entries as needed. first: the fields that they share."""
     rest = iter(people.items()), iter(circles.items()), iter(carries.items())
     while True:

@@ -24,9 +24,11 @@ class Crossing(NamedTuple):
 def named_lists(held: Catalogue) -> list[Definition]:
     """The lists to which their owners have added somebody, by name. Anybody can state a definition, so that is none."""
     lists = [
-        one for space in held.changes.keys() & held.definitions.keys() if list_name(one := held.definitions[space])
+        one
+        for space in held.changes.keys() & held.definitions.keys()
+        if list_name(one := held.definitions[space])
         and any(isinstance(entry.change, Addition) for _, entry in effective_changes(held, one))
-    ]  # fmt: skip
+    ]
     return sorted(lists, key=lambda one: (list_name(one), one.raw))
 
 

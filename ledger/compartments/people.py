@@ -112,11 +112,13 @@ def people(authority: Authority, acts: Iterable[ActEntry], forks: Mapping[Public
         ):
             stopped[agency].update(leaving.why(act.subject))
     return replace(
-        members, readers={reader: frozenset(keys) for reader, keys in readers.items()},
+        members,
+        readers={reader: frozenset(keys) for reader, keys in readers.items()},
         left={reader: frozenset(places) for reader, places in left.items()},
-        stopped={agency: frozenset(places) for agency, places in stopped.items()}, last=last,
+        stopped={agency: frozenset(places) for agency, places in stopped.items()},
+        last=last,
         ever={reader: frozenset(keys) for reader, keys in ever.items()},
-    )  # fmt: skip
+    )
 
 
 def _readers(agency: PublicKey, standing: Standing) -> list[Grantee]:

@@ -78,9 +78,10 @@ class Ring:
         """The offers whose key is open here and whose author proved to have it. Cost: 1 us each."""
         known = self._secrets.get(space, {})
         return [
-            one for one in said
+            one
+            for one in said
             if (secret := known.get(one.keys.key)) is not None and proof_of(secret, one.author) == one.keys.proof
-        ]  # fmt: skip
+        ]
 
     def carried(self, space: Space, said: Iterable[KeyOffer]) -> dict[bytes, set[bytes]]:
         """For each open key, the keys that these offers correctly carry under it."""
@@ -89,9 +90,10 @@ class Ring:
         for one in said:
             under = secrets[one.keys.key]
             found[one.keys.key].update(
-                name for name in one.keys.carries.keys() & secrets.keys()
+                name
+                for name in one.keys.carries.keys() & secrets.keys()
                 if carry(secrets[name], under, one.author, name) == one.keys.carries[name]
-            )  # fmt: skip
+            )
         return found
 
     def have(self, space: Space, said: Iterable[KeyOffer]) -> set[bytes]:

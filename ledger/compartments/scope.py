@@ -61,9 +61,10 @@ def readers_of(held: Catalogue, definition: Definition) -> tuple[Sequence[Grante
         else:
             removals[reader][one.id] = Known(one.author, one.seq)
     found = [
-        reader for reader, additions in granted.items()
+        reader
+        for reader, additions in granted.items()
         if any(removals.get(reader, {}).keys() <= saw for saw in additions)
-    ]  # fmt: skip
+    ]
     return sorted(found), frozenset(place for reader in granted for place in removals.get(reader, {}).values())
 
 

@@ -91,9 +91,7 @@ def replay(source: Storage, target: Ledger, state: State, told: Callable[[int], 
 # -- in the order of arrival ----------------------------------------------------------------------
 
 
-def _batch(
-    reader: Reader, state: State, planned: dict[PublicKey, int], arrival: int
-) -> tuple[list[Run], int | None]:  # fmt: skip
+def _batch(reader: Reader, state: State, planned: dict[PublicKey, int], arrival: int) -> tuple[list[Run], int | None]:
     """The next runs from `arrival` on, and the arrival number to continue from (None at the end).
 
     planned: how far each log has been read. A group that does not continue its log is left for `_complete`.
@@ -144,7 +142,7 @@ def _complete(source: Storage, target: Ledger, state: State, keys: Iterable[Publ
 
 def _next_run(
     reader: Reader, network_id: NetworkId, key: PublicKey, first: int, size: int, last: EntryId
-) -> Run | None:  # fmt: skip
+) -> Run | None:
     """Entries of a state's log from `first` on, up to one whose own signature holds; None where there are none."""
     log = log_of(reader, key)
     beside = _beside(reader, log, size, last) if log is not None else None

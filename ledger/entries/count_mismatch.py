@@ -20,9 +20,12 @@ from protocol.limits import CHECKPOINT_HEADS_MAX
 
 
 def counted_otherwise(
-    view: Reader, authority: Authority, state: State, logs: Mapping[PublicKey, LogState],
+    view: Reader,
+    authority: Authority,
+    state: State,
+    logs: Mapping[PublicKey, LogState],
     held: Mapping[PublicKey, int],
-) -> list[PublicKey]:  # fmt: skip
+) -> list[PublicKey]:
     """The logs in which a node's state counts different entries than here, despite the same acts; ascending.
 
     held: the sizes that it had of the council's logs when it attested. The result is empty if it may know other acts,
@@ -54,7 +57,7 @@ def _end(authority: Authority, key: PublicKey) -> int:
 
 def _same_acts(
     view: Reader, authority: Authority, state: State, key: PublicKey, log: LogState | None, had: int
-) -> bool:  # fmt: skip
+) -> bool:
     """Whether a node knew the acts of a log that count here, and no others; more may follow after a cutoff.
 
     had: how many of its entries the node held at least, whether they are in its state or not.

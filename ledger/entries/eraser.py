@@ -49,8 +49,9 @@ def without_body(row: bytes) -> bytes:
     if is_bare(row):
         return row
     kind, time_ms, refs, space, body, signature = unpack_row(row)
-    return bytes(pack([kind, time_ms, refs, space, [len(cast("bytes", body)), sha256(cast("bytes", body)).digest()],
-                       signature]))  # fmt: skip
+    return bytes(
+        pack([kind, time_ms, refs, space, [len(cast("bytes", body)), sha256(cast("bytes", body)).digest()], signature])
+    )
 
 
 def opened(reader: Reader, rows: Iterable[Kept]) -> Iterator[Kept]:

@@ -38,6 +38,7 @@ def lost_steps(ledger: Ledger, writer: PublicKey, cursor: int) -> list[LostSteps
                 counts.update(gone.keys() & cast("list[EntryId]", unpack_row(value[32:])[2]))
     first_root = ledger.authority.first_root
     return [
-        LostSteps(record, gone[known], count) for known, count in counts.items()
+        LostSteps(record, gone[known], count)
+        for known, count in counts.items()
         if (record := ledger.entry(known)) is not None and first_root(record.key) != first_root(writer)
-    ]  # fmt: skip
+    ]

@@ -109,10 +109,11 @@ def _heads(ledger: Ledger, theirs: Authority) -> HeadIndex | None:
     """The heads that our entries would have under authority `theirs`; None if they equal ours."""
     mine = ledger.authority
     keys = {
-        key for key in mine.standings.keys() | theirs.standings.keys()
+        key
+        for key in mine.standings.keys() | theirs.standings.keys()
         if (mine.admits(key), mine.cutoff(key)) != (theirs.admits(key), theirs.cutoff(key))
         or (mine.of(key) is None) != (theirs.of(key) is None)
-    }  # fmt: skip
+    }
     if not keys:
         return None
     heads = [head for head in ledger.heads if head.key not in keys]

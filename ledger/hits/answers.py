@@ -119,10 +119,11 @@ class Answerer:
         """The kept targets whose code names that desk owes: it was asked about them, or is about to be."""
         circle = self._papers.desks[agency].circle
         return [
-            target for target in self._matcher.unnamed(agency, key)
+            target
+            for target in self._matcher.unnamed(agency, key)
             if now_ms < self._papers.until_ms(target)
             or any(circle in one.readers for one in self._matcher.asked[target.id])
-        ]  # fmt: skip
+        ]
 
     def _proofs(self, question: DeskQuestion, now_ms: int) -> list[bytes]:
         return sorted({one.proof for one in self._matcher.calls(question, now_ms)})
@@ -138,9 +139,10 @@ class Answerer:
             if name == present.name:
                 from_ms, until_ms = min(from_ms, now_ms), max(until_ms, now_ms + 1)
             meeting = [
-                one for one in unserved.values()
+                one
+                for one in unserved.values()
                 if one.agency == agency and from_ms < one.body.until_ms and one.body.from_ms < until_ms
-            ]  # fmt: skip
+            ]
             for question in sorted(meeting, key=lambda one: one.id):
                 said = self._said(question.id)
                 if name in said.points:
@@ -165,11 +167,13 @@ class Answerer:
         matched = {one.question.id for one in self._matcher.all_matches(now_ms) if one.question.agency == agency}
         late = {
             known: set(self._proofs(papers.questions[known], now_ms)) - self._said(known).proofs
-            for known in matched if self._said(known).progress >= Progress.PARTLY
-        }  # fmt: skip
+            for known in matched
+            if self._said(known).progress >= Progress.PARTLY
+        }
         rows = [
             DeskReply(known, Progress.NONE, b"".join(sorted(proofs)[at : at + _LATE_PROOFS]))
-            for known, proofs in sorted(late.items()) for at in range(0, len(proofs), _LATE_PROOFS)
-        ]  # fmt: skip
+            for known, proofs in sorted(late.items())
+            for at in range(0, len(proofs), _LATE_PROOFS)
+        ]
         size = round_bytes(kept) // 2
         yield Letter(readers, filled(AnswerBody(tuple(fitting(rows, size))), size))

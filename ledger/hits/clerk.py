@@ -65,9 +65,10 @@ class Clerk:
         """The key for new questions: not a year old, and drawn by a member since the last one left."""
         desk = self.papers.desk
         good = [
-            (paper.id, naming.secret) for paper, naming in self.papers.namings
+            (paper.id, naming.secret)
+            for paper, naming in self.papers.namings
             if paper.author in desk.members and naming.without == desk.without and abs(now_ms - paper.time_ms) < KEY_MS
-        ]  # fmt: skip
+        ]
         return self.papers.keys[DeskKey(min(good)[1]).name] if good else None
 
     def sort_targets(self, now_ms: int) -> tuple[list[OwnTarget], list[OwnTarget]]:

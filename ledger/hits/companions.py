@@ -18,9 +18,10 @@ def companions(authority: Authority, opened: Iterable[Arrived], erased: EntryId)
     """
     items = [item for item in opened if item.entry.kind in ("target", "heard") and not item.disputed]
     found = {
-        item.entry.id: item.entry.key for item, body in _naming(items, erased)
+        item.entry.id: item.entry.key
+        for item, body in _naming(items, erased)
         if isinstance(body, TargetBody) and body.record == erased
-    }  # fmt: skip
+    }
     for target in (erased, *found):
         for item, body in _naming(items, target):
             rows = body.questions if isinstance(body, HeardBody) and authority.is_node(item.entry.key) else ()

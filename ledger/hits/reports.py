@@ -136,5 +136,5 @@ class Reporter:
 
 def _response(
     target: OwnTarget, agency: str, progress: Progress, words: bytes = bytes(WORDS_BYTES), mask: int = 0
-) -> Response:  # fmt: skip
+) -> Response:
     return Response(target.id, agency, progress, target.body.mask(mask), words)

@@ -25,7 +25,7 @@ from protocol.acts import (
     Threshold,
     Unit,
     parse_act,
-)  # fmt: skip
+)
 from protocol.charter import Agency, Charter
 from protocol.entry import Entry, EntryId
 from protocol.limits import AGENCIES_MAX
@@ -103,9 +103,9 @@ class ProofActs:
     def may_erase(self, key: PublicKey, author: PublicKey) -> bool:
         """Whether a key may erase this author's texts (SPEC.md 14)."""
         one = self.certified.get(key)
-        answers = key in self.roots or (one is not None and (
-            one.rank == "admin" or (one.rank == "officer" and "coordinator" in one.roles)
-        ))  # fmt: skip
+        answers = key in self.roots or (
+            one is not None and (one.rank == "admin" or (one.rank == "officer" and "coordinator" in one.roles))
+        )
         owner = self._removed.get((author, self.agency_of(author)), self._first_roots.get(author))
         return answers and self._first_roots[key] == owner
 

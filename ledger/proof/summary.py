@@ -42,25 +42,36 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
     ]
     told += [_who(acts, one.entry) | {"state": state, "agencies": list(one.agencies)} for one, state in unread]
     return {
-        "verdict": verdict.verdict, "reason": verdict.reason, "network": charter.network,
-        "network_id": charter.network_id.hex(), "record": first.entry.id.hex(), "type": record.type,
-        "threshold": acts.threshold, "members": _members(acts),
-        "summary": summary(document.fields()), "retracted": document.retracted,
-        "created": _who(acts, first.entry) | {"agencies": list(first.agencies)}, "sealed": _reader_rows(acts, verdict),
-        "fields": _fields(acts, document), "proposals": len(document.proposals),
-        "tags": list(document.members(TAG)), "links": list(document.members(LINK)),
+        "verdict": verdict.verdict,
+        "reason": verdict.reason,
+        "network": charter.network,
+        "network_id": charter.network_id.hex(),
+        "record": first.entry.id.hex(),
+        "type": record.type,
+        "threshold": acts.threshold,
+        "members": _members(acts),
+        "summary": summary(document.fields()),
+        "retracted": document.retracted,
+        "created": _who(acts, first.entry) | {"agencies": list(first.agencies)},
+        "sealed": _reader_rows(acts, verdict),
+        "fields": _fields(acts, document),
+        "proposals": len(document.proposals),
+        "tags": list(document.members(TAG)),
+        "links": list(document.members(LINK)),
         "files": [plain_map(said.value) for values in document.members(FILE).values() for said in described(values)],
-        "steps": told, "erased": _erasure_rows(acts, verdict),
+        "steps": told,
+        "erased": _erasure_rows(acts, verdict),
         "text": {"bytes": first.entry.body_size, "sha256": first.entry.body_hash.hex()},
         "people": [_person(acts, key, charter) for key in dict.fromkeys(entry.key for entry in signed)],
         "attested": [_witness_row(acts, one, len(verdict.entries)) for one in sorted(verdict.witnesses, key=_moment)],
-        "council": council, "opens_files": [*sorted({str(op.fields.get("name")) for op in keyed})],
-    }  # fmt: skip
+        "council": council,
+        "opens_files": [*sorted({str(op.fields.get("name")) for op in keyed})],
+    }
 
 
 def _operation(
     proved: Proved, step: str, fields: Mapping[str, Value], refs: tuple[EntryId, ...] = (), *, apart: bool = False
-) -> Operation:  # fmt: skip
+) -> Operation:
     entry = proved.entry
     return Operation(entry.id, entry.key, proved.agency, time_of(entry), step, fields, refs, apart=apart)
 
@@ -95,12 +106,16 @@ def _reader_rows(known: ProofActs, verdict: Verdict) -> list[Value]:
     """The lists of readers that the shown entries were sealed for, each with its count of entries."""
     counts = Counter(one.sealed for one in verdict.entries if one.sealed is not None)
     return [
-        {"count": count, "owner": None if found.owner is None else _agency(known, found.owner), "readers": [
-            {"agency": _agency(known, reader.agency), "unit": reader.unit, "name": reader.name}
-            for reader in found.readers
-        ]}
+        {
+            "count": count,
+            "owner": None if found.owner is None else _agency(known, found.owner),
+            "readers": [
+                {"agency": _agency(known, reader.agency), "unit": reader.unit, "name": reader.name}
+                for reader in found.readers
+            ],
+        }
         for found, count in counts.items()
-    ]  # fmt: skip
+    ]
 
 
 def _agency(known: ProofActs, first_root: PublicKey) -> str:
@@ -111,23 +126,32 @@ def _agency(known: ProofActs, first_root: PublicKey) -> str:
 def _fields(known: ProofActs, document: Document) -> list[Value]:
     """Every current field with all its values, and the author and time of each."""
     return [
-        {"field": name, "values": [
-            _by(known, said.author) | {"time_ms": said.time_ms, "value": plain(said.value), "entry": said.op.hex()}
-            for said in values
-        ]}
+        {
+            "field": name,
+            "values": [
+                _by(known, said.author) | {"time_ms": said.time_ms, "value": plain(said.value), "entry": said.op.hex()}
+                for said in values
+            ],
+        }
         for name, values in document.standing("f:")
-    ]  # fmt: skip
+    ]
 
 
 def _step(
-    known: ProofActs, document: Document, op: Operation, replaced: Sequence[tuple[str, Value, list[SlotValue]]],
+    known: ProofActs,
+    document: Document,
+    op: Operation,
+    replaced: Sequence[tuple[str, Value, list[SlotValue]]],
     agencies: list[Value],
-) -> dict[str, Value]:  # fmt: skip
+) -> dict[str, Value]:
     changed: list[Value] = [
-        {"field": slot_name(slot), **({"removed": True} if value is None else {"value": plain(value)}),
-         "replaces": [plain(said.value) for said in old if said.value is not None]}
+        {
+            "field": slot_name(slot),
+            **({"removed": True} if value is None else {"value": plain(value)}),
+            "replaces": [plain(said.value) for said in old if said.value is not None],
+        }
         for slot, value, old in replaced
-    ]  # fmt: skip
+    ]
     view = _by(known, op.author) | {"id": op.id.hex(), "time_ms": op.time_ms, "step": op.step, "agencies": agencies}
     said = {} if changed else {name: plain(value) for name, value in op.fields.items()}
     return view | {"changes": changed, "fields": said, "state": document.state_of(op)}
@@ -148,10 +172,18 @@ def _person(known: ProofActs, key: PublicKey, charter: Charter) -> dict[str, Val
     steps: list[Value] = []
     at = key
     while (person := known.certified.get(at)) is not None and len(steps) < 3 and at not in known.roots:
-        steps.append({
-            "rank": person.rank, "name": person.name, "agency": person.agency, "unit": person.unit, "key": at.hex(),
-            "roles": list(person.roles), "act": person.act.id.hex(), "time_ms": person.act.time_ms,
-        })  # fmt: skip
+        steps.append(
+            {
+                "rank": person.rank,
+                "name": person.name,
+                "agency": person.agency,
+                "unit": person.unit,
+                "key": at.hex(),
+                "roles": list(person.roles),
+                "act": person.act.id.hex(),
+                "time_ms": person.act.time_ms,
+            }
+        )
         at = person.by
     root = known.roots.get(at)
     founding = any(agency.key == at for agency in charter.agencies)
@@ -168,10 +200,14 @@ def _person(known: ProofActs, key: PublicKey, charter: Charter) -> dict[str, Val
 def _witness_row(known: ProofActs, witness: Witness, entries: int) -> dict[str, Value]:
     checkpoint = witness.checkpoint
     return _who(known, witness.entry) | {
-        "root": checkpoint.root.hex(), "logs": checkpoint.logs, "entries": checkpoint.entries,
-        "covers": len(witness.paths), "of": entries, "creation": any(path.entry == 0 for path in witness.paths),
+        "root": checkpoint.root.hex(),
+        "logs": checkpoint.logs,
+        "entries": checkpoint.entries,
+        "covers": len(witness.paths),
+        "of": entries,
+        "creation": any(path.entry == 0 for path in witness.paths),
         "member": (known.agency_of(witness.entry.key) or "") in known.members,
-    }  # fmt: skip
+    }
 
 
 def _moment(witness: Witness) -> tuple[int, EntryId]:

@@ -43,8 +43,18 @@ from protocol.merkle import log_leaf, root_from
 from protocol.proof import Attestation, Item, Path, Proof, read_proof
 
 REASONS: Final = (
-    "form", "page", "network", "entry", "signature", "act", "standing", "sealed", "record", "checkpoint", "path",
-)  # fmt: skip
+    "form",
+    "page",
+    "network",
+    "entry",
+    "signature",
+    "act",
+    "standing",
+    "sealed",
+    "record",
+    "checkpoint",
+    "path",
+)
 PROVEN, UNPROVEN, REFUSED = "proven", "unproven", "refused"
 T = TypeVar("T")
 
@@ -89,15 +99,26 @@ class Verdict:
         found: dict[str, object] = {"verdict": self.verdict, "reason": self.reason}
         if self.network is None or self.record is None:
             return found
-        return found | {
-            "network": self.network.hex(), "record": self.record.hex(), "threshold": self.threshold,
-            "entries": [
-                {"id": one.entry.id.hex(), "author": one.entry.key.hex(), "agency": one.agency,
-                 "agencies": list(one.agencies)} | ({"sealed": True} if one.sealed else {})
-                | ({"ground": one.erasure.ground, "reason": one.erasure.reason} if one.erasure else {})
-                for one in self.entries
-            ],
-        } | ({"erased": True} if self.erased else {})  # fmt: skip
+        return (
+            found
+            | {
+                "network": self.network.hex(),
+                "record": self.record.hex(),
+                "threshold": self.threshold,
+                "entries": [
+                    {
+                        "id": one.entry.id.hex(),
+                        "author": one.entry.key.hex(),
+                        "agency": one.agency,
+                        "agencies": list(one.agencies),
+                    }
+                    | ({"sealed": True} if one.sealed else {})
+                    | ({"ground": one.erasure.ground, "reason": one.erasure.reason} if one.erasure else {})
+                    for one in self.entries
+                ],
+            }
+            | ({"erased": True} if self.erased else {})
+        )
 
 
 class _Refused(Exception):  # noqa: N818  it never leaves this file
@@ -277,9 +298,12 @@ def _short(entry: Entry) -> str:
 
 
 def _verdict(
-    proof: Proof, known: ProofActs, entries: list[Entry], witnesses: tuple[Witness, ...],
+    proof: Proof,
+    known: ProofActs,
+    entries: list[Entry],
+    witnesses: tuple[Witness, ...],
     erasures: Mapping[EntryId, Erasure],
-) -> Verdict:  # fmt: skip
+) -> Verdict:
     agencies: list[set[str]] = [set() for _ in entries]
     for witness in witnesses:
         agency = known.certified[witness.entry.key].agency
@@ -288,13 +312,24 @@ def _verdict(
                 agencies[path.entry].add(agency)
     proved = tuple(
         Proved(
-            entry, known.agency_of(entry.key) or "", tuple(sorted(names)),
-            None if item.seal is None else parse_definition(item.seal.definition), erasures.get(entry.id),
+            entry,
+            known.agency_of(entry.key) or "",
+            tuple(sorted(names)),
+            None if item.seal is None else parse_definition(item.seal.definition),
+            erasures.get(entry.id),
         )
         for entry, names, item in zip(entries, agencies, proof.entries, strict=True)
-    )  # fmt: skip
+    )
     enough = len(agencies[0]) >= known.threshold
     return Verdict(
-        PROVEN if enough else UNPROVEN, None if enough else "threshold", "", proof.network, proof.record,
-        known.threshold, proved, witnesses, known, proof.erased,
-    )  # fmt: skip
+        PROVEN if enough else UNPROVEN,
+        None if enough else "threshold",
+        "",
+        proof.network,
+        proof.record,
+        known.threshold,
+        proved,
+        witnesses,
+        known,
+        proof.erased,
+    )

@@ -32,10 +32,15 @@ _GROUPS_MAX: Final = 6  # in which one number is typed
 _PAPER: Final = re.compile(r"[A-Z]{2}\d{7}")
 _CHILD_OF: Final = ("ogli", "ugli", "uli", "uulu", "oglu", "qizi", "kizi")  # Karim o‘g‘li is Каримович
 _PATRONYMIC: Final = re.compile(r"(.{3,}?)(?:o|y?e)v(?:ich|na)")
-_FILLERS: Final = frozenset(words_of(fold(
-    "кличка кличке прозвище года рождения тел телефон паспорт гражданин гражданка laqabi laqabli yil yilda tug‘ilgan "
-    "fuqaro alias aka born phone passport the and"
-)))  # fmt: skip
+_FILLERS: Final = frozenset(
+    words_of(
+        fold(
+            "кличка кличке прозвище года рождения тел телефон паспорт гражданин гражданка laqabi laqabli "
+            "yil yilda tug‘ilgan "
+            "fuqaro alias aka born phone passport the and"
+        )
+    )
+)
 
 
 class Fit(NamedTuple):
@@ -58,7 +63,7 @@ class _Clue(NamedTuple):
 
 def best_fits(
     text: str, query: Query, whole: Sequence[Hit], limit: int, find: Callable[[Query, int], list[Hit]]
-) -> list[Fit]:  # fmt: skip
+) -> list[Fit]:
     """Up to `limit` records that fit `text` in part. query: the parsed text. whole: its hits, which are left out.
 
     Phrases and selectors still narrow, except plate: and phone:. If no word occurs anywhere, the words are read as
@@ -70,8 +75,9 @@ def best_fits(
     needed.append(_term(" ".join(f'tag:"{value}"' for name, value in selectors if name == "tag")))
     numbers = [
         _Clue(range(at, at + 1), value, _term(f'{name}:"{value}"'), _NUMBER)
-        for at, (name, value) in enumerate(selectors, len(words)) if name in ("plate", "phone")
-    ]  # fmt: skip
+        for at, (name, value) in enumerate(selectors, len(words))
+        if name in ("plate", "phone")
+    ]
 
     def search(clues: Sequence[_Clue], most: int = 1) -> list[Hit]:
         term = all_of([*needed, *(clue.term for clue in clues)])

@@ -114,9 +114,7 @@ class CheckpointComparison:
 
     # -- new ones ---------------------------------------------------------------------------------
 
-    def _follow(
-        self, db: Connection, view: Reader, ledger: Ledger, node: PublicKey, now_ms: int, most: int
-    ) -> int:  # fmt: skip
+    def _follow(self, db: Connection, view: Reader, ledger: Ledger, node: PublicKey, now_ms: int, most: int) -> int:
         """Take a node's new checkpoint entries, at most so many; returns how many there were."""
         log = log_of(view, node)
         last = _last(db, node)
@@ -191,8 +189,10 @@ class CheckpointComparison:
                 ready.setdefault(node, []).append(seq)
                 count += 1
         for node, seqs in sorted(ready.items()):
-            verdicts = [(at, self._judge_again(db, view, ledger, node, at, states)) for at, states in
-                        _states(db, view, node, sorted(seqs))]  # fmt: skip
+            verdicts = [
+                (at, self._judge_again(db, view, ledger, node, at, states))
+                for at, states in _states(db, view, node, sorted(seqs))
+            ]
             db.execute("BEGIN IMMEDIATE")
             for seq, judged in verdicts:
                 _write_verdict(db, node, seq, judged)
@@ -201,7 +201,7 @@ class CheckpointComparison:
 
     def _judge_again(
         self, db: Connection, view: Reader, ledger: Ledger, node: PublicKey, seq: int, state: State
-    ) -> _Judged:  # fmt: skip
+    ) -> _Judged:
         sql = "SELECT root FROM checkpoints WHERE node = ? AND seq = ?"
         row = db.execute(sql, (node, seq)).fetchone()
         return _Judged(None) if row is None else self.judge(view, ledger, row[0], state)
@@ -211,9 +211,14 @@ class _Taking:
     """Takes checkpoint entries of one node, in the order of its log."""
 
     def __init__(
-        self, comparison: CheckpointComparison, db: Connection, view: Reader, ledger: Ledger, node: PublicKey,
+        self,
+        comparison: CheckpointComparison,
+        db: Connection,
+        view: Reader,
+        ledger: Ledger,
+        node: PublicKey,
         now_ms: int,
-    ) -> None:  # fmt: skip
+    ) -> None:
         self._comparison = comparison
         self._db = db
         self._view = view
@@ -313,9 +318,7 @@ def _ready_to_judge(db: Connection, view: Reader) -> Iterator[tuple[PublicKey, i
                 yield PublicKey(node), seq
 
 
-def _states(
-    db: Connection, view: Reader, node: PublicKey, seqs: list[int]
-) -> Iterator[tuple[int, State]]:  # fmt: skip
+def _states(db: Connection, view: Reader, node: PublicKey, seqs: list[int]) -> Iterator[tuple[int, State]]:
     """The states of a node's checkpoints, ascending by seq. The last one is at hand; others are read again."""
     last = _last(db, node)
     if last is not None and seqs == [last[0]]:

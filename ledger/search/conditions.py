@@ -19,9 +19,14 @@ _TOLD_MS: Final = "iif(marked_ms > 0, marked_ms, at_ms)"  # when a marked record
 
 
 def matching(
-    db: sqlite3.Connection, query: Query, expression: str, now_ms: int, authors: frozenset[bytes] | None, after: int,
+    db: sqlite3.Connection,
+    query: Query,
+    expression: str,
+    now_ms: int,
+    authors: frozenset[bytes] | None,
+    after: int,
     closed: Condition,
-) -> Iterator[tuple[Hit, bytes]]:  # fmt: skip
+) -> Iterator[tuple[Hit, bytes]]:
     """(hit, record) of each matching entry, newest first. closed: the condition that excludes closed records."""
     where, values = _conditions(query, now_ms, authors, db)
     if not query.marked and query.asks_content:

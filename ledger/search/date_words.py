@@ -10,32 +10,60 @@ from typing import Final, NamedTuple
 from ledger.search.folding import fold
 
 _MONTHS: Final = (
-    "yanvar january", "fevral february", "mart march", "aprel april", "may", "iyun june", "iyul july", "avgust august",
-    "sentyabr sentabr september", "oktyabr oktabr october", "noyabr november", "dekabr december",
-)  # fmt: skip
+    "yanvar january",
+    "fevral february",
+    "mart march",
+    "aprel april",
+    "may",
+    "iyun june",
+    "iyul july",
+    "avgust august",
+    "sentyabr sentabr september",
+    "oktyabr oktabr october",
+    "noyabr november",
+    "dekabr december",
+)
 _MONTH_OF: Final = {
     word: number
-    for number, names in enumerate(_MONTHS, 1) for name in names.split()
+    for number, names in enumerate(_MONTHS, 1)
+    for name in names.split()
     for word in (name[:3], name[:4], name[:5], *(name + ending for ending in ("", "a", "ya", "e", "da")))
-}  # fmt: skip
+}
 _WEEKDAYS: Final = (
-    "monday dushanba ponedelnik", "tuesday seshanba vtornik", "wednesday chorshanba sreda sredu",
-    "thursday payshanba chetverg", "friday juma pyatnisa pyatnisu", "saturday shanba subbota subbotu",
+    "monday dushanba ponedelnik",
+    "tuesday seshanba vtornik",
+    "wednesday chorshanba sreda sredu",
+    "thursday payshanba chetverg",
+    "friday juma pyatnisa pyatnisu",
+    "saturday shanba subbota subbotu",
     "sunday yakshanba voskresenye",
-)  # fmt: skip
+)
 _WEEKDAY_OF: Final = {word: number for number, names in enumerate(_WEEKDAYS) for word in names.split()}
 _DAYS_AHEAD: Final = {
-    "today": 0, "bugun": 0, "segodnya": 0, "yesterday": -1, "kecha": -1, "vchera": -1, "pozavchera": -2,
-    "tomorrow": 1, "ertaga": 1, "zavtra": 1, "indinga": 2, "poslezavtra": 2,
-}  # fmt: skip
+    "today": 0,
+    "bugun": 0,
+    "segodnya": 0,
+    "yesterday": -1,
+    "kecha": -1,
+    "vchera": -1,
+    "pozavchera": -2,
+    "tomorrow": 1,
+    "ertaga": 1,
+    "zavtra": 1,
+    "indinga": 2,
+    "poslezavtra": 2,
+}
 _NOW: Final = ("now", "hozir", "xozir", "seychas")
 _MINUTES_IN: Final = {
     word: minutes
     for minutes, words in {
-        1: "min minute minutes minut minuti minutu daqiqa", 60: "h hour hours ch chas chasa chasov soat",
-        1440: "d day days den dnya dney kun", 10_080: "week weeks nedelyu nedeli nedel hafta",
-    }.items() for word in words.split()
-}  # fmt: skip
+        1: "min minute minutes minut minuti minutu daqiqa",
+        60: "h hour hours ch chas chasa chasov soat",
+        1440: "d day days den dnya dney kun",
+        10_080: "week weeks nedelyu nedeli nedel hafta",
+    }.items()
+    for word in words.split()
+}
 _DISTANCE: Final = re.compile(
     r"(?P<ahead>\+|in |cherez )?(?P<count>[0-9]{1,5})? ?(?P<unit>[a-z]+?)"
     r"(?:(?P<back> (?:ago|nazad|oldin|avval))|(?P<later>dan (?:keyin|song)))?"
@@ -50,15 +78,20 @@ _CLOCKS: Final = (
     re.compile(r"(?<!\S)(\d{1,2}) ?ch(?:as[a-z]*)?\.? ?(\d\d) ?m(?:in[a-z]*)?\.?()"),  # 23 ч. 40 мин.
     re.compile(r"(?<=\S )(\d{1,2})[.-](\d\d)()$"),  # only after a day: 05.12 alone may be a day itself
 )
-_DAYS: Final = tuple(map(re.compile, (
-    r"(?P<day>\d{1,2})\.(?P<month>\d\d)\.?",
-    r"(?P<day>\d{1,2})\.(?P<month>\d{1,2})\.(?P<year>\d{4}|\d\d)",
-    r"(?P<year>\d{4})-(?P<month>\d\d)-(?P<day>\d\d)",
-    r"(?P<day>\d{1,2})[ -]*(?P<month>[a-z]+)\.?(?:[ -]+(?P<year>\d{4}))?",
-    r"(?P<year>\d{4})[ -]+(?P<day>\d{1,2})[ -]*(?P<month>[a-z]+)",
-    r"(?P<month>[a-z]+)\.?(?: (?P<day>\d{1,2}))?(?: (?P<year>\d{4}))?",
-    r"(?P<year>\d{4})- (?P<month>[a-z]+)",
-)))  # fmt: skip
+_DAYS: Final = tuple(
+    map(
+        re.compile,
+        (
+            r"(?P<day>\d{1,2})\.(?P<month>\d\d)\.?",
+            r"(?P<day>\d{1,2})\.(?P<month>\d{1,2})\.(?P<year>\d{4}|\d\d)",
+            r"(?P<year>\d{4})-(?P<month>\d\d)-(?P<day>\d\d)",
+            r"(?P<day>\d{1,2})[ -]*(?P<month>[a-z]+)\.?(?:[ -]+(?P<year>\d{4}))?",
+            r"(?P<year>\d{4})[ -]+(?P<day>\d{1,2})[ -]*(?P<month>[a-z]+)",
+            r"(?P<month>[a-z]+)\.?(?: (?P<day>\d{1,2}))?(?: (?P<year>\d{4}))?",
+            r"(?P<year>\d{4})- (?P<month>[a-z]+)",
+        ),
+    )
+)
 _SHORT_DAY: Final = re.compile(r"(?P<day>\d{1,2})\.(?P<month>\d)\.?")  # without an hour, 2.5 is an amount
 _CHARS_MAX: Final = 80
 

@@ -31,10 +31,24 @@ _PASSES_MAX: Final = 4  # one is enough for any text without rare marks
 REMEMBERED_MAX: Final = 64  # letters of a word, bytes of a text
 _FOLDED_MAX: Final = 1 << 14  # words
 _CONFUSED: Final = (
-    ("dzh", "j"), ("dj", "j"), ("zh", "j"), ("kh", "h"), ("gh", "g"), ("ph", "f"), ("ts", "s"), ("yo", "o"),
-    ("ye", "e"), ("yu", "u"), ("ya", "a"), ("iy", "i"), ("ey", "e"), ("ay", "a"), ("oy", "o"), ("uy", "u"),
+    ("dzh", "j"),
+    ("dj", "j"),
+    ("zh", "j"),
+    ("kh", "h"),
+    ("gh", "g"),
+    ("ph", "f"),
+    ("ts", "s"),
+    ("yo", "o"),
+    ("ye", "e"),
+    ("yu", "u"),
+    ("ya", "a"),
+    ("iy", "i"),
+    ("ey", "e"),
+    ("ay", "a"),
+    ("oy", "o"),
+    ("uy", "u"),
     ("ch", "C"),  # which stays ch: a lone c is a k
-)  # fmt: skip
+)
 _COARSE: Final = str.maketrans({"x": "h", "q": "k", "w": "v", "o": "a", "y": "i", "c": "k", "C": "ch"})
 _DOUBLED: Final = re.compile(r"(.)\1+", re.DOTALL)
 

@@ -24,9 +24,14 @@ def operation(ledger: Ledger, entry: Entry) -> Operation:
 
 
 def operation_of(
-    ledger: Ledger, entry: Entry | Kept, step: str, fields: Mapping[str, Value], acts: Container[EntryId] = (),
-    said_ms: int | None = None, record: EntryId | None = None,
-) -> Operation:  # fmt: skip
+    ledger: Ledger,
+    entry: Entry | Kept,
+    step: str,
+    fields: Mapping[str, Value],
+    acts: Container[EntryId] = (),
+    said_ms: int | None = None,
+    record: EntryId | None = None,
+) -> Operation:
     """An entry as an operation. acts: refs to leave out, which are not operations. record: the step's record.
 
     A void act may never arrive here, and must not be shown as a missing operation.

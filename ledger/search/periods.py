@@ -34,10 +34,17 @@ _QUARTER: Final = re.compile(
     rf"(?:(?P<before>[0-9]{{4}})[ -]yil )?(?:q(?P<short>[1-4])|(?P<number>[1-4]|i{{1,3}}|iv)(?:st|nd|rd|th|-?y)?[ -]"
     rf"(?:kvartal|chorak|quarter))(?: (?:of )?(?P<after>[0-9]{{4}})(?: (?:{_UNITS['year']}))?)?"
 )
-_RANGES: Final = tuple(map(re.compile, (
-    r"(?:from |s )?(.+?) (?:to|until|till|po|do|[-–—]) (.+)", r"(.+?) ?dan (.+?) ?gacha",
-    r"(?:since|from|s) (.+)()", r"(.+?) ?dan(?: beri| buyon)?()",
-)))  # fmt: skip
+_RANGES: Final = tuple(
+    map(
+        re.compile,
+        (
+            r"(?:from |s )?(.+?) (?:to|until|till|po|do|[-–—]) (.+)",
+            r"(.+?) ?dan (.+?) ?gacha",
+            r"(?:since|from|s) (.+)()",
+            r"(.+?) ?dan(?: beri| buyon)?()",
+        ),
+    )
+)
 _AROUND: Final = re.compile(r"^(?:(?:for|in|during|the|za|vo?|na) )+|(?: (?:uchun|davomida|boyicha))+$")
 _MONTH_WORD: Final = re.compile(f"(?<=[a-z]) (?:{_UNITS['month']}|oyi(?:da)?)$")  # "dekabr oyi", «декабрь месяц»
 _CHARS_MAX: Final = 80

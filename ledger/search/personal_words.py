@@ -24,9 +24,12 @@ def personal_spans(text: str, records: Iterable[Value], *, prose: bool = True) -
     values = [pair for fields in records for pair in _texts(fields, "")]
     names = {coarse(word) for field, value in values if field in _NAMING for word in _WORD.findall(value)}
     capitals = {
-        coarse(word) for field, value in values if prose and field in _PROSE
-        for word in _WORD.findall(value) if word[0].isupper()
-    }  # fmt: skip
+        coarse(word)
+        for field, value in values
+        if prose and field in _PROSE
+        for word in _WORD.findall(value)
+        if word[0].isupper()
+    }
     numbers = {number for _, value in values for number in (*plates(value), *phones(value))}
     words, spans, at = list(_WORD.finditer(text)), [], 0
     while at < len(words):

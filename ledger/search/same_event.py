@@ -26,9 +26,10 @@ def read_facts(db: sqlite3.Connection, where: list[str], values: list[object], l
     )
     return [
         SeizureFacts(record, agency, unit, at_ms, region, plates.split(), added_amounts(row[6:] for row in rows))
-        for (record, agency, unit, at_ms, region, plates), rows
-        in groupby(db.execute(sql, (*values, limit)), key=lambda row: row[:6])
-    ]  # fmt: skip
+        for (record, agency, unit, at_ms, region, plates), rows in groupby(
+            db.execute(sql, (*values, limit)), key=lambda row: row[:6]
+        )
+    ]
 
 
 def _groups(pairs: Iterable[tuple[bytes, bytes]]) -> list[frozenset[bytes]]:
@@ -70,7 +71,8 @@ def group_events(
     known = {record: number for number, group in enumerate(whole) for record in group}
     groups = [group - retracted for group in whole]
     possible = [
-        pair for pair in pairs
+        pair
+        for pair in pairs
         if retracted.isdisjoint(pair) and known.get(pair[0], pair[0]) != known.get(pair[1], pair[1])
-    ]  # fmt: skip
+    ]
     return sorted((group for group in groups if len(group) > 1), key=sorted), sorted(possible), own

@@ -87,11 +87,14 @@ def respellings(text: str) -> list[str]:
     """
     if text.isascii() or not _MARKED.search(text := normalize("NFC", text.replace("İ", "i")).lower()):
         return []
-    return list(dict.fromkeys(
-        fold(form.translate(_SPOKEN))
-        for word in _LETTERS.findall(text) if _MARKED.search(word)
-        for form in (word, re.sub("[əә]", "a", word, count=1), re.sub("[əә]", "a", word), word.translate(_NASAL))
-    ))  # fmt: skip
+    return list(
+        dict.fromkeys(
+            fold(form.translate(_SPOKEN))
+            for word in _LETTERS.findall(text)
+            if _MARKED.search(word)
+            for form in (word, re.sub("[əә]", "a", word, count=1), re.sub("[əә]", "a", word), word.translate(_NASAL))
+        )
+    )
 
 
 def other_initials(word: str) -> list[str]:

@@ -182,9 +182,14 @@ class Search(CheckpointTables):
         return found
 
     def consultations(
-        self, record: bytes | None, officers: frozenset[bytes] | None, account: str, since_ms: int, until_ms: int,
+        self,
+        record: bytes | None,
+        officers: frozenset[bytes] | None,
+        account: str,
+        since_ms: int,
+        until_ms: int,
         limit: int,
-    ) -> list[EntryId]:  # fmt: skip
+    ) -> list[EntryId]:
         """See `Index`."""
         sql, values = "SELECT id FROM consultations WHERE time_ms >= ? AND time_ms < ?", [since_ms, until_ms]
         bound: list[object] = list(values)
@@ -335,7 +340,7 @@ class Search(CheckpointTables):
 
     def seizure_facts(
         self, query: Query, limit: int, *, now_ms: int, authors: frozenset[bytes] | None = None
-    ) -> list[SeizureFacts]:  # fmt: skip
+    ) -> list[SeizureFacts]:
         """See `Index`."""
         closed, closed_values = self._closed(now_ms)
         with self.connection() as db:
@@ -355,14 +360,21 @@ class Search(CheckpointTables):
         return {record: str(row[0]) for record, row in found.items() if row is not None and row[0]}
 
     def totals(
-        self, by: str, query: Query, *, now_ms: int, authors: frozenset[bytes] | None = None,
+        self,
+        by: str,
+        query: Query,
+        *,
+        now_ms: int,
+        authors: frozenset[bytes] | None = None,
         hidden: Collection[bytes] = (),
-    ) -> list[Total]:  # fmt: skip
+    ) -> list[Total]:
         """See `Index`."""
         key = {
-            "substance": "i.substance", "region": "d.region", "agency": "d.counting",
+            "substance": "i.substance",
+            "region": "d.region",
+            "agency": "d.counting",
             "month": "strftime('%Y-%m', (d.at_ms / 1000) + 18000, 'unixepoch')",
-        }[by]  # fmt: skip
+        }[by]
         closed = self._closed(now_ms)
         left_out = self.repeated(hidden, marked=query.marked).union(hidden)
         with self.connection() as db:
@@ -397,7 +409,7 @@ class Search(CheckpointTables):
 
     def counted(
         self, query: Query, *, now_ms: int, authors: frozenset[bytes] | None = None, marked_only: bool = True
-    ) -> list[EntryId]:  # fmt: skip
+    ) -> list[EntryId]:
         """See `Index`."""
         closed = self._closed(now_ms)
         with self.connection() as db:

@@ -95,8 +95,10 @@ class GatheredReader:
         error = DamagedError(
             "the store is damaged: its row {row} cannot be read; stop the node, put its folder store/ aside, and start "
             "it: the others give all back",
-            key, self._packed.next_key(key + b"\x00"), row=key.hex(),
-        )  # fmt: skip
+            key,
+            self._packed.next_key(key + b"\x00"),
+            row=key.hex(),
+        )
         raise self._exact(error)
 
     def _exact(self, error: DamagedError) -> DamagedError:

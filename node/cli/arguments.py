@@ -139,9 +139,11 @@ def add_passphrase(parser: argparse.ArgumentParser, *, creates: bool = False) ->
     parser.add_argument("--passphrase-fd", metavar="N", type=int, help=_("read the passphrase from this descriptor"))
     if creates:
         parser.add_argument(
-            "--kdf", choices=("interactive", "moderate", "sensitive"), default="moderate",
+            "--kdf",
+            choices=("interactive", "moderate", "sensitive"),
+            default="moderate",
             help=_("what one guess at the passphrase costs (default: moderate, 256 MiB)"),
-        )  # fmt: skip
+        )
 
 
 def add_signing(parser: argparse.ArgumentParser) -> None:
@@ -153,18 +155,19 @@ def add_signing(parser: argparse.ArgumentParser) -> None:
 def add_clock(parser: argparse.ArgumentParser) -> None:
     """Add --clock-is-right, which overrides the check of the clock."""
     parser.add_argument(
-        "--clock-is-right", action="store_true", help=_(
-            "sign with this machine's time, even if the ledger contradicts it"
-        )
+        "--clock-is-right",
+        action="store_true",
+        help=_("sign with this machine's time, even if the ledger contradicts it"),
     )
 
 
 def add_why(parser: argparse.ArgumentParser) -> None:
     """Add --why, the purpose for reading marked records."""
     parser.add_argument(
-        "--why", metavar="TEXT",
+        "--why",
+        metavar="TEXT",
         help=_("your purpose for reading marked records (default: HAMKOR_WHY); it is written into the ledger"),
-    )  # fmt: skip
+    )
 
 
 def add_key(parser: argparse.ArgumentParser) -> None:
@@ -176,9 +179,11 @@ def add_key(parser: argparse.ArgumentParser) -> None:
 def add_own_key(parser: argparse.ArgumentParser) -> None:
     """The key to read with."""
     parser.add_argument(
-        "--key", metavar="FILE", type=Path,
+        "--key",
+        metavar="FILE",
+        type=Path,
         help=_("your key file, which opens what is sealed for you (default: HAMKOR_KEY)"),
-    )  # fmt: skip
+    )
     add_passphrase(parser)
 
 
@@ -209,9 +214,10 @@ def add_more_fields(parser: argparse.ArgumentParser) -> None:
 def add_sealed(parser: argparse.ArgumentParser) -> None:
     """Whether a question or an alert is sealed for both sides."""
     parser.add_argument(
-        "--sealed", action="store_true",
+        "--sealed",
+        action="store_true",
         help=_("only your own people in your unit and those in --to can read it and its later steps"),
-    )  # fmt: skip
+    )
     parser.add_argument("--yes", action="store_true", help=_("do not ask whether these are the right readers"))
 
 

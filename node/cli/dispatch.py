@@ -83,7 +83,9 @@ def _check_letters(args: argparse.Namespace) -> None:
     for value in vars(args).values():
         for text in value if isinstance(value, list | tuple) else (value,):
             if isinstance(text, str) and _NO_LETTER.search(text):
-                raise UsageError(_(
-                    "{text} is not UTF-8: this terminal or program sends another encoding; set it to UTF-8, or send "
-                    "the text through: iconv -f CP1251 -t UTF-8"
-                ).format(text=_NO_LETTER.sub("\ufffd", text)))  # fmt: skip
+                raise UsageError(
+                    _(
+                        "{text} is not UTF-8: this terminal or program sends another encoding; set it to UTF-8, "
+                        "or send the text through: iconv -f CP1251 -t UTF-8"
+                    ).format(text=_NO_LETTER.sub("\ufffd", text))
+                )

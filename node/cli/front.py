@@ -56,15 +56,20 @@ def first_page() -> str:
     for name, label in GROUPS.items():
         daily = [one for one, row in COMMANDS.items() if row.group == name and row.daily]
         lines.append(f"  {_(label):<{width}}{'  '.join(daily):<44}hamkor help {name}".rstrip())
-    return "\n".join([
-        *lines, "",
-        _("Any other word starts a search:           hamkor 01A777BC"),
-        _("One command, with an example:             hamkor help find"),
-        _("All commands:                             hamkor help all"), "",
-        "--home DIR (HAMKOR_HOME)   --lang en|uz|ru (LANG)   --version",
-        _("exit status: 0 fine; 1 nothing found, or a fault found; 2 misuse;"),
-        _("             9 not all was searched; 3 and up an error"), "",
-    ])  # fmt: skip
+    return "\n".join(
+        [
+            *lines,
+            "",
+            _("Any other word starts a search:           hamkor 01A777BC"),
+            _("One command, with an example:             hamkor help find"),
+            _("All commands:                             hamkor help all"),
+            "",
+            "--home DIR (HAMKOR_HOME)   --lang en|uz|ru (LANG)   --version",
+            _("exit status: 0 fine; 1 nothing found, or a fault found; 2 misuse;"),
+            _("             9 not all was searched; 3 and up an error"),
+            "",
+        ]
+    )
 
 
 def near(word: str, names: Iterable[str]) -> list[str]:

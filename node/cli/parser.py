@@ -62,10 +62,13 @@ def _refuse_dashes(parser: Parser, words: Sequence[str]) -> None:
             option = f"--{word.name}" if len(word.name) > 1 else f"-{word.name}"
             is_alone = argument.strip() == word.typed
             if option == "--sealed" or option in _options(parser) or (is_alone and option in _options(build_parser())):
-                raise UsageError(_(
-                    "{typed} has a long dash; nothing was done. Write {option}, outside any quotes. If it is text, put "
-                    "a blank after the dash"
-                ).format(typed=word.typed, option=option))  # fmt: skip
+                raise UsageError(
+                    _(
+                        "{typed} has a long dash; nothing was done. Write {option}, outside any quotes. If it is text, "
+                        "put "
+                        "a blank after the dash"
+                    ).format(typed=word.typed, option=option)
+                )
 
 
 def _options(parser: argparse.ArgumentParser) -> Iterator[str]:
@@ -84,9 +87,11 @@ def build_parser(words: Sequence[str] = (), *, whole: bool = True) -> Parser:
     parser = Front(prog="hamkor")
     parser.register("action", "parsers", Chosen)
     parser.add_argument(
-        "--home", metavar="DIR", type=Path,
+        "--home",
+        metavar="DIR",
+        type=Path,
         help=_("the node's home (default: HAMKOR_HOME, else ~/.hamkor, else /var/lib/hamkor)"),
-    )  # fmt: skip
+    )
     parser.add_argument("--lang", choices=LANGUAGES, help=_("the language to speak (default: by LANG)"))
     message = _("show program's version number and exit")
     parser.add_argument("--version", action="version", version="hamkor 0.2.0", help=message)

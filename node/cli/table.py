@@ -27,140 +27,215 @@ GROUPS: Final = {
 COMMANDS: Final[Mapping[str, CommandRow]] = {
     "page": CommandRow("look", "", noted("work in a window, without a terminal")),
     "find": CommandRow("look", "records.find", noted("find records: words, selectors, places, times"), daily=True),
-    "show": CommandRow("look", "records.show",
-        noted("show a record's current state, and what happened to it"), daily=True),
-    "history": CommandRow("look", "records.history", noted(
-        "who changed which field when, and its earlier value"
-    ), daily=True),
+    "show": CommandRow(
+        "look", "records.show", noted("show a record's current state, and what happened to it"), daily=True
+    ),
+    "history": CommandRow(
+        "look", "records.history", noted("who changed which field when, and its earlier value"), daily=True
+    ),
     "news": CommandRow("look", "teamwork.news", noted("what has arrived since you last looked"), daily=True),
     "watch": CommandRow("look", "records.watch", noted("print new hits as they arrive")),
-    "stats": CommandRow("look", "records.stats",
-        noted("count seizures and add up masses, each event once"), daily=True),
-    "report": CommandRow("look", "import_export.report",
-        noted("the paper on a period's seizures, to print and sign"), daily=True),
+    "stats": CommandRow(
+        "look", "records.stats", noted("count seizures and add up masses, each event once"), daily=True
+    ),
+    "report": CommandRow(
+        "look", "import_export.report", noted("the paper on a period's seizures, to print and sign"), daily=True
+    ),
     "searches": CommandRow("look", "records.searches", noted("the saved searches")),
     "log": CommandRow("look", "records.log", noted("entries as they came")),
     "types": CommandRow("look", "records.types", noted("the types of records: fields, codes, an example that works")),
-    "consultations": CommandRow("look", "access.consultations",
-        noted("who read marked records, when, what for, and through which node")),
+    "consultations": CommandRow(
+        "look", "access.consultations", noted("who read marked records, when, what for, and through which node")
+    ),
     "seizure": CommandRow("write", "records.seizure", noted("write a seizure, question by question"), daily=True),
     "new": CommandRow("write", "records.new", noted("write any record, question by question"), daily=True),
     "add": CommandRow("write", "records.add", noted("write a record, or many from a file"), daily=True),
-    "fix": CommandRow("write", "records.fix",
-        noted("correct a record: set fields, add to lists (+=) or take from them (-=)"), daily=True),
+    "fix": CommandRow(
+        "write",
+        "records.fix",
+        noted("correct a record: set fields, add to lists (+=) or take from them (-=)"),
+        daily=True,
+    ),
     "comment": CommandRow("write", "records.comment", noted("add a remark to a record"), daily=True),
     "attach": CommandRow("write", "records.attach", noted("attach a file of up to 64 MiB to a record"), daily=True),
-    "fetch": CommandRow("write", "records.fetch",
-        noted("get a record's files from the nodes that have them, and write them")),
+    "fetch": CommandRow(
+        "write", "records.fetch", noted("get a record's files from the nodes that have them, and write them")
+    ),
     "tell": CommandRow("write", "access.tell", noted("hand a sealed record on to more readers")),
     "readers": CommandRow("write", "access.readers", noted("lists of readers that change; write for one with --to")),
     "tag": CommandRow("write", "records.tag", noted("add words to find a record by, or take them away")),
     "link": CommandRow("write", "records.link", noted("say how a record relates to another")),
-    "same": CommandRow("write", "records.same",
-        noted("say that two seizures are one event; it counts once when both agencies agree")),
+    "same": CommandRow(
+        "write", "records.same", noted("say that two seizures are one event; it counts once when both agencies agree")
+    ),
     "retract": CommandRow("write", "records.retract", noted("take a record back; it stays and is shown as retracted")),
     "accept": CommandRow("write", "records.accept", noted("accept or decline another agency's proposal")),
-    "conflicts": CommandRow("write", "records.conflicts",
-        noted("fields with several values, and proposals; settle one with --take")),
-    "review": CommandRow("more", "teamwork.review",
-        noted("records that are due for review: keep them for a reason, or erase them")),
-    "erase": CommandRow("more", "access.erase",
-        noted("erase texts that may no longer be kept; needs two keys of the agency")),
+    "conflicts": CommandRow(
+        "write", "records.conflicts", noted("fields with several values, and proposals; settle one with --take")
+    ),
+    "review": CommandRow(
+        "more", "teamwork.review", noted("records that are due for review: keep them for a reason, or erase them")
+    ),
+    "erase": CommandRow(
+        "more", "access.erase", noted("erase texts that may no longer be kept; needs two keys of the agency")
+    ),
     "erased": CommandRow("more", "access.erased", noted("who erased a text and why, and which nodes have erased it")),
-    "unlock": CommandRow("trust", "membership.unlock",
-        noted("open your key for a shift: no other command asks for its passphrase")),
+    "unlock": CommandRow(
+        "trust", "membership.unlock", noted("open your key for a shift: no other command asks for its passphrase")
+    ),
     "lock": CommandRow("trust", "membership.lock", noted("lock your key before the shift ends")),
     "ask": CommandRow("units", "teamwork.ask", noted("ask another unit; its answer comes as news"), daily=True),
     "reply": CommandRow("units", "teamwork.reply", noted("answer a question that another unit asked"), daily=True),
-    "alert": CommandRow("units", "teamwork.alert", noted(
-        "alerts to units, and who has received and read each"
-    ), daily=True),
-    "op": CommandRow("units", "teamwork.op", noted(
-        "operations, and whether two overlap in place and time"
-    ), daily=True),
-    "evidence": CommandRow("units", "teamwork.evidence",
-        noted("exhibits and their handovers, confirmed by both sides"), daily=True),
-    "handover": CommandRow("units", "teamwork.handover",
-        noted("a page for the next shift: open questions, operations now, exhibits in hand, what changed"), daily=True),
-    "hit": CommandRow("units", "hits.hit",
-        noted("ask whether another agency is after a plate, phone or person; who is not learns nothing")),
+    "alert": CommandRow(
+        "units", "teamwork.alert", noted("alerts to units, and who has received and read each"), daily=True
+    ),
+    "op": CommandRow(
+        "units", "teamwork.op", noted("operations, and whether two overlap in place and time"), daily=True
+    ),
+    "evidence": CommandRow(
+        "units", "teamwork.evidence", noted("exhibits and their handovers, confirmed by both sides"), daily=True
+    ),
+    "handover": CommandRow(
+        "units",
+        "teamwork.handover",
+        noted("a page for the next shift: open questions, operations now, exhibits in hand, what changed"),
+        daily=True,
+    ),
+    "hit": CommandRow(
+        "units",
+        "hits.hit",
+        noted("ask whether another agency is after a plate, phone or person; who is not learns nothing"),
+    ),
     "hits": CommandRow("units", "hits.hits", noted("your targets, who says to call, and who has asked about them")),
-    "rfi": CommandRow("units", "teamwork.rfi",
-        noted("requests for information, with a clock from receipt: 8 h, 3 days, 7 days")),
+    "rfi": CommandRow(
+        "units", "teamwork.rfi", noted("requests for information, with a clock from receipt: 8 h, 3 days, 7 days")
+    ),
     "sop": CommandRow("units", "teamwork.sop", noted("standing procedures, and who has acknowledged them")),
     "asset": CommandRow("units", "teamwork.asset", noted("equipment, who holds it and its state")),
     "roster": CommandRow("units", "teamwork.roster", noted("who serves where")),
     "sitrep": CommandRow("units", "teamwork.sitrep", noted("situation reports of units")),
-    "audit": CommandRow("check", "checking.audit",
-        noted("check every signature chain, trusting only the charter"), daily=True),
+    "audit": CommandRow(
+        "check", "checking.audit", noted("check every signature chain, trusting only the charter"), daily=True
+    ),
     "verify": CommandRow("check", "checking.verify", noted("check a proof, trusting only the charter"), daily=True),
-    "prove": CommandRow("check", "checking.prove",
-        noted("write a proof of a record: a file that can be checked without a node"), daily=True),
-    "who": CommandRow("check", "membership.who",
-        noted("the certificates from a key or name up to the charter, and what became of it"), daily=True),
-    "as-of": CommandRow("check", "checking.as_of",
-        noted("what a node held when it signed a checkpoint: find, show, history, stats, log")),
-    "receipts": CommandRow("check", "checking.receipts",
-        noted("which nodes attest that they hold a record, and since when")),
+    "prove": CommandRow(
+        "check",
+        "checking.prove",
+        noted("write a proof of a record: a file that can be checked without a node"),
+        daily=True,
+    ),
+    "who": CommandRow(
+        "check",
+        "membership.who",
+        noted("the certificates from a key or name up to the charter, and what became of it"),
+        daily=True,
+    ),
+    "as-of": CommandRow(
+        "check",
+        "checking.as_of",
+        noted("what a node held when it signed a checkpoint: find, show, history, stats, log"),
+    ),
+    "receipts": CommandRow(
+        "check", "checking.receipts", noted("which nodes attest that they hold a record, and since when")
+    ),
     "checkpoint": CommandRow("check", "checking.checkpoint", noted("what nodes attest that they hold")),
-    "authority": CommandRow("check", "checking.authority",
-        noted("who counts: council, keys, units; now, or as a writer knew it")),
+    "authority": CommandRow(
+        "check", "checking.authority", noted("who counts: council, keys, units; now, or as a writer knew it")
+    ),
     "forks": CommandRow("check", "checking.forks", noted("keys that signed two entries at one place, with the proof")),
     "status": CommandRow("node", "running.status", noted("whether this node is well"), daily=True),
     "run": CommandRow("node", "running.run", noted("run the node until it is told to stop"), daily=True),
-    "peers": CommandRow("node", "running.peers",
-        noted("the other nodes: who is linked, who is not, who misbehaved"), daily=True),
-    "setup": CommandRow("node", "membership.setup",
-        noted("create this machine's node from a code or an invitation"), daily=True),
-    "invite": CommandRow("node", "membership.invite",
-        noted("invite a new node or officer: by a code for the telephone, or by a file or text"), daily=True),
-    "found": CommandRow("node", "membership.found",
-        noted("found a network with other agencies over a call: the first gets a code, the others type it")),
+    "peers": CommandRow(
+        "node", "running.peers", noted("the other nodes: who is linked, who is not, who misbehaved"), daily=True
+    ),
+    "setup": CommandRow(
+        "node", "membership.setup", noted("create this machine's node from a code or an invitation"), daily=True
+    ),
+    "invite": CommandRow(
+        "node",
+        "membership.invite",
+        noted("invite a new node or officer: by a code for the telephone, or by a file or text"),
+        daily=True,
+    ),
+    "found": CommandRow(
+        "node",
+        "membership.found",
+        noted("found a network with other agencies over a call: the first gets a code, the others type it"),
+    ),
     "init": CommandRow("node", "membership.init", noted("make a node's home from a charter: its key and card")),
     "join": CommandRow("node", "membership.join", noted("take in an invitation")),
-    "stick": CommandRow("node", "running.stick",
-        noted("without a link: take in what is on a stick, and leave what other nodes lack")),
+    "stick": CommandRow(
+        "node", "running.stick", noted("without a link: take in what is on a stick, and leave what other nodes lack")
+    ),
     "offline": CommandRow("node", "running.offline", noted("close every link until 'online' or a restart")),
     "online": CommandRow("node", "running.online", noted("open links again")),
-    "unlink": CommandRow("node", "running.unlink",
-        noted("block links with an agency's nodes, even after a restart")),
-    "export": CommandRow("node", "import_export.export",
-        noted("write the ledger, or what another node lacks, to a bundle; or records to a table")),
-    "import": CommandRow("more", "import_export.import_",
-        noted("import a bundle, a table (CSV, xlsx, ods) or JSON; the format is detected"), daily=True),
+    "unlink": CommandRow("node", "running.unlink", noted("block links with an agency's nodes, even after a restart")),
+    "export": CommandRow(
+        "node",
+        "import_export.export",
+        noted("write the ledger, or what another node lacks, to a bundle; or records to a table"),
+    ),
+    "import": CommandRow(
+        "more",
+        "import_export.import_",
+        noted("import a bundle, a table (CSV, xlsx, ods) or JSON; the format is detected"),
+        daily=True,
+    ),
     "copy": CommandRow("node", "running.copy", noted("copy this home as it is now, without its key; the node may run")),
     "heads": CommandRow("node", "running.heads", noted("write how far this node holds each log, for 'export --for'")),
     "officer": CommandRow("trust", "membership.officer", noted("an officer's key and card"), daily=True),
     "agency": CommandRow("trust", "membership.agency", noted("an agency's root key and card"), daily=True),
-    "certify": CommandRow("trust", "membership.certify",
-        noted("certify nodes, officers or admins of your agency by their cards"), daily=True),
-    "revoke": CommandRow("trust", "membership.revoke",
-        noted("revoke a key: its entries after a chosen one become void"), daily=True),
-    "council": CommandRow("trust", "membership.council",
-        noted("the council of agencies: who belongs to it, and under which key")),
+    "certify": CommandRow(
+        "trust",
+        "membership.certify",
+        noted("certify nodes, officers or admins of your agency by their cards"),
+        daily=True,
+    ),
+    "revoke": CommandRow(
+        "trust", "membership.revoke", noted("revoke a key: its entries after a chosen one become void"), daily=True
+    ),
+    "council": CommandRow(
+        "trust", "membership.council", noted("the council of agencies: who belongs to it, and under which key")
+    ),
     "charter": CommandRow("trust", "membership.charter", noted("the root of trust that the founding agencies sign")),
-    "text": CommandRow("trust", "membership.text",
-        noted("print a card, a charter or an invitation as text, for a mail or a chat")),
+    "text": CommandRow(
+        "trust", "membership.text", noted("print a card, a charter or an invitation as text, for a mail or a chat")
+    ),
     "unit": CommandRow("trust", "membership.unit", noted("name a joint team and the regions it covers")),
-    "team": CommandRow("trust", "membership.team",
-        noted("name the agencies of a joint team, for your agency's use of --to")),
+    "team": CommandRow(
+        "trust", "membership.team", noted("name the agencies of a joint team, for your agency's use of --to")
+    ),
     "desk": CommandRow("trust", "hits.desk", noted("the agencies' desks for hits; with --key, set up your agency's")),
-    "stolen": CommandRow("trust", "membership.stolen",
-        noted("what a lost key or laptop could read and signed; with --key, close its keys"), daily=True),
-    "rekey": CommandRow("trust", "membership.rekey",
-        noted("replace the node's key, or with --key an officer's or agency's; the old one stops signing")),
-    "import-csv": CommandRow("more", "import_export.import_csv",
-        noted("write a record for each row of a table; safe to repeat")),
-    "exercise": CommandRow("more", "",
-        noted("a case that teams work over a network of its own, and a debrief"), daily=True),
+    "stolen": CommandRow(
+        "trust",
+        "membership.stolen",
+        noted("what a lost key or laptop could read and signed; with --key, close its keys"),
+        daily=True,
+    ),
+    "rekey": CommandRow(
+        "trust",
+        "membership.rekey",
+        noted("replace the node's key, or with --key an officer's or agency's; the old one stops signing"),
+    ),
+    "import-csv": CommandRow(
+        "more", "import_export.import_csv", noted("write a record for each row of a table; safe to repeat")
+    ),
+    "exercise": CommandRow(
+        "more", "", noted("a case that teams work over a network of its own, and a debrief"), daily=True
+    ),
     "step": CommandRow("more", "records.step", noted("add to a record: any step that its type has"), daily=True),
-    "amend": CommandRow("more", "records.amend",
-        noted("change a record's fields; from another agency's officer it is a proposal"), daily=True),
+    "amend": CommandRow(
+        "more",
+        "records.amend",
+        noted("change a record's fields; from another agency's officer it is a proposal"),
+        daily=True,
+    ),
     "demo": CommandRow("more", "", noted("real nodes on this machine play a case"), daily=True),
     "help": CommandRow("more", "running.help", noted("the commands of a group, or one command")),
     "reindex": CommandRow("more", "running.reindex", noted("rebuild the search index; may be interrupted")),
-    "completion": CommandRow("more", "running.completion",
-        noted("a script that lets your shell complete commands, units and ids")),
+    "completion": CommandRow(
+        "more", "running.completion", noted("a script that lets your shell complete commands, units and ids")
+    ),
     "sim": CommandRow("more", "", noted("a simulated network from a seed, with its invariants checked")),
-}  # fmt: skip
+}
 EXTRAS: Final = {name: row.summary for name, row in COMMANDS.items() if not row.module}

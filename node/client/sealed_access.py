@@ -192,10 +192,11 @@ def _with_rows(sealed: Sealed, given: Iterable[tuple[int, bool, Entry]], named: 
     rows = sorted([*sealed.rows, *more], key=lambda item: item.arrival)
     ids_given = {item.entry.id for item in rows if item.entry.body is not None and not item.disputed}
     places = [
-        Known(entry.key, entry.seq) for entry in named
+        Known(entry.key, entry.seq)
+        for entry in named
         if entry.kind not in ("act", "readers") or entry.id in ids_given  # else the node withholds what it says
         if _is_signed(entry, charter.network_id)
-    ]  # fmt: skip
+    ]
     return replace(sealed, held=held.with_places(places), rows=rows)
 
 
@@ -209,10 +210,9 @@ def fetch_people(charter: Charter, node: Node) -> People:
         return cutoff.id is not None and ids.get((cutoff.key, cutoff.seq)) == cutoff.id
 
     entries = [
-        ActEntry(
-            act.id, act.key, act.seq, act.refs, act.plain, beyond=act.key in forks and act.seq >= forks[act.key]
-        ) for act in acts
-    ]  # fmt: skip
+        ActEntry(act.id, act.key, act.seq, act.refs, act.plain, beyond=act.key in forks and act.seq >= forks[act.key])
+        for act in acts
+    ]
     authority = evaluate_held(charter, entries, forks, holds)
     counting = [act for act in entries if not act.beyond or act.key in authority.endorsed]
     return people(authority, counting, forks)
@@ -234,10 +234,12 @@ def counting_entries(sealed: Sealed, rows: Value) -> list[Entry]:
     if not isinstance(rows, list):
         raise not_understood()
     return [
-        entry for entry in (_entry(row) for row in rows if isinstance(row, list))
+        entry
+        for entry in (_entry(row) for row in rows if isinstance(row, list))
         if _is_signed(entry, sealed.charter.network_id)
-        and (standing := sealed.held.people.authority.of(entry.key)) is not None and standing.counts(entry.seq)
-    ]  # fmt: skip
+        and (standing := sealed.held.people.authority.of(entry.key)) is not None
+        and standing.counts(entry.seq)
+    ]
 
 
 def _acts(node: Node) -> tuple[list[Entry], dict[PublicKey, int]]:
@@ -297,9 +299,18 @@ def _entry(row: list[Value]) -> Entry:
 def _as_row(item: Arrived) -> Kept:
     entry = item.entry
     return Kept(
-        item.arrival, EntryId(entry.id), entry.key, entry.seq, entry.kind, entry.time_ms, entry.refs, entry.space,
-        entry.body, item.disputed, forked=False,
-    )  # fmt: skip
+        item.arrival,
+        EntryId(entry.id),
+        entry.key,
+        entry.seq,
+        entry.kind,
+        entry.time_ms,
+        entry.refs,
+        entry.space,
+        entry.body,
+        item.disputed,
+        forked=False,
+    )
 
 
 def _is_signed(entry: Entry, network_id: NetworkId) -> bool:

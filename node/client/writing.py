@@ -27,10 +27,16 @@ from protocol.frame import Draft, Run, dated, sign_run
 
 
 def write(
-    node: Node, signer: SigningKey, key_path: Path, kind: str, drafts: Sequence[Draft],
-    progress: Callable[[int], None] | None = None, *, clock_is_right: bool = False,
+    node: Node,
+    signer: SigningKey,
+    key_path: Path,
+    kind: str,
+    drafts: Sequence[Draft],
+    progress: Callable[[int], None] | None = None,
+    *,
+    clock_is_right: bool = False,
     spaces: Sequence[bytes | None] = (),
-) -> list[EntryId]:  # fmt: skip
+) -> list[EntryId]:
     """Sign `drafts` and submit them in batches; returns their ids once all are durable.
 
     Rows that an earlier run signed and could not submit go first. Two commands with one key take turns: signing at
@@ -147,8 +153,15 @@ def _prepare(node: Node, key: PublicKey, kind: str, can: Sequence[str] = ()) -> 
     now_ms = wall_ms()
     prepared = node.ask("prepare", key=key, kind=kind, now_ms=now_ms, can=list(can))
     match prepared:
-        case {"seq": int() as seq, "prev": None | bytes() as prev, "network_id": bytes() as network_id,
-              "time_ms_min": int() as time_ms, "acts": list() as acts, "whole": bool() as whole, **more}:  # fmt: skip
+        case {
+            "seq": int() as seq,
+            "prev": None | bytes() as prev,
+            "network_id": bytes() as network_id,
+            "time_ms_min": int() as time_ms,
+            "acts": list() as acts,
+            "whole": bool() as whole,
+            **more,
+        }:
             place = Place(key, seq, EntryId(prev) if prev is not None else None)
             named = tuple(EntryId(act) for act in acts if isinstance(act, bytes))
             against = cast("Value", more.get("clock"))

@@ -39,9 +39,14 @@ class Calls:
     """Makes, passes on and answers the calls of one node. attest: has it write a checkpoint soon."""
 
     def __init__(
-        self, engine: Engine, choice: LinkChoice, files: FileStore, send: Callable[[PublicKey, bytes], object],
-        attest: Callable[[], None], rng: Random,
-    ) -> None:  # fmt: skip
+        self,
+        engine: Engine,
+        choice: LinkChoice,
+        files: FileStore,
+        send: Callable[[PublicKey, bytes], object],
+        attest: Callable[[], None],
+        rng: Random,
+    ) -> None:
         self._engine = engine
         self._choice = choice
         self._files = files

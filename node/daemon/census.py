@@ -22,10 +22,12 @@ def take_census(ledger: Ledger, me: PublicKey, links: int) -> Census:
     running = {key: version for key, version in stated.items() if key != me and ledger.heads.get(key).size}
     metered = {key for key, version in running.items() if METERED in version.can}
     return Census(
-        frozenset(stated), len(running) + 1, frozenset(key for key, known in ledger.addresses().items() if known),
+        frozenset(stated),
+        len(running) + 1,
+        frozenset(key for key, known in ledger.addresses().items() if known),
         frozenset(metered | ({me} if is_metered(links) else set())),
         has_older=any(FLEETS not in version.can for version in running.values()),
-    )  # fmt: skip
+    )
 
 
 def checkpoint_interval_s(setting_s: int, census: Census) -> int:

@@ -27,9 +27,12 @@ class Confirmations:
     """Empties an outbox by what the nodes in `peers` answer."""
 
     def __init__(
-        self, outbox: UnsentEntries, peers: Mapping[PublicKey, Peer], send: Callable[[PublicKey, bytes], object],
+        self,
+        outbox: UnsentEntries,
+        peers: Mapping[PublicKey, Peer],
+        send: Callable[[PublicKey, bytes], object],
         arrived: Bell,
-    ) -> None:  # fmt: skip
+    ) -> None:
         self.outbox = outbox
         self._peers = peers
         self._send = send

@@ -40,9 +40,12 @@ class _ClientGoneError(Exception):
 
 
 async def serve_control(
-    path: Path, answer: Answer, *, group: int | None = None,
+    path: Path,
+    answer: Answer,
+    *,
+    group: int | None = None,
     task_status: "trio.TaskStatus[None]" = trio.TASK_STATUS_IGNORED,
-) -> None:  # fmt: skip
+) -> None:
     """Serve until cancelled. group: whose accounts may ask, too. Raises BusyError when the socket cannot be opened."""
     listener = _listen(path, group)
     limit = trio.CapacityLimiter(_CLIENTS_MAX)

@@ -36,9 +36,13 @@ class FileCopies:
     """
 
     def __init__(
-        self, store: FileStore, peers: Callable[[], Collection[PublicKey]], send: Callable[[PublicKey, bytes], bool],
-        rng: Random, offer: Callable[[PublicKey, bytes], object] = lambda _peer, _file: None,
-    ) -> None:  # fmt: skip
+        self,
+        store: FileStore,
+        peers: Callable[[], Collection[PublicKey]],
+        send: Callable[[PublicKey, bytes], bool],
+        rng: Random,
+        offer: Callable[[PublicKey, bytes], object] = lambda _peer, _file: None,
+    ) -> None:
         self._store = store
         self._peers = peers
         self._send = send

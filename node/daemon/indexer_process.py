@@ -55,7 +55,7 @@ class Indexing:
 
     def __init__(
         self, home: Path, ledger: Ledger, projection: Projection, arrived: Bell, key: SigningKey | None = None
-    ) -> None:  # fmt: skip
+    ) -> None:
         self._home = home
         self._ledger = ledger
         self._projection = projection
@@ -103,9 +103,14 @@ class Indexing:
                 asked = () if self._key is None else (f"ask={theirs.fileno()}",)
                 command, environment = python("node.index.indexer", str(self._home), *plain, *asked)
                 process = await trio.lowlevel.open_process(
-                    command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                    start_new_session=True, env=environment, pass_fds=(theirs.fileno(), lifeline.descriptor),
-                )  # fmt: skip
+                    command,
+                    stdin=subprocess.PIPE,
+                    stdout=subprocess.PIPE,
+                    stderr=subprocess.STDOUT,
+                    start_new_session=True,
+                    env=environment,
+                    pass_fds=(theirs.fileno(), lifeline.descriptor),
+                )
             self._process, self._asked = process, None
             try:
                 lifeline.tie(process.pid)

@@ -87,7 +87,13 @@ def disagreements(driver: Driver) -> list[Value]:
     for node, known in sorted(driver.engine.disagreements.found.items()):
         logs: list[Value] = []
         logs += [author_view(authority, key) for key in sorted(known.logs)[:_LOGS_MAX]]
-        rows.append(author_view(authority, node) | {
-            "since_ms": known.since_ms, "logs": logs, "differing": len(known.logs), "released": known.released,
-        })  # fmt: skip
+        rows.append(
+            author_view(authority, node)
+            | {
+                "since_ms": known.since_ms,
+                "logs": logs,
+                "differing": len(known.logs),
+                "released": known.released,
+            }
+        )
     return rows

@@ -99,11 +99,24 @@ class OwnLog:
     """
 
     def __init__(
-        self, home: Home, ledger: Ledger, projection: Projection, journal: ReadingJournal, signer: SigningKey,
-        peers: Mapping[PublicKey, Peer], ask: Callable[[Callable[[int], Event]], Awaitable[Outcome]], arrived: Bell,
-        indexed: Bell, *, clock_is_right: bool = False, seal: Seal | None = None, sealed_due: Due | None = None,
-        scrub: Callable[[], None] = lambda: None, send: object = None, census: Callable[[], Census] = Census,
-    ) -> None:  # fmt: skip
+        self,
+        home: Home,
+        ledger: Ledger,
+        projection: Projection,
+        journal: ReadingJournal,
+        signer: SigningKey,
+        peers: Mapping[PublicKey, Peer],
+        ask: Callable[[Callable[[int], Event]], Awaitable[Outcome]],
+        arrived: Bell,
+        indexed: Bell,
+        *,
+        clock_is_right: bool = False,
+        seal: Seal | None = None,
+        sealed_due: Due | None = None,
+        scrub: Callable[[], None] = lambda: None,
+        send: object = None,
+        census: Callable[[], Census] = Census,
+    ) -> None:
         self._home = home
         self._ledger = ledger
         self._projection = projection
@@ -188,7 +201,7 @@ class OwnLog:
 
     async def _write_own(
         self, make: Callable[[], Sequence[Draft]], time_ms: int = 0, spaces: Sequence[bytes | None] = ()
-    ) -> None:  # fmt: skip
+    ) -> None:
         """Sign and admit the drafts from `make`, which is called once all earlier signed rows are in the log.
 
         The entries are consecutive. If `make` returns none, nothing is signed.
@@ -491,10 +504,12 @@ class OwnLog:
             return
         steps = view.get("steps")
         seen = any(
-            isinstance(step, dict) and step.get("type") == "read" and isinstance(author := step.get("author"), dict)
+            isinstance(step, dict)
+            and step.get("type") == "read"
+            and isinstance(author := step.get("author"), dict)
             and author.get("key") == self._signer.public.hex()
             for step in (steps if isinstance(steps, list) else [])
-        )  # fmt: skip
+        )
         if not seen and unit in names(fields.get("to")):
             self._read.add(EntryId(bytes.fromhex(str(view["id"]))))
             self._indexed.ring()

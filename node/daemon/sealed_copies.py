@@ -46,10 +46,15 @@ class SealedCopies:
     """
 
     def __init__(
-        self, store: FileStore, ledger: Ledger, keepers: Callable[[], Collection[PublicKey]],
-        send: Callable[[PublicKey, bytes], bool], want: Callable[[bytes], object] | None,
-        drop: Callable[[Sequence[bytes]], object], rng: Random,
-    ) -> None:  # fmt: skip
+        self,
+        store: FileStore,
+        ledger: Ledger,
+        keepers: Callable[[], Collection[PublicKey]],
+        send: Callable[[PublicKey, bytes], bool],
+        want: Callable[[bytes], object] | None,
+        drop: Callable[[Sequence[bytes]], object],
+        rng: Random,
+    ) -> None:
         self._store = store
         self._ledger = ledger
         self._send = send

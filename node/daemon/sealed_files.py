@@ -25,7 +25,7 @@ class SealedFiles:
 
     def __init__(
         self, ask: Callable[[Mapping[str, Value]], Awaitable[dict[str, Any]]], drop: Callable[[Sequence[bytes]], object]
-    ) -> None:  # fmt: skip
+    ) -> None:
         self._ask = ask
         self._drop = drop
         self._texts: deque[ErasedText] = deque()

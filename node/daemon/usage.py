@@ -21,9 +21,13 @@ from protocol.codec import Value
 
 log = logging.getLogger("hamkor")
 _PURPOSES: Final = {
-    b"frame": "entries", b"fork": "entries", b"get": "files", b"chunk": "files", b"piece": "files",
+    b"frame": "entries",
+    b"fork": "entries",
+    b"get": "files",
+    b"chunk": "files",
+    b"piece": "files",
     **dict.fromkeys((b"digest", b"same", b"ranges", b"have", b"want", b"probe", b"ids"), "comparing"),
-}  # fmt: skip
+}
 _UNSAVED_BYTES_MAX: Final = 32 * 1024  # a power cut forgets no more than this, or than a minute of a busy link
 _SAVE_GAP_S: Final = 60.0
 _BUSY_S_MIN: Final = 2.0  # a shorter time shows single packets, and no rate
@@ -66,10 +70,13 @@ class LinkUsage:
         self._saved_s = float("-inf")
         with suppress(OSError, ValueError, LookupError, TypeError, AttributeError, OverflowError, RecursionError):
             kept = json.loads(path.read_text(encoding="utf-8"))
-            self._month, self._used = str(kept["month"]), {
-                PublicKey(bytes.fromhex(key)): _Used(**{name: int(count) for name, count in counts.items()})
-                for key, counts in kept["peers"].items()
-            }  # fmt: skip
+            self._month, self._used = (
+                str(kept["month"]),
+                {
+                    PublicKey(bytes.fromhex(key)): _Used(**{name: int(count) for name, count in counts.items()})
+                    for key, counts in kept["peers"].items()
+                },
+            )
         self._turn_month()
 
     def __contains__(self, node: object) -> bool:

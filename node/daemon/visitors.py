@@ -73,6 +73,9 @@ class Visitors:
             meeting.file = file
         brought: list[Value] = [{"file": one.file, "from": one.come_from} for one in meeting.brought.values()]
         return {
-            "secret": meeting.secret, "left_s": int(meeting.until_s - trio.current_time()), "brought": brought,
-            "late": meeting.late, "wrong": self.wrong,
-        }  # fmt: skip
+            "secret": meeting.secret,
+            "left_s": int(meeting.until_s - trio.current_time()),
+            "brought": brought,
+            "late": meeting.late,
+            "wrong": self.wrong,
+        }

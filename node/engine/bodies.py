@@ -92,9 +92,10 @@ class Bodies:
     def due_ns(self) -> int | None:
         """When somebody is to be asked, mono; None: there is nothing to ask for, or nobody."""
         times = [
-            0 if place.at < self._ledger.wanted else place.again_ns for place in self._places.values()
+            0 if place.at < self._ledger.wanted else place.again_ns
+            for place in self._places.values()
             if place.at < self._ledger.wanted or place.again_ns is not None
-        ]  # fmt: skip
+        ]
         return max(self._next_ns, min(time for time in times if time is not None)) if times else None
 
     def ask(self, mono_ns: int, busy: Container[tuple[PublicKey, PublicKey]]) -> tuple[PublicKey, Want] | None:

@@ -113,12 +113,16 @@ class LinkChoice:
         self._wishes = {key: until for key, until in self._wishes.items() if until > now.mono_ns or key in engine.peers}
         carriers = self._carriers() - {key for key in self._wishes if self._is_wished(key, now)}
         spare = [
-            key for key, peer in engine.peers.items()
-            if (self._is_metered or key in self._wishes) and not self._is_wished(key, now)
-            and len(carriers - {key}) >= self._most and abs(now.wall_ms - peer.since_ms) >= _SETTLED_MS
+            key
+            for key, peer in engine.peers.items()
+            if (self._is_metered or key in self._wishes)
+            and not self._is_wished(key, now)
+            and len(carriers - {key}) >= self._most
+            and abs(now.wall_ms - peer.since_ms) >= _SETTLED_MS
             and not (peer.inbound and engine.routes.links_of(key) is None)  # an older node would dial again at once
-            and not peer.to_send and engine.routes.through(key) is not None
-        ]  # fmt: skip
+            and not peer.to_send
+            and engine.routes.through(key) is not None
+        ]
         return max(spare, key=lambda key: (key in self._wishes, self._rank(key)), default=None)
 
     def wish(self, node: PublicKey, now: Now) -> bool:

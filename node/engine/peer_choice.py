@@ -40,7 +40,7 @@ def make_eager(peers: Mapping[PublicKey, Peer], most: int, rng: Random) -> None:
 
 def to_turn_away(
     peers: Mapping[PublicKey, Peer], links_of: Callable[[PublicKey], int | None], settings: EngineSettings
-) -> Peer | None:  # fmt: skip
+) -> Peer | None:
     """The peer whose link a full node ends: of those with the most links the one that has been linked longest.
 
     A peer that has no other link, or has not said so, stays as long as the transport has room. The links that this

@@ -20,7 +20,7 @@ _BLANK: Final = frozenset("\u115f\u1160\u2800\u3164\uffa0")  # count as letters 
 _DEVICES: Final = frozenset(
     ["CON", "PRN", "AUX", "NUL", "CLOCK$", "CONIN$", "CONOUT$"]
     + [port + digit for port in ("COM", "LPT") for digit in "0123456789¹²³"]
-)  # fmt: skip
+)
 
 
 @dataclass(frozen=True, slots=True)

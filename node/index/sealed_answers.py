@@ -85,9 +85,12 @@ class Answering:
             case {"op": "hits", "request": dict() as request}:
                 return self._hits.answer(request, now().wall_ms)
             case {
-                "op": "seal", "space": bytes() as space, "kind": str() as kind, "body": bytes() as body,
+                "op": "seal",
+                "space": bytes() as space,
+                "kind": str() as kind,
+                "body": bytes() as body,
                 "refs": list() as refs,
-            }:  # fmt: skip
+            }:
                 named = [EntryId(one) for one in refs if isinstance(one, bytes)]
                 entries = self._reader.seal(Space(space), kind, body, system_entropy, named)
                 return {"drafts": [[one.kind, one.space, one.body] for one in entries]}

@@ -63,10 +63,18 @@ def write_deb(folder: Path, out: Path, version: str, machine: str) -> Path:
 def control(version: str, machine: str, size_kib: int) -> str:
     """The control file of the .deb."""
     major, minor = PYTHONS[-1].split(".")
-    return (_DEBIAN / "control").read_text("utf-8").format(
-        version=version, machine=DEBIAN_MACHINES[machine], size_kib=size_kib, glibc=f"2.{GLIBC_MINOR}",
-        python_first=PYTHONS[0], python_beyond=f"{major}.{int(minor) + 1}",
-    )  # fmt: skip
+    return (
+        (_DEBIAN / "control")
+        .read_text("utf-8")
+        .format(
+            version=version,
+            machine=DEBIAN_MACHINES[machine],
+            size_kib=size_kib,
+            glibc=f"2.{GLIBC_MINOR}",
+            python_first=PYTHONS[0],
+            python_beyond=f"{major}.{int(minor) + 1}",
+        )
+    )
 
 
 def _put(source: Path, target: Path, mode: int = 0o644) -> None:

@@ -18,9 +18,17 @@ _LOCK: Final = "requirements-run.lock"
 _FLOORS: Final = ("keys", "protocol", "ledger", "node", "sim")
 _PLAIN_SOURCES: Final = "python-baseconv,varint"  # have no wheels, and nothing to compile
 _UNUSED: Final = (  # what wheels bring along and nothing imports
-    "bin", "docs", "examples", "interop", "newsfragments", "stubs", "*-stubs", "Crypto/SelfTest", "*/tests",
+    "bin",
+    "docs",
+    "examples",
+    "interop",
+    "newsfragments",
+    "stubs",
+    "*-stubs",
+    "Crypto/SelfTest",
+    "*/tests",
     "zstandard/_cffi.*",
-)  # fmt: skip
+)
 
 
 class PackageError(Exception):
@@ -52,9 +60,14 @@ def _locked(source: Path, python: str, machine: str) -> list[str]:
     """What makes pip take the locked packages for another Python and processor than its own."""
     systems = [*(f"manylinux_2_{minor}" for minor in range(GLIBC_MINOR, 4, -1)), "manylinux2014"]
     return [
-        f"--python-version={python}", *(f"--platform={system}_{machine}" for system in systems),
-        "--only-binary=:all:", f"--no-binary={_PLAIN_SOURCES}", "--require-hashes", "-r", str(source / _LOCK),
-    ]  # fmt: skip
+        f"--python-version={python}",
+        *(f"--platform={system}_{machine}" for system in systems),
+        "--only-binary=:all:",
+        f"--no-binary={_PLAIN_SOURCES}",
+        "--require-hashes",
+        "-r",
+        str(source / _LOCK),
+    ]
 
 
 def _clean_copy(source: Path, copy: Path) -> Path:

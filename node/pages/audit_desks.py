@@ -33,8 +33,9 @@ def _target_line(target: Mapping[str, Any]) -> str:
     parts = [f"{when(target['time_ms'])} {target['by']}: {', '.join(target['selectors'])}", why]
     parts += {"keep": [_("kept on watch")], "silent": [_("kept in silence")]}.get(target["mode"], [])
     for name, text in (
-        ("agreed", _("agreed to by {names}")), ("calls", _("told to call {names}")),
+        ("agreed", _("agreed to by {names}")),
+        ("calls", _("told to call {names}")),
         ("askers", _("also asked about by {names}")),
-    ):  # fmt: skip
+    ):
         parts += [text.format(names=", ".join(target[name]))] if target[name] else []
     return "; ".join(parts)

@@ -151,9 +151,10 @@ def audit_page(found: Mapping[str, Any], network: str) -> bytes:
         f'<!DOCTYPE html>\n<html lang="{language()}">\n<head>\n<meta charset="utf-8">\n'
         "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'\">\n"
         '<meta name="viewport" content="width=device-width, initial-scale=1">\n'
-        f"<title>{_text(title)}</title>\n<style>{_STYLE}</style>\n</head>\n<body>\n" + "\n".join(body)
+        f"<title>{_text(title)}</title>\n<style>{_STYLE}</style>\n</head>\n<body>\n"
+        + "\n".join(body)
         + "\n</body>\n</html>\n"
-    ).encode("utf-8", "replace")  # fmt: skip
+    ).encode("utf-8", "replace")
 
 
 def _parts(found: Mapping[str, Any]) -> list[_Part]:

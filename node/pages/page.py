@@ -78,8 +78,9 @@ def whole_page(title: str, lang: str, parts: Iterable[str], mark: str = "", netw
         "content=\"default-src 'none'; style-src 'unsafe-inline'; img-src data:\">\n"
         '<meta name="viewport" content="width=device-width, initial-scale=1">\n'
         f"<title>{escaped(title)}</title>\n<style>{STYLE}{style}</style>\n</head>\n<body>\n"
-        + body + "\n</body>\n</html>\n"
-    )  # fmt: skip
+        + body
+        + "\n</body>\n</html>\n"
+    )
 
 
 def marked_words(mark: str, *, sealed: bool, translate: Callable[[str], str]) -> str:

@@ -19,19 +19,25 @@ from protocol.sentences import GROUNDS_TOLD
 Translate = Callable[[str], str]
 _SHORT: Final = 12  # digits of an id where it is not the point
 _UNPROVEN: Final = (
-    noted("That nothing else exists: a revocation, a later step, or another version of a log that is left out here."
-          " An audit of a whole ledger shows that (hamkor audit)."),
-    noted("When things happened: every time here is what the writer's own clock said. What is sure is the order within"
-          " one log, and that what a checkpoint attests was written before the checkpoint."),
+    noted(
+        "That nothing else exists: a revocation, a later step, or another version of a log that is left out here."
+        " An audit of a whole ledger shows that (hamkor audit)."
+    ),
+    noted(
+        "When things happened: every time here is what the writer's own clock said. What is sure is the order within"
+        " one log, and that what a checkpoint attests was written before the checkpoint."
+    ),
     noted("That what was written is true: a proof shows who said it, not that it is so."),
     noted("This page: nobody signed it. It is changed as easily as any file; the checking program tells when it was."),
-)  # fmt: skip
+)
 _CERTIFIED: Final = 2  # a certificate and the root key that gave it
 _STEPS: Final = {"amend": noted("correction")}  # other steps are shown by their codes
 _RANKS: Final = {
-    "agency": noted("root key of {agency}"), "admin": noted("admin {name} of {agency}"),
-    "node": noted("node {name} of {agency}"), "officer": noted("officer {name} of {agency}"),
-}  # fmt: skip
+    "agency": noted("root key of {agency}"),
+    "admin": noted("admin {name} of {agency}"),
+    "node": noted("node {name} of {agency}"),
+    "officer": noted("officer {name} of {agency}"),
+}
 
 
 def render_proof(view: Mapping[str, Any], file: str, translate: Translate, lang: str) -> str:
@@ -65,15 +71,26 @@ def _handling(view: Mapping[str, Any], _: Translate) -> str:
 def _head(view: Mapping[str, Any], title: str, _: Translate) -> str:
     """The title, and the summary to read aloud: who wrote what, when, and who attests it."""
     created = view["created"]
-    told = [_("On {time}, {who} wrote this record into the ledger of the network {network}.").format(
-        time=when_of(created["time_ms"]), who=who(created, _), network=view["network"])]  # fmt: skip
+    told = [
+        _("On {time}, {who} wrote this record into the ledger of the network {network}.").format(
+            time=when_of(created["time_ms"]), who=who(created, _), network=view["network"]
+        )
+    ]
     if view["erased"]:
-        told = [_("On {time}, {who} signed an entry in the ledger of the network {network}. {erased}").format(
-            time=when_of(created["time_ms"]), who=who(created, _), network=view["network"],
-            erased=erased_by(view, _))]  # fmt: skip
+        told = [
+            _("On {time}, {who} signed an entry in the ledger of the network {network}. {erased}").format(
+                time=when_of(created["time_ms"]),
+                who=who(created, _),
+                network=view["network"],
+                erased=erased_by(view, _),
+            )
+        ]
     elif view["steps"]:  # they may have changed it
-        told.append(_("With what was added to it since then ({count}), it says: {what}.").format(
-            count=len(view["steps"]), what=_gist(view)))  # fmt: skip
+        told.append(
+            _("With what was added to it since then ({count}), it says: {what}.").format(
+                count=len(view["steps"]), what=_gist(view)
+            )
+        )
     else:
         told.append(_("It says: {what}.").format(what=_gist(view)))
     if view["verdict"] == "proven":
@@ -107,12 +124,18 @@ def sealed_lines(view: Mapping[str, Any], _: Translate) -> list[str]:
     lines, total = [], 1 + len(view["steps"])
     for item in view["sealed"]:
         readers, count = "; ".join(_reader(one, _) for one in item["readers"]), item["count"]
-        message = _("What was written here was sealed for these readers alone: {readers}.") if count == total else _(
-            "{count} of the {total} texts here were sealed for these readers alone: {readers}.")  # fmt: skip
+        message = (
+            _("What was written here was sealed for these readers alone: {readers}.")
+            if count == total
+            else _("{count} of the {total} texts here were sealed for these readers alone: {readers}.")
+        )
         lines.append(message.format(readers=readers, count=count, total=total))
         if item["owner"] is not None:
-            lines.append(_("{agency} can add readers and remove them; this is the list that it began with.").format(
-                agency=item["owner"]))  # fmt: skip
+            lines.append(
+                _("{agency} can add readers and remove them; this is the list that it began with.").format(
+                    agency=item["owner"]
+                )
+            )
     count = sum(item["count"] for item in view["sealed"])
     if count and view.get("opens_files"):
         text = _("This file contains the keys of the sealed texts in it, and of these attached files: {names}.")
@@ -120,8 +143,11 @@ def sealed_lines(view: Mapping[str, Any], _: Translate) -> list[str]:
     elif count == 1:
         lines.append(_("This file contains the one key that opens this text. It opens nothing else."))
     elif count:
-        lines.append(_("This file contains {count} keys, one for each sealed text in it. They open nothing else."
-                       ).format(count=count))  # fmt: skip
+        lines.append(
+            _("This file contains {count} keys, one for each sealed text in it. They open nothing else.").format(
+                count=count
+            )
+        )
     return lines
 
 
@@ -153,8 +179,10 @@ def who(item: Mapping[str, Any], _: Translate) -> str:
 
 
 def _how(file: str, _: Translate, *, sealed: bool, erased: bool) -> str:
-    given = _("You need the charter of the network from a source that you trust; compare its network id. Then, with"
-              " hamkor or with the single file verify_proof.py (Python and PyNaCl), without a network:")  # fmt: skip
+    given = _(
+        "You need the charter of the network from a source that you trust; compare its network id. Then, with"
+        " hamkor or with the single file verify_proof.py (Python and PyNaCl), without a network:"
+    )
     quoted = _quoted(file)
     typed = (f"hamkor verify {quoted} --charter CHARTER", f"python verify_proof.py {quoted} CHARTER")
     commands = "".join(f"<li><code>{escaped(command)}</code></li>" for command in typed)
@@ -178,15 +206,22 @@ def _says(view: Mapping[str, Any], _: Translate) -> str:
         for said in item["values"]:
             value = _("removed") if said["value"] is None else page_lines(name, said["value"])
             rows.append((escaped(label(name)), escaped(value), escaped(who(said, _)), when_of(said["time_ms"])))
-    notes = [_("The field {field} is in conflict: it has several values.").format(field=label(item["field"]))
-             for item in view["fields"] if len(item["values"]) > 1]  # fmt: skip
+    notes = [
+        _("The field {field} is in conflict: it has several values.").format(field=label(item["field"]))
+        for item in view["fields"]
+        if len(item["values"]) > 1
+    ]
     if view["proposals"]:
         message = _("changes that another agency proposed and nobody answered: {count}")
         notes.append(message.format(count=view["proposals"]))
     if view["tags"]:
         notes.append(_("tags: {tags}").format(tags=", ".join(view["tags"])))
-    notes += [_("file: {name} ({size} B), SHA-256 {hash}").format(
-        name=item.get("name"), size=item.get("size"), hash=item.get("sha256")) for item in view["files"]]  # fmt: skip
+    notes += [
+        _("file: {name} ({size} B), SHA-256 {hash}").format(
+            name=item.get("name"), size=item.get("size"), hash=item.get("sha256")
+        )
+        for item in view["files"]
+    ]
     notes += [f"→ {link}" for link in view["links"]]
     more = "".join(f'<p class="note">{escaped(text)}</p>' for text in notes)
     return table((_("field"), _("value"), _("who"), _("when")), rows, ("", "w", "", "s")) + more
@@ -194,10 +229,15 @@ def _says(view: Mapping[str, Any], _: Translate) -> str:
 
 def _gone(view: Mapping[str, Any], _: Translate) -> str:
     rows = [
-        (when_of(item["time_ms"]), escaped(who(item, _)), escaped(_(GROUNDS_TOLD[item["ground"]])),
-         escaped(item["reason"]), _names(item))
+        (
+            when_of(item["time_ms"]),
+            escaped(who(item, _)),
+            escaped(_(GROUNDS_TOLD[item["ground"]])),
+            escaped(item["reason"]),
+            _names(item),
+        )
         for item in view["erased"]
-    ]  # fmt: skip
+    ]
     head = (_("when"), _("who"), _("ground"), _("reason"), _("attested by"))
     return table(head, rows, ("s", "", "", "w", "")) + f'<p class="note">{escaped(text_line(view, _))}</p>'
 
@@ -219,9 +259,15 @@ def _steps(view: Mapping[str, Any], _: Translate) -> str:
     rows = [(when_of(created["time_ms"]), escaped(who(created, _)), escaped(_("created")), "", _names(created))]
     for step in view["steps"]:
         what = step_name(step, _) + (f" [{_(step['state'])}]" if step["state"] else "")
-        rows.append((
-            when_of(step["time_ms"]), escaped(who(step, _)), escaped(what), escaped(step_text(step, _)), _names(step),
-        ))  # fmt: skip
+        rows.append(
+            (
+                when_of(step["time_ms"]),
+                escaped(who(step, _)),
+                escaped(what),
+                escaped(step_text(step, _)),
+                _names(step),
+            )
+        )
     head = (_("when"), _("who"), _("step"), _("what"), _("attested by"))
     return table(head, rows, ("s", "", "", "w", ""))
 
@@ -267,8 +313,11 @@ def _people(view: Mapping[str, Any], _: Translate) -> str:
         lines = chain_lines(person, _)
         ended = person["ended"]
         if ended is not None:
-            last = _("none of its entries counts") if ended["seq"] is None else _(
-                "its log counts up to entry {seq}").format(seq=ended["seq"])  # fmt: skip
+            last = (
+                _("none of its entries counts")
+                if ended["seq"] is None
+                else _("its log counts up to entry {seq}").format(seq=ended["seq"])
+            )
             lines.append(" – ".join(text for text in (last, ended["reason"]) if text))
         rows.append((escaped(who(person, _)), f"<code>{person['key']}</code>", escaped("\n".join(lines))))
     decided = _("The council decided: {change} ({names})")

@@ -59,9 +59,11 @@ def _how_marked(row: Mapping[str, Any], _: Translate) -> str:
 def _head(report: Mapping[str, Any], _: Translate) -> str:
     title = ": ".join([_("Report"), str(report.get("query") or _("everything"))])
     made = _("made {time} on node {node} of network {network}, which holds {entries} entries").format(
-        time=when_of(report.get("made_ms")) or "?", node=report.get("node") or "?",
-        network=report.get("network") or "?", entries=report.get("entries", 0),
-    )  # fmt: skip
+        time=when_of(report.get("made_ms")) or "?",
+        node=report.get("node") or "?",
+        network=report.get("network") or "?",
+        entries=report.get("entries", 0),
+    )
     return f'<h1>{escaped(title)}</h1>\n<p class="made">{escaped(made)}</p>'
 
 
@@ -295,11 +297,17 @@ def _requests(rows: Iterable[Mapping[str, Any]], _: Translate) -> str:
         late = row.get("state") == "overdue"
         state = _("OVERDUE") if late else _told_code(row.get("state"), _)
         due = when_of(row.get("due_ms")) or _("not received yet")
-        cells.append((
-            _id(row), _unit(row.get("from")), ", ".join(map(_unit, row.get("to") or ())),
-            escaped(row.get("question")), escaped(_told_code(row.get("urgency"), _)), escaped(due),
-            f'<span class="late">{escaped(state)}</span>' if late else escaped(state),
-        ))  # fmt: skip
+        cells.append(
+            (
+                _id(row),
+                _unit(row.get("from")),
+                ", ".join(map(_unit, row.get("to") or ())),
+                escaped(row.get("question")),
+                escaped(_told_code(row.get("urgency"), _)),
+                escaped(due),
+                f'<span class="late">{escaped(state)}</span>' if late else escaped(state),
+            )
+        )
     head = ("id", _("from"), _("to"), _("question"), _("urgency"), _("due"), _("state"))
     return table(head, cells, ("s", "", "", "w", "s", "s", "s")) if cells else ""
 

@@ -38,9 +38,10 @@ def validity(ledger: Ledger, index: Index, type_name: str, document: Document, n
     later = followers(ledger, index, document.record, document.agency)
     for first in _ancestors(ledger, index, document) if document.fields().get("kind") == "update" else ():
         later += [  # whoever cancels by the id of the first alert means its updates, too
-            row for row in followers(ledger, index, first, document.agency)
+            row
+            for row in followers(ledger, index, first, document.agency)
             if row["relation"] == "cancels" and row["time_ms"] >= document.time_ms
-        ]  # fmt: skip
+        ]
     if later:
         state["followed_by"] = last_word_first(later)
     if earlier := list(_alerts(ledger, index, earlier_alerts(document))):
@@ -84,9 +85,10 @@ def earlier_alerts(alert: Document) -> list[bytes]:
     """The ids that an alert cancels or replaces. Links that other agencies added to it do not count."""
     relation = _RELATIONS.get(str(alert.fields().get("kind")))
     return [
-        bytes.fromhex(name.rpartition(":")[2]) for name, values in alert.members(LINK).items()
+        bytes.fromhex(name.rpartition(":")[2])
+        for name, values in alert.members(LINK).items()
         if name.rpartition(":")[0] == relation and any(value.agency == alert.agency for value in values)
-    ][:_LISTED_MAX]  # fmt: skip
+    ][:_LISTED_MAX]
 
 
 def _ancestors(ledger: Ledger, index: Index, alert: Document) -> list[bytes]:
@@ -109,8 +111,12 @@ def _alerts(ledger: Ledger, index: Index, ids: Iterable[bytes]) -> Iterator[Docu
 def _row(ledger: Ledger, alert: Document) -> dict[str, Any]:
     fields = alert.fields()
     return {
-        "id": alert.record.hex(), "short": short_id(ledger, alert.record), "time_ms": alert.time_ms,
-        "author": author_view(ledger.authority, alert.author), "marked": document_mark(alert),
-        "to": names(fields.get("to")), "relation": _RELATIONS.get(str(fields.get("kind")), ""),
+        "id": alert.record.hex(),
+        "short": short_id(ledger, alert.record),
+        "time_ms": alert.time_ms,
+        "author": author_view(ledger.authority, alert.author),
+        "marked": document_mark(alert),
+        "to": names(fields.get("to")),
+        "relation": _RELATIONS.get(str(fields.get("kind")), ""),
         "text": message_of("alert", fields),
-    }  # fmt: skip
+    }

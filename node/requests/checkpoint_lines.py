@@ -13,9 +13,12 @@ HELD_BACK_MS: Final = 60_000  # entries still in transit do not count as held ba
 BEHIND_MS: Final = 600_000  # no node is late sooner
 _ALARMS_SHOWN: Final = 5
 _VERDICTS: Final = {
-    "agrees": noted("agrees"), "differs": noted("DIFFERS"), "parts": noted("has another branch"),
-    "malformed": noted("malformed"), None: noted("not all of it is here"),
-}  # fmt: skip
+    "agrees": noted("agrees"),
+    "differs": noted("DIFFERS"),
+    "parts": noted("has another branch"),
+    "malformed": noted("malformed"),
+    None: noted("not all of it is here"),
+}
 
 
 def verdict_text(found: Mapping[str, Any]) -> str:

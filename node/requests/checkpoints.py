@@ -43,9 +43,7 @@ class CheckpointRequests:
     held: how many entries of the council's logs, and of its own, a node had when it last held the same as this one.
     """
 
-    def __init__(
-        self, ledger: Ledger, projection: Index, me: PublicKey | None, held: Held = lambda _: None
-    ) -> None:  # fmt: skip
+    def __init__(self, ledger: Ledger, projection: Index, me: PublicKey | None, held: Held = lambda _: None) -> None:
         self._held = held
         self._ledger = ledger
         self._projection = projection
@@ -93,16 +91,20 @@ class CheckpointRequests:
         malformed: list[Value] = [one.id.hex() for one in index.judged("malformed", node, _DIFFERING_MAX)]
         held = held_then(self._held(node), node, last.seq if last is not None else 0, state)
         return {
-            **author_view(self._ledger.authority, node), "me": node == self._me,
-            "checkpoint": _row(last) if last is not None else None, "differing": differing, "malformed": malformed,
-            "held_back": self._held_back(node, state, logs), "behind": _behind(view, _sizes(state), logs),
+            **author_view(self._ledger.authority, node),
+            "me": node == self._me,
+            "checkpoint": _row(last) if last is not None else None,
+            "differing": differing,
+            "malformed": malformed,
+            "held_back": self._held_back(node, state, logs),
+            "behind": _behind(view, _sizes(state), logs),
             "differs_since_ms": index.differs_since_ms(node),
             "otherwise": self._otherwise(view, state, logs, held) if last is not None else None,
-        }  # fmt: skip
+        }
 
     def _otherwise(
         self, view: Reader, state: State, logs: Mapping[PublicKey, LogState], held: Mapping[PublicKey, int]
-    ) -> dict[str, Value] | None:  # fmt: skip
+    ) -> dict[str, Value] | None:
         """The logs that a node's last checkpoint counts differently despite the same acts; None if there are none.
 
         released: it is of version 0.1, which reads some acts otherwise.
@@ -146,11 +148,16 @@ class CheckpointRequests:
         rows: list[Value] = []
         for entry, alarm in sorted(found, key=lambda pair: -pair[0].time_ms)[:ALARMS_MAX]:
             about = ledger.entry(alarm.checkpoint)
-            rows.append({
-                "id": entry.id.hex(), "time_ms": entry.time_ms, "by": author_view(ledger.authority, entry.key),
-                "checkpoint": alarm.checkpoint.hex(), "root": alarm.root.hex(),
-                "about": author_view(ledger.authority, about.key) if about is not None else None,
-            })  # fmt: skip
+            rows.append(
+                {
+                    "id": entry.id.hex(),
+                    "time_ms": entry.time_ms,
+                    "by": author_view(ledger.authority, entry.key),
+                    "checkpoint": alarm.checkpoint.hex(),
+                    "root": alarm.root.hex(),
+                    "about": author_view(ledger.authority, about.key) if about is not None else None,
+                }
+            )
         return rows
 
     # -- checkpoints ------------------------------------------------------------------------------
@@ -166,10 +173,19 @@ class CheckpointRequests:
         if entry is None:
             return None
         view: dict[str, Value] = {
-            "id": entry.id.hex(), "short": short_id(ledger, entry.id), "seq": entry.seq, "time_ms": entry.time_ms,
-            "author": author_view(ledger.authority, entry.key), "status": ledger.status(entry),
-            "verdict": None, "fault": "", "here": None, "vkey": note_key(entry.key), "note": None, "heads": [],
-        }  # fmt: skip
+            "id": entry.id.hex(),
+            "short": short_id(ledger, entry.id),
+            "seq": entry.seq,
+            "time_ms": entry.time_ms,
+            "author": author_view(ledger.authority, entry.key),
+            "status": ledger.status(entry),
+            "verdict": None,
+            "fault": "",
+            "here": None,
+            "vkey": note_key(entry.key),
+            "note": None,
+            "heads": [],
+        }
         judged = self._projection.checkpoint(entry.id)
         view |= _row(judged) if judged is not None else {}
         try:
@@ -184,9 +200,13 @@ class CheckpointRequests:
             for head in heads
         ]
         return view | {
-            "root": said.root.hex(), "logs": said.logs, "entries": said.entries, "full": said.full, "heads": listed,
+            "root": said.root.hex(),
+            "logs": said.logs,
+            "entries": said.entries,
+            "full": said.full,
+            "heads": listed,
             "note": render_note(entry.key, ledger.network_id, said).decode(),
-        }  # fmt: skip
+        }
 
     def _checkpoint_entry(self, named: str) -> Entry | None:
         """The checkpoint with that id, or that node's last one. Raises UsageError if `named` is neither."""
@@ -244,12 +264,16 @@ class CheckpointRequests:
         with ledger.storage.read() as view:
             rows += [
                 {
-                    "id": item.id.hex(), "short": short_id(ledger, item.id), "kind": item.kind,
-                    "time_ms": item.time_ms, "status": ledger.status(item),
-                    "author": author_view(ledger.authority, item.key), "nodes": self._receipts(view, item),
+                    "id": item.id.hex(),
+                    "short": short_id(ledger, item.id),
+                    "kind": item.kind,
+                    "time_ms": item.time_ms,
+                    "status": ledger.status(item),
+                    "author": author_view(ledger.authority, item.key),
+                    "nodes": self._receipts(view, item),
                 }
                 for item in entries
-            ]  # fmt: skip
+            ]
         return rows
 
     def _receipts(self, view: Reader, entry: Entry) -> list[Value]:
@@ -284,10 +308,15 @@ def _last_of(view: Reader, log: LogState, kind: str, most: int) -> list[bytes]:
 def _row(judged: JudgedCheckpoint) -> dict[str, Value]:
     """A judged checkpoint as plain values."""
     return {
-        "id": judged.id.hex(), "seq": judged.seq, "time_ms": judged.time_ms, "entries": judged.entries,
-        "seen_ms": judged.seen_ms, "verdict": judged.verdict, "fault": judged.fault,
+        "id": judged.id.hex(),
+        "seq": judged.seq,
+        "time_ms": judged.time_ms,
+        "entries": judged.entries,
+        "seen_ms": judged.seen_ms,
+        "verdict": judged.verdict,
+        "fault": judged.fault,
         "here": judged.here.hex() if judged.here is not None else None,
-    }  # fmt: skip
+    }
 
 
 def _sizes(state: State) -> dict[PublicKey, int]:

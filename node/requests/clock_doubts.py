@@ -73,8 +73,14 @@ def clock_rows(answer: Mapping[str, Value]) -> Iterator[tuple[str, str]]:
             why += "; " + _("this node signs nothing until it is set, or run with --clock-is-right")
         yield _("CLOCK"), why
     elif isinstance(ahead_ms, int):
-        yield _("CLOCK"), _apart(ahead_ms, _("this machine's clock is {span} ahead of those of the linked nodes"),
-                                 _("this machine's clock is {span} behind those of the linked nodes"))  # fmt: skip
+        yield (
+            _("CLOCK"),
+            _apart(
+                ahead_ms,
+                _("this machine's clock is {span} ahead of those of the linked nodes"),
+                _("this machine's clock is {span} behind those of the linked nodes"),
+            ),
+        )
     own = clock["waits"] or isinstance(ahead_ms, int)  # then it is no wonder that others differ
     for node in nodes if isinstance(nodes, list) else []:
         if not isinstance(node, dict):
@@ -82,8 +88,15 @@ def clock_rows(answer: Mapping[str, Value]) -> Iterator[tuple[str, str]]:
         off_ms, log_ms = node["ahead_ms"], int(str(node["log_ahead_ms"]))
         if isinstance(off_ms, int) and abs(off_ms) > CLOCK_OFF_MS:
             if not own:
-                yield _("CLOCK"), _apart(off_ms, _("the clock of {name} is {span} ahead of this machine's"),
-                                         _("the clock of {name} is {span} behind this machine's"), node)  # fmt: skip
+                yield (
+                    _("CLOCK"),
+                    _apart(
+                        off_ms,
+                        _("the clock of {name} is {span} ahead of this machine's"),
+                        _("the clock of {name} is {span} behind this machine's"),
+                        node,
+                    ),
+                )
         elif node["own"] or isinstance(off_ms, int):
             what = _(
                 "{name} signed by a clock that was ahead; its log stays so for {span}, or gets a new key: hamkor rekey"

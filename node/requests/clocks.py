@@ -24,10 +24,17 @@ def clock_view(
         off_ms = linked.get(key)
         off = off_ms is not None and abs(off_ms) > CLOCK_OFF_MS
         if standing.rank == "node" and standing.ended is None and (off or dated_ms > CLOCK_OFF_MS):
-            nodes.append({
-                "key": key.hex(), "name": standing.name, "agency": standing.agency, "unit": standing.unit,
-                "own": key == me, "ahead_ms": off_ms, "log_ahead_ms": max(0, dated_ms),
-            })  # fmt: skip
+            nodes.append(
+                {
+                    "key": key.hex(),
+                    "name": standing.name,
+                    "agency": standing.agency,
+                    "unit": standing.unit,
+                    "own": key == me,
+                    "ahead_ms": off_ms,
+                    "log_ahead_ms": max(0, dated_ms),
+                }
+            )
     return {
         "now_ms": now_ms,
         "doubt": None if found is None else found._asdict(),

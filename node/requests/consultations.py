@@ -53,11 +53,13 @@ def consultations(sources: Sources, request: Request) -> Value:
     waiting: list[Value] = [
         _reading(sources, note.read, note.time_ms, signed=note.read.signed is not None)
         for note in (sources.journal.pending() if sources.journal is not None else ())
-        if since <= note.time_ms < until and (
-            not about or record in note.read.records
+        if since <= note.time_ms < until
+        and (
+            not about
+            or record in note.read.records
             or (record is None and (note.read.user == about or note.read.officer in (officers or ())))
         )
-    ]  # fmt: skip
+    ]
     total = len(ids) if len(ids) > limit_in(request, 100) else len(rows)
     return {"rows": rows, "pending": waiting, "total": total}
 
@@ -89,9 +91,14 @@ def _reading(sources: Sources, read: Consultation, time_ms: int, *, signed: bool
     officer = author_view(sources.ledger.authority, read.officer) if read.officer is not None else None
     records: list[Value] = [{"id": one.hex(), "short": short_id(sources.ledger, one)} for one in read.records]
     return {
-        "time_ms": time_ms, "officer": officer, "user": read.user, "why": read.why, "command": read.command,
-        "records": records, "signed": signed,
-    }  # fmt: skip
+        "time_ms": time_ms,
+        "officer": officer,
+        "user": read.user,
+        "why": read.why,
+        "command": read.command,
+        "records": records,
+        "signed": signed,
+    }
 
 
 def read_of(entry: Entry) -> Consultation:

@@ -133,9 +133,7 @@ class Disclosure:
         self._counted = (wall_ms(), *figures) if figures else self._counted
         return {"answer": answer, "read": read}
 
-    def note(
-        self, request: Request, answer: Value, notes: Sequence[Noted], figures: tuple[object, ...] = ()
-    ) -> Value:  # fmt: skip
+    def note(self, request: Request, answer: Value, notes: Sequence[Noted], figures: tuple[object, ...] = ()) -> Value:
         """Log readings and return the answer; or first ask for a signature, if the caller can sign."""
         if self._journal is None:
             raise LocalError("readings of marked records cannot be logged here, so they are not shown")
@@ -172,8 +170,7 @@ class Disclosure:
 
 
 def _looked_into(request: Request, answer: Value) -> tuple[set[EntryId], int, int]:
-    """Remove and return an answer's counted marked records, and how many were searched in plain and sealed.
-    """
+    """Remove and return an answer's counted marked records, and how many were searched in plain and sealed."""
     if not isinstance(answer, dict) or request.get("op") not in ("find", "stats"):
         return set(), 0, 0
     plain, sealed = (answer.pop(name, None) for name in ("searched", "searched_sealed"))

@@ -36,16 +36,23 @@ def erasure_view(ledger: Ledger, search: Index, entry: Entry, me: PublicKey | No
     ]
     nodes: list[Value] = list(_nodes(ledger, search, _Said(theirs, _said(ledger, words)), me, erased=state == "erased"))
     return {
-        "id": entry.id.hex(), "short": short_id(ledger, entry.id), "kind": entry.kind, "time_ms": entry.time_ms,
-        "author": author_view(ledger.authority, entry.key), "can_go": entry.kind in TEXTS,
-        "state": state, "words": [_word(ledger, theirs, *word) for word in words],
-        "steps": len(search.steps_of(entry.id, 10_000)), "links": links,
+        "id": entry.id.hex(),
+        "short": short_id(ledger, entry.id),
+        "kind": entry.kind,
+        "time_ms": entry.time_ms,
+        "author": author_view(ledger.authority, entry.key),
+        "can_go": entry.kind in TEXTS,
+        "state": state,
+        "words": [_word(ledger, theirs, *word) for word in words],
+        "steps": len(search.steps_of(entry.id, 10_000)),
+        "links": links,
         "steps_by_others": _steps_by_others(ledger, search, entry),
-        "read_by": list(_readers(ledger, search, entry)), "nodes": nodes,
+        "read_by": list(_readers(ledger, search, entry)),
+        "nodes": nodes,
         "lost_nodes": [*_lost_nodes(ledger, search, _Said(theirs, _said(ledger, words)), entry)],
         "may": isinstance(key, bytes) and may_erase(ledger.authority, PublicKey(key), agencies),
         "sealed_steps": list(_named_with(ledger, entry, [known for _, _, known in words])),
-    }  # fmt: skip
+    }
 
 
 def _steps_by_others(ledger: Ledger, search: Index, entry: Entry) -> Value:
@@ -151,11 +158,13 @@ def void_view(ledger: Ledger, name: str, key: Value) -> Value:
         found = list(void_texts(view, log)) if log is not None else []
     kinds: dict[str, Value] = dict(sorted(Counter(kind for _, kind, _ in found).items()))
     return {
-        "author": author_view(ledger.authority, log.key) if log is not None else None, "kinds": kinds,
-        "ids": [known for known, _, _ in found], "closed": sum(closed for _, _, closed in found),
+        "author": author_view(ledger.authority, log.key) if log is not None else None,
+        "kinds": kinds,
+        "ids": [known for known, _, _ in found],
+        "closed": sum(closed for _, _, closed in found),
         "agencies": [*sorted(agencies)],
         "may": isinstance(key, bytes) and may_erase(ledger.authority, PublicKey(key), agencies),
-    }  # fmt: skip
+    }
 
 
 def _ended_key(ledger: Ledger, name: str) -> PublicKey:
@@ -177,11 +186,14 @@ def _word(ledger: Ledger, agencies: Collection[str], key: PublicKey, seq: int, k
     found, log = ledger.entry(known), ledger.log(key)
     said = None if found is None else _erasure(found)
     return {
-        "id": known.hex(), "author": author_view(ledger.authority, key), "seq": seq,
-        "time_ms": found.time_ms if found is not None else 0, "ground": said.ground if said is not None else None,
+        "id": known.hex(),
+        "author": author_view(ledger.authority, key),
+        "seq": seq,
+        "time_ms": found.time_ms if found is not None else 0,
+        "ground": said.ground if said is not None else None,
         "reason": said.reason if said is not None else "",
         "counts": may_erase(ledger.authority, key, agencies) and log is not None and seq < log.size,
-    }  # fmt: skip
+    }
 
 
 def _readers(ledger: Ledger, search: Index, entry: Entry) -> Iterator[Value]:

@@ -47,11 +47,14 @@ def hits_view(clerk: Clerk, key: PublicKey, request: Request, now_ms: int) -> di
     limit = request.get("limit")
     shown = found[max(0, len(found) - (limit if type(limit) is int else _LIMIT)) :]
     return {
-        "rows": [_row(papers, one) for one in shown], "total": len(found), "at_desk": at_desk, "now_ms": now_ms,
+        "rows": [_row(papers, one) for one in shown],
+        "total": len(found),
+        "at_desk": at_desk,
+        "now_ms": now_ms,
         "more": sum(more for readers, (_, more) in papers.overflow.items() if not mine.isdisjoint(readers)),
         "waiting": _waiting(clerk, key, now_ms) if at_desk else [],
         "no_desk": [*sorted(papers.who.authority.council.members.keys() - papers.desks.keys())],
-    }  # fmt: skip
+    }
 
 
 def _last_ms(one: TargetStanding) -> int:
@@ -65,39 +68,55 @@ def _with_words(found: Iterable[TargetStanding], words: str) -> list[TargetStand
     with suppress(UsageError):
         spoken = from_words(words)
     return [
-        one for one in found
-        if not forms.isdisjoint(one.target.masks) or any(asker.caller.words == spoken for asker in one.askers)
+        one
+        for one in found
+        if not forms.isdisjoint(one.target.masks)
+        or any(asker.caller.words == spoken for asker in one.askers)
         or any(known.hex().startswith(digits) for known in (one.target.id, one.target.body.record or b""))
-    ]  # fmt: skip
+    ]
 
 
 def _row(papers: Papers, one: TargetStanding) -> Value:
     target, body = one.target, one.target.body
     answers: list[Value] = [
         {
-            "agency": agency, "own": agency == papers.agency, "progress": PROGRESS[progress],
+            "agency": agency,
+            "own": agency == papers.agency,
+            "progress": PROGRESS[progress],
             "phone": papers.desks[agency].said.phone,
             "nodes": [key.hex() for key in sorted(papers.desks[agency].nodes)],
             "calls": [
                 {"selectors": [*call.selectors], "words": to_words(call.words)}
-                for call in one.calls if call.agency == agency
+                for call in one.calls
+                if call.agency == agency
             ],
         }
         for agency, progress in one.progress.items()
-    ]  # fmt: skip
+    ]
     askers: list[Value] = [
-        asker.caller._asdict() | {
-            "agency": asker.agency, "time_ms": asker.time_ms, "selectors": [*asker.selectors], "keeps": asker.keeps,
+        asker.caller._asdict()
+        | {
+            "agency": asker.agency,
+            "time_ms": asker.time_ms,
+            "selectors": [*asker.selectors],
+            "keeps": asker.keeps,
             "words": to_words(asker.caller.words),
         }
         for asker in one.askers
-    ]  # fmt: skip
+    ]
     return {
-        "id": target.id.hex(), "author": author_view(papers.who.authority, target.author), "time_ms": target.from_ms,
-        "until_ms": one.until_ms, "mode": MODES[body.mode], "why": body.why, "answers": answers, "askers": askers,
-        "selectors": [_shown(selector) for selector in body.selectors], "record": body.record and body.record.hex(),
+        "id": target.id.hex(),
+        "author": author_view(papers.who.authority, target.author),
+        "time_ms": target.from_ms,
+        "until_ms": one.until_ms,
+        "mode": MODES[body.mode],
+        "why": body.why,
+        "answers": answers,
+        "askers": askers,
+        "selectors": [_shown(selector) for selector in body.selectors],
+        "record": body.record and body.record.hex(),
         "readers": [[reader.agency, reader.unit, reader.name] for reader in target.readers],
-    }  # fmt: skip
+    }
 
 
 def _shown(selector: Selector) -> str:
@@ -116,12 +135,18 @@ def _waiting(clerk: Clerk, key: PublicKey, now_ms: int) -> list[Value]:
         groups[papers.name_of(target.author), target.id if target.is_silent else b""].append(target)
     for (name, silent), targets in groups.items():
         selectors = [one for target in targets for one in target.body.selectors]
-        rows.append({
-            "agency": papers.agency, "name": name, "own": name == papers.name_of(key), "silent": bool(silent),
-            "ids": [target.id for target in targets], "count": len(selectors),
-            "selectors": [_shown(one) for one in selectors[: None if silent else 3]],
-            "why": "; ".join(list(dict.fromkeys(target.body.why for target in targets if target.body.why))[:3]),
-        })  # fmt: skip
+        rows.append(
+            {
+                "agency": papers.agency,
+                "name": name,
+                "own": name == papers.name_of(key),
+                "silent": bool(silent),
+                "ids": [target.id for target in targets],
+                "count": len(selectors),
+                "selectors": [_shown(one) for one in selectors[: None if silent else 3]],
+                "why": "; ".join(list(dict.fromkeys(target.body.why for target in targets if target.body.why))[:3]),
+            }
+        )
     standing = [one for one in clerk.answerer.waiting() if now_ms < one.body.until_ms]
     for agency in sorted({one.agency for one in standing}):
         theirs = [one for one in standing if one.agency == agency and not papers.agreed.get(one.id)]

@@ -26,8 +26,9 @@ _Map = Mapping[str, Any]
 JOINED: Final = frozenset(op for op, row in TABLE.items() if row.join)
 LISTS: Final = {  # requests whose answer is a list of records, and where it is in the answer
     op: "" if row.content == "[]" else "rows"
-    for op, row in TABLE.items() if row.join in ("join:LIST", "join:ROWS", "join:OPERATIONS", "join:REVIEWS")
-}  # fmt: skip
+    for op, row in TABLE.items()
+    if row.join in ("join:LIST", "join:ROWS", "join:OPERATIONS", "join:REVIEWS")
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,9 +87,13 @@ def joined_status(status: Mapping[str, Value], read: Mapping[str, Value]) -> dic
     types, more = _map(status["types"]), _map(read["types"])
     types |= {name: types.get(name, 0) + count for name, count in more.items()}
     return {
-        **status, "types": types, "records": sum(types.values()), "sealed_unread": read["unread"],
-        "lacking_keys": read["lacking"], **{name: read.get(name, []) for name in ("sole_readers", "crossed_lists")},
-    }  # fmt: skip
+        **status,
+        "types": types,
+        "records": sum(types.values()),
+        "sealed_unread": read["unread"],
+        "lacking_keys": read["lacking"],
+        **{name: read.get(name, []) for name in ("sole_readers", "crossed_lists")},
+    }
 
 
 # -- one record ---------------------------------------------------------------------------------------
@@ -164,11 +169,19 @@ def _ask_log(_: _Map, plain: _Map) -> _Row | None:
 def _merge_log(_: _Map, plain: Value, read: _Map) -> _Row:
     answer, opened = _both(plain, read)
     answer["entries"] = [
-        {**row, "told": None, "note": "", **opened[row["id"]], "short": row["short"], "arrival": row["arrival"],
-         "sealed": True}
-        if row["id"] in opened else row
+        {
+            **row,
+            "told": None,
+            "note": "",
+            **opened[row["id"]],
+            "short": row["short"],
+            "arrival": row["arrival"],
+            "sealed": True,
+        }
+        if row["id"] in opened
+        else row
         for row in _rows(answer["entries"])
-    ]  # fmt: skip
+    ]
     return answer
 
 
@@ -267,9 +280,11 @@ def _totals(request: Mapping[str, Value], plain: _Map, opened: _Map) -> _Row:
         one = rows.get(more["key"], {"count": 0, "mass_g": "0", "other": {}})
         units = sorted({**one["other"], **more["other"]})
         rows[more["key"]] = {
-            "key": more["key"], "count": one["count"] + more["count"], "mass_g": _sum(one["mass_g"], more["mass_g"]),
+            "key": more["key"],
+            "count": one["count"] + more["count"],
+            "mass_g": _sum(one["mass_g"], more["mass_g"]),
             "other": {unit: _sum(one["other"].get(unit, 0), more["other"].get(unit, 0)) for unit in units},
-        }  # fmt: skip
+        }
     order: Callable[[_Row], Any] = lambda row: (-Decimal(row["mass_g"]), -row["count"], row["key"])  # noqa: E731
     if request.get("by") == "month":
         order = lambda row: row["key"]  # noqa: E731

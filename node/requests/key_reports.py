@@ -84,12 +84,15 @@ def crossing_rows(held: Catalogue, definition: Definition, agency: PublicKey | N
     """The same of one list; without an agency all of them."""
     who = held.people
     return [
-        {"list": list_text(who, definition), "reader": reader_text(who, one.grantee),
-         "added_by": author_view(who.authority, one.addition.author),
-         "removed_by": author_view(who.authority, one.removal.author)}
+        {
+            "list": list_text(who, definition),
+            "reader": reader_text(who, one.grantee),
+            "added_by": author_view(who.authority, one.addition.author),
+            "removed_by": author_view(who.authority, one.removal.author),
+        }
         for one in crossings(held, definition)
         if agency in (None, who.agency(one.addition.author), who.agency(one.removal.author))
-    ]  # fmt: skip
+    ]
 
 
 def list_news_view(held: Catalogue, key: PublicKey) -> list[Value]:
@@ -99,9 +102,10 @@ def list_news_view(held: Catalogue, key: PublicKey) -> list[Value]:
     for definition in named_lists(held):
         is_on = not set(own).isdisjoint(members_of(held, definition))
         changes = [
-            one for grantee, one in effective_changes(held, definition)
+            one
+            for grantee, one in effective_changes(held, definition)
             if grantee in own and isinstance(one.change, Addition) == is_on
-        ]  # fmt: skip
+        ]
         last = max(changes, key=lambda one: one.arrival, default=None)
         if last is not None and last.author != key:
             by = author_view(who.authority, last.author)

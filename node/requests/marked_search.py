@@ -91,17 +91,25 @@ class Searched:
             if since:
                 counted |= since.intersection(search.counted(query, now_ms=now_ms, authors=authors, marked_only=False))
         rows: list[Value] = [
-            {"key": total.key, "count": total.count, "mass_g": f"{total.mass_g.normalize():f}",
-             "other": {unit: f"{amount.normalize():f}" for unit, amount in sorted(total.other.items())}}
+            {
+                "key": total.key,
+                "count": total.count,
+                "mass_g": f"{total.mass_g.normalize():f}",
+                "other": {unit: f"{amount.normalize():f}" for unit, amount in sorted(total.other.items())},
+            }
             for total in totals
-        ]  # fmt: skip
+        ]
         return {
-            "by": by, "rows": rows, "same": len(repeated), "possibly": self._short(possible), **more,
+            "by": by,
+            "rows": rows,
+            "same": len(repeated),
+            "possibly": self._short(possible),
+            **more,
             "marked_left_out": 0 if query.marked else search.marked("seizure") + len(since),
             "counted": list(sorted(counted)),  # noqa: C413  # of plain values
             "erased": self._ledger.erased_records(),
             "searched": search.marked("seizure") + len(since) if query.marked else 0,
-        }  # fmt: skip
+        }
 
     def _uncounted(self, pairs: Sequence[Pair], query: Query) -> tuple[list[Value], set[EntryId]]:
         """(the drugs that only a second report names, the marked records compared). pairs: (second, counted) report."""
@@ -112,14 +120,19 @@ class Searched:
             named = [item.get("substance") for item in _items(reports[first])]
             items: list[Value] = [
                 {part: str(item[part]) for part in ("substance", "amount", "unit") if part in item}
-                for item in _items(reports[second]) if item.get("substance") not in named
+                for item in _items(reports[second])
+                if item.get("substance") not in named
                 if not query.substances or item.get("substance") in query.substances
-            ]  # fmt: skip
+            ]
             if items:
-                rows.append({
-                    "report": short_id(self._ledger, second), "counted": short_id(self._ledger, first),
-                    "agency": reports[first].agency, "items": items,
-                })  # fmt: skip
+                rows.append(
+                    {
+                        "report": short_id(self._ledger, second),
+                        "counted": short_id(self._ledger, first),
+                        "agency": reports[first].agency,
+                        "items": items,
+                    }
+                )
         return rows, {one.record for one in reports.values() if document_mark(one)}
 
     def alike(self, query: Query, authors: Authors, left_out: Collection[bytes]) -> tuple[list[Pair], bool]:
@@ -131,9 +144,10 @@ class Searched:
     def _denied(self) -> set[Pair]:
         """The pairs of which the agency of one of the two reports says that they are two seizures."""
         return {
-            pair for pair, agencies in self._search.said_same(OTHER_EVENT).items()
+            pair
+            for pair, agencies in self._search.said_same(OTHER_EVENT).items()
             if any(document.agency in agencies for _, _, document in list(self._search.documents(self._ledger, pair)))
-        }  # fmt: skip
+        }
 
     def _short(self, pairs: Sequence[Pair]) -> Value:
         return [[short_id(self._ledger, record) for record in pair] for pair in pairs]

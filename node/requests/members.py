@@ -42,8 +42,9 @@ def cannot(sources: Sources, request: Request) -> Value:
     found = lacking(sources.ledger, text_in(request, "can"), keys, sources.programs())
     return [  # this node runs this program, whether it has said so yet or not
         author_view(sources.ledger.authority, key) | {"program": one.program}
-        for key, one in found.items() if key != sources.me
-    ]  # fmt: skip
+        for key, one in found.items()
+        if key != sources.me
+    ]
 
 
 def agencies(sources: Sources, _: Request) -> Value:

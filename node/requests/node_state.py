@@ -25,9 +25,14 @@ class NodeState:
     """
 
     def __init__(
-        self, sources: Sources, home: Home | None = None, counts: Mapping[str, int] | None = None, *,
-        indexed: bool = True, index_trouble: str = "",
-    ) -> None:  # fmt: skip
+        self,
+        sources: Sources,
+        home: Home | None = None,
+        counts: Mapping[str, int] | None = None,
+        *,
+        indexed: bool = True,
+        index_trouble: str = "",
+    ) -> None:
         self.sources, self.ledger, self.home, self.indexed = sources, sources.ledger, home, indexed
         self.types = dict(counts or (sources.index.counts() if indexed else {}))
         self.malformed = self.types.pop("", 0)
@@ -61,10 +66,17 @@ class NodeState:
         authority, rows = self.ledger.authority, list[Value]()
         for standing, proposal, room, lost in capped_logs(self.ledger):
             by = author_view(authority, proposal.key)["agency"] or proposal.key.hex()[:12]
-            rows.append(author_view(authority, standing.key) | {
-                "by": by, "proposal": proposal.id.hex(), "room": room, "lost": lost,
-                "ended": standing.ended is not None, "ours": self._is_ours(standing.key),
-            })  # fmt: skip
+            rows.append(
+                author_view(authority, standing.key)
+                | {
+                    "by": by,
+                    "proposal": proposal.id.hex(),
+                    "room": room,
+                    "lost": lost,
+                    "ended": standing.ended is not None,
+                    "ours": self._is_ours(standing.key),
+                }
+            )
         return rows
 
     def long_logs(self) -> list[str]:

@@ -53,8 +53,14 @@ def _document_view(sources: Sources, document: Document) -> dict[str, Value]:
     links = sources.index.links_to(document.record)
     marks = record_marks(sources.ledger, sources.index, [source for source, _ in links])
     for source, relation in links:
-        back.append({"relation": relation, "from": source.hex(), "short": short_id(sources.ledger, source),
-                     "marked": marks[source]})  # fmt: skip
+        back.append(
+            {
+                "relation": relation,
+                "from": source.hex(),
+                "short": short_id(sources.ledger, source),
+                "marked": marks[source],
+            }
+        )
     return view | {"linked_from": back}
 
 
@@ -87,22 +93,31 @@ def record(sources: Sources, request: Request) -> Value:
     }
     type_name = parse_record(creation.body or b"").type
     return validity(sources.ledger, sources.index, type_name, document, sources.clock()) | {
-        "record": record, "type": type_name, "agency": document.agency,
-        "marked": document_mark(document), "author": author_view(sources.ledger.authority, document.author),
+        "record": record,
+        "type": type_name,
+        "agency": document.agency,
+        "marked": document_mark(document),
+        "author": author_view(sources.ledger.authority, document.author),
         "to": [*names(document.fields().get("to"))],
-        "named": entry.id.hex(), "live": live, "values": document.fields(),
+        "named": entry.id.hex(),
+        "live": live,
+        "values": document.fields(),
         "conflicting": {
             name or "retracted": [[said.op.hex(), said.value] for said in values]
             for name, values in document.conflicts().items()
         },
         "proposals": {
-            op.hex(): {"set": {
-                str(said.value[0])[len(FIELD):]: said.value[1] for said in changes
-                if isinstance(said.value, list) and str(said.value[0]).startswith(FIELD)
-            }, "agency": changes[0].agency}
+            op.hex(): {
+                "set": {
+                    str(said.value[0])[len(FIELD) :]: said.value[1]
+                    for said in changes
+                    if isinstance(said.value, list) and str(said.value[0]).startswith(FIELD)
+                },
+                "agency": changes[0].agency,
+            }
             for op, changes in document.proposals.items()
         },
-    }  # fmt: skip
+    }
 
 
 def history(sources: Sources, request: Request) -> Value:
@@ -127,15 +142,19 @@ def history(sources: Sources, request: Request) -> Value:
     rows += [
         view | {"step": view["type"], "changes": [], "state": view["status"]}
         for step_id in ids
-        if step_id not in counted and (left_out := sources.ledger.entry(step_id)) is not None
+        if step_id not in counted
+        and (left_out := sources.ledger.entry(step_id)) is not None
         and (view := entry_view(sources.ledger, left_out))
-    ]  # fmt: skip
+    ]
     first = marked_views(sources, [entry])[0]
     state_keys = ("id", "type", "author", "ended_ms", "retracted", "followed_by") if first["type"] == "alert" else ()
     return {
-        "record": entry.id.hex(), "short": short_id(sources.ledger, entry.id), "history": rows,
-        "marked": first["marked"], **{name: first[name] for name in state_keys if name in first},
-    }  # fmt: skip
+        "record": entry.id.hex(),
+        "short": short_id(sources.ledger, entry.id),
+        "history": rows,
+        "marked": first["marked"],
+        **{name: first[name] for name in state_keys if name in first},
+    }
 
 
 def erasure(sources: Sources, request: Request) -> Value:

@@ -82,9 +82,10 @@ class OpenRecords:
         """The withdrawn records that are not of the agency of every one of these keys."""
         agencies = set(map(authority.first_root, viewers))
         return frozenset(
-            record for record in self._retractions if self.is_withdrawn(authority, record)
-            and agencies != {authority.first_root(self.items[record].entry.key)}
-        )  # fmt: skip
+            record
+            for record in self._retractions
+            if self.is_withdrawn(authority, record) and agencies != {authority.first_root(self.items[record].entry.key)}
+        )
 
     def shown(self, items: Iterable[Arrived], hidden: Set[EntryId]) -> Iterator[Arrived]:
         """These entries as they are shown: of a hidden record only its type, addressees, mark and retractions."""
@@ -112,9 +113,10 @@ def _replaced_by(item: Arrived) -> list[str]:
         return []
     links = record.fields.get("links") if record is not None and record.type == "alert" else None
     return [
-        str(link.get("to")) for link in (links if isinstance(links, list) else ())
+        str(link.get("to"))
+        for link in (links if isinstance(links, list) else ())
         if isinstance(link, dict) and link.get("relation") in ("updates", "cancels")
-    ]  # fmt: skip
+    ]
 
 
 def _emptied(item: Arrived) -> Arrived:

@@ -71,9 +71,13 @@ class UnsentEntries:
             log.info("outbox not saved", extra={"error": str(error)})
 
     def view(
-        self, sources: Sources, linked: Collection[PublicKey] = (), holders: Collection[PublicKey] = (), *,
+        self,
+        sources: Sources,
+        linked: Collection[PublicKey] = (),
+        holders: Collection[PublicKey] = (),
+        *,
         named: bool = False,
-    ) -> dict[str, Value]:  # fmt: skip
+    ) -> dict[str, Value]:
         """The answer to "sent": how many entries wait, and the other nodes. holders: of the entry asked about.
 
         named: add "first", the ids and types of the oldest that wait. Nothing of their content.
@@ -90,8 +94,9 @@ class UnsentEntries:
         authority = self._ledger.authority
         nodes: list[Value] = [
             {"name": standing.name, "unit": authority.unit_of(key), "agency": standing.agency, "holds": key in holders}
-            for key in sorted(linked) if (standing := authority.of(key)) is not None
-        ]  # fmt: skip
+            for key in sorted(linked)
+            if (standing := authority.of(key)) is not None
+        ]
         unit = authority.unit_of(sources.me) if sources.me is not None else ""
         answer: dict[str, Value] = {"unsent": count, "linked": nodes, "not_heard": sources.absent(), "unit": unit}
         if named:

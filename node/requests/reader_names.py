@@ -30,9 +30,10 @@ def readers_view(held: Catalogue, space: bytes | None, stated: DefiningEntry | N
     if definition is None:
         return None
     return {
-        "readers": [*grantee_rows(held, definition)], "since_ms": None if stated is None else stated.time_ms,
+        "readers": [*grantee_rows(held, definition)],
+        "since_ms": None if stated is None else stated.time_ms,
         "author": None if stated is None else author_view(held.people.authority, stated.author),
-    }  # fmt: skip
+    }
 
 
 def grantee_rows(held: Catalogue, definition: Definition) -> list[dict[str, Value]]:

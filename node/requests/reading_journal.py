@@ -92,9 +92,14 @@ class ReadingJournal:
     """
 
     def __init__(
-        self, path: Path, ledger: "Ledger", me: PublicKey | None, *, copies: bool = True,
+        self,
+        path: Path,
+        ledger: "Ledger",
+        me: PublicKey | None,
+        *,
+        copies: bool = True,
         unseal: Callable[[bytes], bytes | None] | None = None,
-    ) -> None:  # fmt: skip
+    ) -> None:
         self._path = path
         self._ledger = ledger
         self._me = me
@@ -133,9 +138,10 @@ class ReadingJournal:
         for known in sorted(set(records)):
             groups.setdefault(self.space(known) or b"", []).append(known)
         return [
-            tuple(group[at : at + CONSULTED_MAX]) for _, group in sorted(groups.items())
+            tuple(group[at : at + CONSULTED_MAX])
+            for _, group in sorted(groups.items())
             for at in range(0, len(group), CONSULTED_MAX)
-        ]  # fmt: skip
+        ]
 
     def space(self, record: EntryId) -> bytes | None:
         """The compartment of a record; None: it is plain."""
@@ -383,19 +389,26 @@ def _start_value(start: _Start) -> dict[str, Any]:
 def _noted_value(note: Noted) -> dict[str, Any]:
     read = note.read
     return {
-        "time_ms": note.time_ms, "command": read.command, "user": read.user, "why": read.why,
+        "time_ms": note.time_ms,
+        "command": read.command,
+        "user": read.user,
+        "why": read.why,
         "officer": read.officer.hex() if read.officer is not None else None,
         "records": [record.hex() for record in read.records],
-        **({"own": True} if note.own else {}), **({"step": note.step} if note.step else {}),
+        **({"own": True} if note.own else {}),
+        **({"step": note.step} if note.step else {}),
         **(_signed_value(read.signed) if read.signed is not None else {}),
-    }  # fmt: skip
+    }
 
 
 def _signed_value(signed: Reading) -> dict[str, Any]:
     return {
-        "signature": signed.signature.hex(), "salt": signed.salt.hex(), "index": signed.index, "size": signed.size,
+        "signature": signed.signature.hex(),
+        "salt": signed.salt.hex(),
+        "index": signed.index,
+        "size": signed.size,
         "path": [known.hex() for known in signed.path],
-    }  # fmt: skip
+    }
 
 
 def _parse_line(value: Mapping[str, Any]) -> Noted:

@@ -36,9 +36,12 @@ class Reviews:
             for (of, name), term in sorted(self._search.terms().said.items())
         ]
         return {
-            "rows": rows, "now_ms": now_ms,
-            "count": self._search.count_due(now_ms, agency), "months": {**review_months()}, "said": said,
-        }  # fmt: skip
+            "rows": rows,
+            "now_ms": now_ms,
+            "count": self._search.count_due(now_ms, agency),
+            "months": {**review_months()},
+            "said": said,
+        }
 
     def count(self) -> int:
         """How many records of the node's own agency are due."""
@@ -60,9 +63,10 @@ class Reviews:
         last = last_review(document)
         if last is not None:
             found["reviewed"] = {
-                "time_ms": last.time_ms, "author": author_view(self._ledger.authority, last.author),
+                "time_ms": last.time_ms,
+                "author": author_view(self._ledger.authority, last.author),
                 "reason": str(last.value.get("reason")) if isinstance(last.value, dict) else "",
-            }  # fmt: skip
+            }
         return found
 
     def _agency(self, named: Value) -> str:
@@ -77,9 +81,15 @@ class Reviews:
             return None
         document = found[1]
         return {
-            "id": due.record.hex(), "short": short_id(self._ledger, due.record), "kind": "record", "type": due.type,
-            "author": author_view(self._ledger.authority, document.author), "time_ms": document.time_ms,
-            "due_ms": due.due_ms, "closed": due.closed, "marked": document_mark(document),
+            "id": due.record.hex(),
+            "short": short_id(self._ledger, due.record),
+            "kind": "record",
+            "type": due.type,
+            "author": author_view(self._ledger.authority, document.author),
+            "time_ms": document.time_ms,
+            "due_ms": due.due_ms,
+            "closed": due.closed,
+            "marked": document_mark(document),
             "summary": summary(document.fields()),
             **validity(self._ledger, self._search, due.type, document, self._clock()),
-        }  # fmt: skip
+        }

@@ -46,7 +46,7 @@ class _Index(MemoryIndex):
 
     def find(
         self, query: Query, limit: int, *, now_ms: int, authors: frozenset[bytes] | None = None, after: int = -1
-    ) -> list[Hit]:  # fmt: skip
+    ) -> list[Hit]:
         """See `Index.find`. Entries opened late are out of order, so that many extra hits are fetched."""
         late = self._memory.opened_late if after < 0 else 0
         hits = super().find(query, limit + late, now_ms=now_ms, authors=authors, after=after)
@@ -148,9 +148,11 @@ class Opened:
             links.setdefault(pair, set()).update(agencies)
         mine, others = self._index.seizures({one for pair in links for one in pair}, marked=marked), plain.seizures
         found = {
-            here for pair, agencies in links.items() for here, there in (pair, pair[::-1])
+            here
+            for pair, agencies in links.items()
+            for here, there in (pair, pair[::-1])
             if here in mine and there in others and {mine[here], others[there]} <= agencies
-        }  # fmt: skip
+        }
         groups, _ = self._index.same_events(marked=marked)
         return frozenset(found.union(*(group for group in groups if not found.isdisjoint(group))))
 

@@ -275,9 +275,11 @@ class SealedReader:
     def _shut_to(self, key: PublicKey) -> dict[Envelope, int]:
         """Those of them whose epoch was not given to that key. Cost: nothing for each of the others."""
         return {
-            Envelope(known, space, epoch): arrival for space, epoch, arrivals in self._closed_for(key)
-            if key not in self._holders.of_epoch(space, epoch) for known, arrival in arrivals.items()
-        }  # fmt: skip
+            Envelope(known, space, epoch): arrival
+            for space, epoch, arrivals in self._closed_for(key)
+            if key not in self._holders.of_epoch(space, epoch)
+            for known, arrival in arrivals.items()
+        }
 
     def unread_for(self, key: PublicKey) -> list[int]:
         """The arrivals of entries that are not open here, and that another key may open."""
@@ -298,10 +300,12 @@ class SealedReader:
         closed, held = self._shut_to(key), self._courier.held
         arrivals = islice(self._unread_for(key), 1) if brief else self.unread_for(key)
         return {
-            "arrivals": [*arrivals], "awaited": awaited_view(self._holders, closed, key),
-            "lists": list_news_view(held, key), "crossed_lists": crossings_view(held, held.people.agency(key)),
+            "arrivals": [*arrivals],
+            "awaited": awaited_view(self._holders, closed, key),
+            "lists": list_news_view(held, key),
+            "crossed_lists": crossings_view(held, held.people.agency(key)),
             "keyless": [*sorted(self._keyless(closed, key))],
-        }  # fmt: skip
+        }
 
     def _keyless(self, closed: Mapping[Envelope, int], key: PublicKey) -> set[int]:
         """The arrivals of the entries for an officer or this node that neither can open yet, and of their grants."""
@@ -418,9 +422,11 @@ def _membership(who: People) -> tuple[object, ...]:
 def _rows_at(ledger: Ledger, arrivals: Sequence[int]) -> list[Kept]:
     """The entries about compartments among these arrivals, ascending."""
     return [
-        row for first, count in stretches(arrivals) for row in ledger.kept(first, count)[0]
+        row
+        for first, count in stretches(arrivals)
+        for row in ledger.kept(first, count)[0]
         if row.kind in SEALING and row.arrival < first + count
-    ]  # fmt: skip
+    ]
 
 
 def _entries(ledger: Ledger, arrivals: Sequence[int]) -> Iterator[Arrived]:

@@ -69,8 +69,9 @@ def _brief(sources: Sources, record: bytes) -> Value:
     for type_name, entry, document in sources.index.documents(sources.ledger, [record]):
         if type_name == "seizure" and document.retracted is None and not document_mark(document):
             return {
-                "id": record.hex(), "short": short_id(sources.ledger, record),
+                "id": record.hex(),
+                "short": short_id(sources.ledger, record),
                 "author": author_view(sources.ledger.authority, entry.key),
                 "fields": {name: value for name, value in document.fields().items() if name in _SHOWN},
-            }  # fmt: skip
+            }
     return None

@@ -49,9 +49,11 @@ def sign_reading(signer: SigningKey, given: Value, command: str, why: str) -> di
     """The arguments of the request "signed". given: the node's "to_sign". Raises FormatError if that is malformed."""
     match given:
         case {
-            "network_id": bytes() as network, "node": bytes() as node, "read": bytes() as root,
+            "network_id": bytes() as network,
+            "node": bytes() as node,
+            "read": bytes() as root,
             "time_ms": int() as time_ms,
-        }:  # fmt: skip
+        }:
             said = statement(NetworkId(network), PublicKey(node), time_ms, root, command, why)
             return {"time_ms": time_ms, "signature": signer.sign(said)}
         case _:

@@ -29,11 +29,19 @@ class Sources:
     """
 
     def __init__(
-        self, ledger: Ledger, projection: Index, me: PublicKey | None = None, absent: Absent = list,
-        whole: Callable[[], bool] = lambda: False, journal: Readings | None = None,
-        clock: Callable[[], int] = wall_ms, held: Held = lambda _: None, *,
-        past: bool = False, programs: Programs | None = None,
-    ) -> None:  # fmt: skip
+        self,
+        ledger: Ledger,
+        projection: Index,
+        me: PublicKey | None = None,
+        absent: Absent = list,
+        whole: Callable[[], bool] = lambda: False,
+        journal: Readings | None = None,
+        clock: Callable[[], int] = wall_ms,
+        held: Held = lambda _: None,
+        *,
+        past: bool = False,
+        programs: Programs | None = None,
+    ) -> None:
         self.ledger = ledger
         self.index = projection
         self.me = me

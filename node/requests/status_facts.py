@@ -27,9 +27,12 @@ Sentence = Callable[[Answer], Iterable[tuple[str, str]]]
 _IDS_SHOWN: Final = 5
 _MISSING_SHOWN: Final = 5
 _PARTS = {
-    "disk": noted("disk"), "store": noted("store"), "index": noted("search index"), "own log": noted("signing"),
+    "disk": noted("disk"),
+    "store": noted("store"),
+    "index": noted("search index"),
+    "own log": noted("signing"),
     "peers": noted("peers"),
-}  # fmt: skip
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -210,32 +213,58 @@ def _programs(answer: Answer) -> Lines:
 
 FACTS: Final = (
     # what the node holds
-    StatusFact("network", lambda at: at.ledger.charter.network,
-               detail=_line(noted("network"), "{network}, {network_id:.16}")),
+    StatusFact(
+        "network", lambda at: at.ledger.charter.network, detail=_line(noted("network"), "{network}, {network_id:.16}")
+    ),
     StatusFact("entries", lambda at: at.ledger.entries, detail=_holds),
     StatusFact("root", lambda at: at.ledger.root().hex(), detail=_line(noted("root"), "{root}")),
     StatusFact("peers", lambda _at: 0, home=True, live="peers", detail=_line(noted("links"), "{peers}")),
     StatusFact("programs", lambda at: at.programs(), detail=_programs),
     # alarms
-    StatusFact("failure", live="failure", alarm=True, always_fails=True,
-               trouble=_line(noted("FAILURE"), "{failure}")),
+    StatusFact("failure", live="failure", alarm=True, always_fails=True, trouble=_line(noted("FAILURE"), "{failure}")),
     StatusFact("crowded", live="crowded", alarm=True, always_fails=True, trouble=_crowded),
-    StatusFact("unwell", lambda at: at.unwell(), home=True, live="unwell",
-               alarm=True, always_fails=True, trouble=_unwell),
+    StatusFact(
+        "unwell", lambda at: at.unwell(), home=True, live="unwell", alarm=True, always_fails=True, trouble=_unwell
+    ),
     StatusFact("failed_services", live="failed_services", alarm=True, trouble=_failed_services),
-    StatusFact("acts_unknown", lambda at: [one.hex() for one in at.ledger.authority.unknown],
-               alarm=True, always_fails=True, trouble=_upgrade),
-    StatusFact("disagreements", lambda _at: [], home=True, live="disagreements",
-               alarm=True, always_fails=True, trouble=_unless_outdated(disagreeing)),
-    StatusFact("checkpoints", lambda at: at.sources.checkpoints.status() if at.indexed else None,
-               alarm=is_alarmed, always_fails=True, trouble=_unless_outdated(mismatches),
-               lag=_unless_outdated(late_nodes), detail=agreement),
-    StatusFact("clock", lambda at: at.clock({}), home=True, live="clock",
-               alarm=lambda answer: is_off(answer["clock"]), trouble=clock_rows),
+    StatusFact(
+        "acts_unknown",
+        lambda at: [one.hex() for one in at.ledger.authority.unknown],
+        alarm=True,
+        always_fails=True,
+        trouble=_upgrade,
+    ),
+    StatusFact(
+        "disagreements",
+        lambda _at: [],
+        home=True,
+        live="disagreements",
+        alarm=True,
+        always_fails=True,
+        trouble=_unless_outdated(disagreeing),
+    ),
+    StatusFact(
+        "checkpoints",
+        lambda at: at.sources.checkpoints.status() if at.indexed else None,
+        alarm=is_alarmed,
+        always_fails=True,
+        trouble=_unless_outdated(mismatches),
+        lag=_unless_outdated(late_nodes),
+        detail=agreement,
+    ),
+    StatusFact(
+        "clock",
+        lambda at: at.clock({}),
+        home=True,
+        live="clock",
+        alarm=lambda answer: is_off(answer["clock"]),
+        trouble=clock_rows,
+    ),
     StatusFact("cut_off_ms", live="cut_off_ms", alarm=True, trouble=_cut_off),
     StatusFact("open_forks", lambda at: at.open_forks(), alarm=True, trouble=_open_forks),
-    StatusFact("capped_logs", lambda at: at.capped_logs(), alarm=needs_new_key, trouble=capped_in_use,
-               detail=capped_before),
+    StatusFact(
+        "capped_logs", lambda at: at.capped_logs(), alarm=needs_new_key, trouble=capped_in_use, detail=capped_before
+    ),
     # other troubles
     StatusFact("forks", lambda at: len(at.ledger.forks()), trouble=_line(noted("FORKS"), "{forks} (hamkor forks)")),
     StatusFact("acts_not_for_all", lambda at: at.sealed_acts(), trouble=_sealed_acts),
@@ -248,10 +277,16 @@ FACTS: Final = (
     StatusFact("sole_readers", note=_sole_readers),
     StatusFact("crossed_lists", note=_crossed_lists),
     StatusFact("unlinked", live="unlinked", note=_unlinked),
-    StatusFact("conflicts", lambda at: len(at.sources.index.listed(unsettled=True)) if at.indexed else 0,
-               note=_line(noted("unsettled"), "{conflicts} (hamkor conflicts)")),
-    StatusFact("review_due", lambda at: at.sources.reviews.count() if at.indexed else 0,
-               note=_line(noted("to review"), "{review_due} (hamkor review)")),
+    StatusFact(
+        "conflicts",
+        lambda at: len(at.sources.index.listed(unsettled=True)) if at.indexed else 0,
+        note=_line(noted("unsettled"), "{conflicts} (hamkor conflicts)"),
+    ),
+    StatusFact(
+        "review_due",
+        lambda at: at.sources.reviews.count() if at.indexed else 0,
+        note=_line(noted("to review"), "{review_due} (hamkor review)"),
+    ),
     StatusFact("files_only_here", live="files_only_here", note=_files_only_here),
     StatusFact("not_heard", live="driver.not_heard", note=_not_heard),
     StatusFact("long_logs", lambda at: at.long_logs(), detail=long_logs),
@@ -274,4 +309,4 @@ FACTS: Final = (
     StatusFact("bytes_sent", live="driver.bytes_sent"),
     StatusFact("bytes_received", live="driver.bytes_received"),
     StatusFact("memory_items", live="driver.engine.size"),
-)  # fmt: skip
+)

@@ -43,9 +43,10 @@ def waiting(sources: Sources, request: Request) -> Value:
     if takers := names(request.get("given")):
         exhibits = map(boards.exhibit_row, boards.documents(boards.ids("evidence", "pending")))
         to_us += [
-            row for row in exhibits
+            row
+            for row in exhibits
             if (request.get("why") or not row["marked"]) and given_to(row, takers) and row not in from_us
-        ]  # fmt: skip
+        ]
     return {"rows": to_us[:ROWS_MAX] + from_us[:ROWS_MAX], "total": len(to_us) + len(from_us), "now_ms": now_ms}
 
 
@@ -70,10 +71,12 @@ def units_owing(row: Mapping[str, Any], *, marked_too: bool = True) -> list[str]
     if row.get("ended_ms") and (marked_too or not row["marked"]):
         return []
     relieved = {
-        unit for later in row.get("followed_by") or () if later["binding"] and (marked_too or not later["marked"])
+        unit
+        for later in row.get("followed_by") or ()
+        if later["binding"] and (marked_too or not later["marked"])
         if not later.get("masked")  # a masked one does not say which alert it ends, so that alert stays in view
         for unit in later["to"]
-    }  # fmt: skip
+    }
     return [unit["unit"] for unit in row["units"] if unit["acknowledged_ms"] is None and unit["unit"] not in relieved]
 
 

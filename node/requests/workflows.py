@@ -68,9 +68,13 @@ class Boards:
             if asked.state not in ("replied", "refused"):
                 dues.append(asked.due_ms if asked.due_ms is not None else _NEVER_MS)
         return self._head("rfi", document) | {
-            "question": fields.get("question"), "urgency": fields.get("urgency"),
-            "units": units, "open": bool(dues), "due_ms": min(dues, default=None), "late": _late(units),
-        }  # fmt: skip
+            "question": fields.get("question"),
+            "urgency": fields.get("urgency"),
+            "units": units,
+            "open": bool(dues),
+            "due_ms": min(dues, default=None),
+            "late": _late(units),
+        }
 
     def alerts(self, _: Mapping[str, Value]) -> Value:
         """Alerts, the newest first."""
@@ -85,10 +89,12 @@ class Boards:
             for unit in told_units(fields, steps, voices, document.agency)
         ]
         return {
-            **self._head("alert", document), "units": units, "message": message_of("alert", fields),
+            **self._head("alert", document),
+            "units": units,
+            "message": message_of("alert", fields),
             **{name: fields.get(name) for name in ("kind", "status", "headline", "instruction", "valid_until")},
             **validity(self._ledger, self._projection, "alert", document, now_ms),
-        }  # fmt: skip
+        }
 
     def procedures(self, _: Mapping[str, Value]) -> Value:
         """Standing procedures, who has acknowledged each, and which certified officers have not."""
@@ -100,14 +106,19 @@ class Boards:
             units = names(fields.get("to"))
             done = {step.author: step.time_ms for step in reversed(steps) if step.step == "ack"}
             wanted = {key for key in officers if not units or self._ledger.authority.unit_of(key) in units}
-            rows.append(head | {
-                "title": fields.get("title"), "version": fields.get("version"), "units": list(units),
-                "in_force_from": fields.get("in_force_from"),
-                "acknowledged": [
-                    author_view(self._ledger.authority, key) | {"time_ms": at} for key, at in sorted(done.items())
-                ],
-                "missing": [author_view(self._ledger.authority, key) for key in sorted(wanted - set(done))],
-            })  # fmt: skip
+            rows.append(
+                head
+                | {
+                    "title": fields.get("title"),
+                    "version": fields.get("version"),
+                    "units": list(units),
+                    "in_force_from": fields.get("in_force_from"),
+                    "acknowledged": [
+                        author_view(self._ledger.authority, key) | {"time_ms": at} for key, at in sorted(done.items())
+                    ],
+                    "missing": [author_view(self._ledger.authority, key) for key in sorted(wanted - set(done))],
+                }
+            )
         return self._board(rows, len(ids))
 
     def custody(self, _: Mapping[str, Value]) -> Value:
@@ -135,12 +146,13 @@ class Boards:
     def _moves(self, steps: list[Operation]) -> list[Value]:
         return [
             {
-                "give": self._side(move.give), "take": None if move.take is None else self._side(move.take),
+                "give": self._side(move.give),
+                "take": None if move.take is None else self._side(move.take),
                 "difference_g": None if move.difference_g is None else f"{move.difference_g:f}",
                 "seal_differs": move.seal_differs,
             }
             for move in custody(steps)
-        ]  # fmt: skip
+        ]
 
     def operations(self, request: Mapping[str, Value]) -> Value:
         """Operations that have not ended, and which of them meet in place and time.
@@ -206,30 +218,42 @@ class Boards:
         fields = document.fields()
         to = names(fields.get("to"))
         return {
-            "id": document.record.hex(), "short": short_id(self._ledger, document.record), "type": type_name,
-            "author": author_view(self._ledger.authority, document.author), "time_ms": document.time_ms,
-            "to": list(to), "summary": summary(fields), "conflicts": len(document.conflicts()),
-            "for_us": unit != "" and unit in to, "marked": document_mark(document),
-        }  # fmt: skip
+            "id": document.record.hex(),
+            "short": short_id(self._ledger, document.record),
+            "type": type_name,
+            "author": author_view(self._ledger.authority, document.author),
+            "time_ms": document.time_ms,
+            "to": list(to),
+            "summary": summary(fields),
+            "conflicts": len(document.conflicts()),
+            "for_us": unit != "" and unit in to,
+            "marked": document_mark(document),
+        }
 
     def _others(self, unit: str, document: Document, steps: list[Operation], voices: Voices) -> Value:
         """The steps written in a unit's name by people who may not speak for it."""
         to = names(document.fields().get("to"))
         return [
             {
-                "short": short_id(self._ledger, step.id), "time_ms": step.time_ms, "step": step.step,
+                "short": short_id(self._ledger, step.id),
+                "time_ms": step.time_ms,
+                "step": step.step,
                 "author": author_view(self._ledger.authority, step.author),
             }
             for step in in_name_of(unit, to, steps, voices, document.agency)
-        ]  # fmt: skip
+        ]
 
     def _side(self, step: Operation) -> Value:
         """A give or a take. What the entry proves comes last: no field may stand in for its author or its time."""
         return {
-            "seal_no": None, "net_mass_g": None, **{name: plain(value) for name, value in step.fields.items()},
-            "id": step.id.hex(), "short": short_id(self._ledger, step.id), "time_ms": step.time_ms,
+            "seal_no": None,
+            "net_mass_g": None,
+            **{name: plain(value) for name, value in step.fields.items()},
+            "id": step.id.hex(),
+            "short": short_id(self._ledger, step.id),
+            "time_ms": step.time_ms,
             "author": author_view(self._ledger.authority, step.author),
-        }  # fmt: skip
+        }
 
     @staticmethod
     def _plain(fields: Mapping[str, object]) -> dict[str, Value]:

@@ -93,9 +93,16 @@ class Session:
             return node.ask(op, **fields)
 
     def sign(
-        self, node: Node, signer: SigningKey, key_path: Path, kind: str, drafts: "Sequence[Draft]",
-        progress: Callable[[int], None] | None = None, *, spaces: Sequence[bytes | None] = (),
-    ) -> list[EntryId]:  # fmt: skip
+        self,
+        node: Node,
+        signer: SigningKey,
+        key_path: Path,
+        kind: str,
+        drafts: "Sequence[Draft]",
+        progress: Callable[[int], None] | None = None,
+        *,
+        spaces: Sequence[bytes | None] = (),
+    ) -> list[EntryId]:
         """Sign entries with an unlocked key and hand them to the node; returns their ids once they are durable."""
         from node.client.writing import write  # not above: most commands only read
 

@@ -76,8 +76,10 @@ def read_file(path: Path, size_max: int, what: str) -> bytes:
 def _too_large(path: Path, size_max: int, kind: str) -> LocalError:
     return LocalError(
         "{path} is too large to be {what} (over {size_max} bytes)",
-        path=path, what=told(_WHAT[kind]), size_max=size_max,
-    )  # fmt: skip
+        path=path,
+        what=told(_WHAT[kind]),
+        size_max=size_max,
+    )
 
 
 def _read(path: Path, size_max: int, kind: str) -> bytes:

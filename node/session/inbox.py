@@ -173,8 +173,9 @@ def owed_sentence(row: NewsRow, now_ms: int) -> str:
     sentence = _("NOT ACKNOWLEDGED by {units}").format(units=", ".join(_how_far(unit, now_ms) for unit in owing))
     done = [
         f"{unit['unit']} ({clock_time(unit['acknowledged_ms'], now_ms)})"
-        for unit in row["units"] if unit["acknowledged_ms"] is not None
-    ]  # fmt: skip
+        for unit in row["units"]
+        if unit["acknowledged_ms"] is not None
+    ]
     return f"{sentence}; {_('acknowledged by {units}').format(units=', '.join(done))}" if done else sentence
 
 

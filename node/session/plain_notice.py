@@ -16,8 +16,12 @@ def tell_plain(home: Home, officer: PublicKey, *, already_said: bool = False) ->
         known = home.told_path.read_text(encoding="ascii", errors="replace")
     if already_said or officer.hex() in known.split():
         return
-    note(_("what you write is in plain: every agency of this network can read it, and keeps it. For some only:"
-           " hamkor seizure --to WHO, hamkor new TYPE --to WHO"))  # fmt: skip
+    note(
+        _(
+            "what you write is in plain: every agency of this network can read it, and keeps it. For some only:"
+            " hamkor seizure --to WHO, hamkor new TYPE --to WHO"
+        )
+    )
     with suppress(OSError):  # then it is told again
         owned_file(home.told_path)
         with home.told_path.open("a", encoding="ascii") as file:

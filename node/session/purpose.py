@@ -131,9 +131,11 @@ def asked(mark: str) -> str:
         if said:
             return said
     raise UsageError(
-        _("this record is marked {mark}: say what you read it for, with --why TEXT or in HAMKOR_WHY;"
-          " it is written into the ledger").format(mark=mark)
-    )  # fmt: skip
+        _(
+            "this record is marked {mark}: say what you read it for, with --why TEXT or in HAMKOR_WHY;"
+            " it is written into the ledger"
+        ).format(mark=mark)
+    )
 
 
 def tell_masked(rows: Iterable[Mapping[str, Any]]) -> None:

@@ -191,7 +191,7 @@ def closed(known: str) -> LocalError:
             "{id} is sealed, and only its readers can open it, each with their own key (--key); to see who they are: "
             "hamkor show {id}"
         ).format(id=known[:10])
-    )  # fmt: skip
+    )
 
 
 # -- who reads ----------------------------------------------------------------------------------------

@@ -42,8 +42,11 @@ def text_of(words: Sequence[str], question: str, typed: str = "") -> str:
         option = next((word.name for word in dashed_words(typed) if word.name in _OPTIONS), None)
         if option is None:
             return typed
-        alarm(_("--{option} has no effect within the text. Take it out, or press Ctrl-C and give it with the command")
-              .format(option=option))  # fmt: skip
+        alarm(
+            _(
+                "--{option} has no effect within the text. Take it out, or press Ctrl-C and give it with the command"
+            ).format(option=option)
+        )
 
 
 @contextmanager

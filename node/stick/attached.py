@@ -30,9 +30,10 @@ def attached_files(ledger: Ledger) -> Attached:
 def note_holders(ledger: Ledger, store: FileStore, attached: Attached, words: Iterable[Word]) -> None:
     """Note a second copy of each file whose step a node holds without wanting the file. Raises OSError."""
     alone = {
-        known for known in attached
+        known
+        for known in attached
         if store.has(known) and not ((holder := store.holder(known)) and ledger.authority.is_node(holder))
-    }  # fmt: skip
+    }
     for word in words:
         holding, wants = word.holding(), hashes_in(word.wants)
         for known in alone - wants if len(wants) < STICK_FILES_MAX else ():  # else it may want more

@@ -114,7 +114,7 @@ def take_words(intake: Intake, words: KnownWords, ledger: Ledger) -> None:
 
 def take_files(
     intake: Intake, store: FileStore, words: KnownWords, attached: Attached, progress: Callable[[], None]
-) -> None:  # fmt: skip
+) -> None:
     """Keep the files that an entry here attaches, or that a node offers and this one never had."""
     offered, listed = words.offered(), b""
     awaited: set[bytes] = set()  # chunks of the file whose list came last

@@ -81,7 +81,7 @@ class Stop:
 
     def __init__(
         self, home: Home, folder: Path, key: SigningKey | None, progress: Callable[[int, int], None] = lambda *_: None
-    ) -> None:  # fmt: skip
+    ) -> None:
         self._home = home
         self._folder = folder
         self._key = key
@@ -221,9 +221,10 @@ class Stop:
                 words.save()
             authority, unlinked = ledger.authority, load_unlinked(home)
             readers = {
-                key for key, one in authority.standings.items()
+                key
+                for key, one in authority.standings.items()
                 if authority.is_node(key) and key != self._me and one.agency not in unlinked
-            }  # fmt: skip
+            }
             needs = Needs(ledger, readers, words.others())
             write = partial(self._write, ledger, readers, words, needs, attached)
             try:
@@ -251,9 +252,15 @@ class Stop:
         report.unheard = sorted(names(silent) - self._linked)
 
     def _write(
-        self, ledger: Ledger, readers: set[PublicKey], words: KnownWords, needs: Needs, attached: Attached, *,
+        self,
+        ledger: Ledger,
+        readers: set[PublicKey],
+        words: KnownWords,
+        needs: Needs,
+        attached: Attached,
+        *,
         last: bool,
-    ) -> None:  # fmt: skip
+    ) -> None:
         """Write the new file. last: with as much as there is room for; else raise ENOSPC unless all fits."""
         room = room_bytes(self._folder)
         with new_file(self._folder) as (path, file):

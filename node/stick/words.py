@@ -74,17 +74,23 @@ class KnownWords:
 
     def speak(
         self, ledger: Ledger, store: FileStore, attached: Iterable[bytes], now_ms: int, sign: Callable[[bytes], bytes]
-    ) -> None:  # fmt: skip
+    ) -> None:
         """Make this node's next word. attached: the files that entries attach in plain. sign: of a digest."""
         before = self._newest.get(self._me)
         serial = min(SEQ_MAX, max(now_ms, 0 if before is None else before.word.serial + 1))
         holding = {head.key: (head.size, (head.id or b"")[:PRINT_BYTES]) for head in ledger.heads if head.size}
         lacking = [known for known in attached if not store.is_whole(known)]
         word = Word(
-            self._me, serial, now_ms, max(ledger.heads.get(self._me).size, self.own_log_size()), pack_heads(holding),
-            pack_spans(wanted(ledger, 0)[0][:STICK_SPANS_MAX]), _some(lacking, serial), _some(store.pinned(), serial),
+            self._me,
+            serial,
+            now_ms,
+            max(ledger.heads.get(self._me).size, self.own_log_size()),
+            pack_heads(holding),
+            pack_spans(wanted(ledger, 0)[0][:STICK_SPANS_MAX]),
+            _some(lacking, serial),
+            _some(store.pinned(), serial),
             _some(self.took & self.offered(), serial),
-        )  # fmt: skip
+        )
         raw = encode_word(word)
         self._newest[self._me] = read_word(sign(sha256(raw).digest()) + raw)
 

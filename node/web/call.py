@@ -136,11 +136,18 @@ class PageCall:
         rows = [row for op, answer in self._answers for row in content_rows(op, answer) if row["marked"]]
         left_out = [answer.get("marked_left_out", 0) for _op, answer in self._answers if isinstance(answer, dict)]
         return self.bare(
-            name, 200, strictest(*(str(row["marked"]) for row in rows if not row.get("masked"))),
+            name,
+            200,
+            strictest(*(str(row["marked"]) for row in rows if not row.get("masked"))),
             masked=max([len({row.get("id") for row in rows if row.get("masked")}), *left_out]),
-            renews=renews and not purpose, purpose=purpose, notices=notices, unsearched=heard(),
-            gaps=[*dict.fromkeys(self.dialogue.take_lines())], state=self._node_state(), **values,
-        )  # fmt: skip
+            renews=renews and not purpose,
+            purpose=purpose,
+            notices=notices,
+            unsearched=heard(),
+            gaps=[*dict.fromkeys(self.dialogue.take_lines())],
+            state=self._node_state(),
+            **values,
+        )
 
     def _node_state(self) -> list[tuple[str, bool]]:
         """(sentence, whether it is an alarm) for the foot of a screen."""
@@ -152,11 +159,18 @@ class PageCall:
     def bare(self, name: str, status: int, mark: str = "", /, **values: object) -> Response:
         """A screen for which the node is not asked."""
         query, exercise = self.request.url.query, self.workplace.home.exercise.replace("EXERCISE", _("EXERCISE"), 1)
-        return HTMLResponse(render(
-            name, shift=self.workplace.shift, changes=self._changes, path=self.path,
-            address=f"{self.path}?{query}" if query else self.path,
-            banner=" · ".join(filter(None, (exercise, mark))), **values,
-        ), status)  # fmt: skip
+        return HTMLResponse(
+            render(
+                name,
+                shift=self.workplace.shift,
+                changes=self._changes,
+                path=self.path,
+                address=f"{self.path}?{query}" if query else self.path,
+                banner=" · ".join(filter(None, (exercise, mark))),
+                **values,
+            ),
+            status,
+        )
 
     def go(self, address: str) -> Response:
         """Lead to another screen."""

@@ -51,9 +51,14 @@ def _serve(stream: socket.socket, path: Path) -> None:
         stream.send(spoken(error.told).encode())
         return
     about = {
-        "public": key.public.hex(), "name": owner.name, "agency": owner.agency, "unit": owner.unit, "path": str(path),
-        "left_s": 0, "why": [],
-    }  # fmt: skip
+        "public": key.public.hex(),
+        "name": owner.name,
+        "agency": owner.agency,
+        "unit": owner.unit,
+        "path": str(path),
+        "left_s": 0,
+        "why": [],
+    }
     kept = KeptKey(lambda place: place.__setitem__(slice(None), key.seed))
     stream.send(_READY)
     while answer_request(kept, about, stream.recv(REQUEST_BYTES_MAX), stream):

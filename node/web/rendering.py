@@ -95,14 +95,44 @@ def _environment() -> Environment:
         loader=_Unindented(_HERE / "templates"), autoescape=True, finalize=_clean, trim_blocks=True, auto_reload=False
     )
     functions = (
-        _, clock_of, clock_time, code_label, days_of, entities_of, history_sentences, is_bookkeeping, label, language,
-        moment, difference_lines, operation_text, owed_sentence, page_lines, question_title, reader_lines,
-        relation_label, row_marks, row_text, seizure_text, sender, state_sentences, step_told, take_differences,
-        time_left, type_label, value_text, when, who_of, is_alert_in_force, lost_sentence,
-    )  # fmt: skip
+        _,
+        clock_of,
+        clock_time,
+        code_label,
+        days_of,
+        entities_of,
+        history_sentences,
+        is_bookkeeping,
+        label,
+        language,
+        moment,
+        difference_lines,
+        operation_text,
+        owed_sentence,
+        page_lines,
+        question_title,
+        reader_lines,
+        relation_label,
+        row_marks,
+        row_text,
+        seizure_text,
+        sender,
+        state_sentences,
+        step_told,
+        take_differences,
+        time_left,
+        type_label,
+        value_text,
+        when,
+        who_of,
+        is_alert_in_force,
+        lost_sentence,
+    )
     environment.globals.update(
-        {function.__name__: function for function in functions}, now_ms=wall_ms,
-        static=next(iter(static_files())).rpartition("/")[0], common_types=_COMMON_TYPES,
+        {function.__name__: function for function in functions},
+        now_ms=wall_ms,
+        static=next(iter(static_files())).rpartition("/")[0],
+        common_types=_COMMON_TYPES,
         other_types=[name for name in type_names() if name not in (*_COMMON_TYPES, "inject")],
-    )  # fmt: skip
+    )
     return environment

@@ -56,9 +56,16 @@ class PageSession(Session):
         return self._proven, self._shift.owner
 
     def sign(
-        self, node: Node, signer: SigningKey, key_path: Path, kind: str, drafts: Sequence[Draft],
-        progress: Callable[[int], None] | None = None, *, spaces: Sequence[bytes | None] = (),
-    ) -> list[EntryId]:  # fmt: skip
+        self,
+        node: Node,
+        signer: SigningKey,
+        key_path: Path,
+        kind: str,
+        drafts: Sequence[Draft],
+        progress: Callable[[int], None] | None = None,
+        *,
+        spaces: Sequence[bytes | None] = (),
+    ) -> list[EntryId]:
         """As every session; on a shared account only with the passphrase."""
         if self._shift.shared and self.is_writing:
             signer = self.unlock(key_path)[0]

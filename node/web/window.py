@@ -39,9 +39,12 @@ class Browser:
             profile.mkdir(exist_ok=True)
             replace_file(ticket, f'<!doctype html><meta http-equiv="refresh" content="0;url={address}">'.encode())
             subprocess.Popen(
-                [self.program, *self._options(profile, ticket.as_uri())], start_new_session=True,
-                stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
-            )  # fmt: skip
+                [self.program, *self._options(profile, ticket.as_uri())],
+                start_new_session=True,
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.DEVNULL,
+                stderr=subprocess.DEVNULL,
+            )
         except OSError as error:
             raise LocalError("{program} cannot be started: {why}", program=self.program, why=error) from None
 
@@ -49,11 +52,20 @@ class Browser:
         if self.program.name.startswith("firefox"):
             return ["--profile", str(profile), "--private-window", start]
         return [
-            f"--app={start}", f"--user-data-dir={profile}", "--incognito", "--class=hamkor", "--start-maximized",
-            "--no-first-run", "--disable-extensions", "--disable-sync", "--disable-background-networking",
-            "--disable-component-update", "--disable-features=Translate", "--autoplay-policy=no-user-gesture-required",
+            f"--app={start}",
+            f"--user-data-dir={profile}",
+            "--incognito",
+            "--class=hamkor",
+            "--start-maximized",
+            "--no-first-run",
+            "--disable-extensions",
+            "--disable-sync",
+            "--disable-background-networking",
+            "--disable-component-update",
+            "--disable-features=Translate",
+            "--autoplay-policy=no-user-gesture-required",
             *(["--no-sandbox"] if os.geteuid() == 0 else []),  # Chromium does not start as root otherwise
-        ]  # fmt: skip
+        ]
 
 
 def find_browser(folder: Path) -> Browser:
@@ -75,9 +87,14 @@ def install_icon(session: Session) -> Path:
     words = ["--home", str(session.home.path.resolve()), "--lang", language(), "page"]
     command = python_line("node.cli", *words, *(["--key", str(key)] if key else []))
     entry = {
-        "Type": "Application", "Name": "hamkor", "Exec": " ".join(map(_quote, command)), "Terminal": "false",
-        "Icon": Path(__file__).parent / "static" / "icon.svg", "StartupWMClass": "hamkor", "Categories": "Office;",
-    }  # fmt: skip
+        "Type": "Application",
+        "Name": "hamkor",
+        "Exec": " ".join(map(_quote, command)),
+        "Terminal": "false",
+        "Icon": Path(__file__).parent / "static" / "icon.svg",
+        "StartupWMClass": "hamkor",
+        "Categories": "Office;",
+    }
     text = "[Desktop Entry]\n" + "".join(f"{name}={value}\n" for name, value in entry.items())
     path = Path(os.environ.get("XDG_DATA_HOME") or account_folder() / ".local/share") / "applications/hamkor.desktop"
     try:

@@ -21,10 +21,11 @@ def _list(*heads: Head, upper: bytes = b"") -> Range:
 
 def _case(name: str, heads: list[Head], asked: Range, *answer: Range) -> Case:
     return {
-        "name": name, "heads": [[head.key.hex(), head.size, (head.id or b"").hex(), head.forked] for head in heads],
+        "name": name,
+        "heads": [[head.key.hex(), head.size, (head.id or b"").hex(), head.forked] for head in heads],
         "hex": encode_message(Ranges(_SALT, (asked,))).hex(),
         "answer": encode_message(Ranges(_SALT, answer)).hex() if answer else None,
-    }  # fmt: skip
+    }
 
 
 def answers() -> tuple[str, list[Case], list[Case]]:

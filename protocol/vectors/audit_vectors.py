@@ -25,7 +25,7 @@ class _Audited(ProofScript):
 
     def finds(
         self, name: str, *faults: str, counts: int | None = None, sent: int | None = None, notes: str = ""
-    ) -> Case:  # fmt: skip
+    ) -> Case:
         """The case. counts, sent: of ali's log, where that is not all of it."""
         case = self.case(name, {"ali": counts} if counts else {}, {}, {"ali": sent} if sent else {})
         found = {"faults": sorted(faults), "notes": notes.split()}

@@ -128,9 +128,11 @@ def _disowned() -> Iterator[Case]:
     one.pass_(admission("sss"), "mia", "scc")
     one.approve("mod", one.propose("ncdc", one.rekey("sss", 1), one.approve("sss", removal)))
     yield one.counts(
-        "a yes from before the key was a root key does not shield a later one", {"sss": 1},
-        agency="mod, sss, sss anew", officer="ali",
-    )  # fmt: skip
+        "a yes from before the key was a root key does not shield a later one",
+        {"sss": 1},
+        agency="mod, sss, sss anew",
+        officer="ali",
+    )
 
     one = Story("mod", threshold=3)
     proposal = one.propose("ncdc", admission("sss"))

@@ -53,9 +53,14 @@ class _Recipe(Script):
         self.certify("mia", "vali", "officer", "mia")
 
     def write(
-        self, who: str, kind: str, body: bytes, refs: Sequence[EntryId] = (), at: int | None = None,
+        self,
+        who: str,
+        kind: str,
+        body: bytes,
+        refs: Sequence[EntryId] = (),
+        at: int | None = None,
         space: bytes | None = None,
-    ) -> Entry:  # fmt: skip
+    ) -> Entry:
         """Note an entry, and sign it for the sake of its id."""
         self.note(who, 1, kind, body, refs)
         return super().write(who, kind, body, refs, at, space)
@@ -265,9 +270,10 @@ def _words(name: str, size_bytes: int) -> Case:
 
 def _stick_sizes() -> Iterator[Case]:
     for name, room_mib, file_mib in (
-        ("a file of 3.75 GiB is written", 3840, 3840), ("the padded size before it", 3839, 3776),
+        ("a file of 3.75 GiB is written", 3840, 3840),
+        ("the padded size before it", 3839, 3776),
         ("no larger file is written, whatever the room", 3904, 3840),
-    ):  # fmt: skip
+    ):
         yield {"name": name, "is": "room", "room_bytes": room_mib * _MIB, "file_bytes": file_mib * _MIB}
 
 
@@ -302,13 +308,20 @@ def bounds() -> tuple[str, list[Case], list[Case]]:
         " `is` room: the largest file that a writer puts on a stick with `room_bytes` has `file_bytes`."
     )
     valid = [
-        *_answers(), *_frames(),
-        _checkpoint("3,600 heads are one entry", 3600), _checkpoint("3,601 heads are two entries", 3600, 1),
-        *_bundles(), *_records(), _proof("a proof of 16 MiB", 16 * _MIB),
+        *_answers(),
+        *_frames(),
+        _checkpoint("3,600 heads are one entry", 3600),
+        _checkpoint("3,601 heads are two entries", 3600, 1),
+        *_bundles(),
+        *_records(),
+        _proof("a proof of 16 MiB", 16 * _MIB),
         _visit("a visit's answer of 4 MiB and 1 KiB", 4 * _MIB + _KIB),
-        _stick("a part of 8 MiB and 64 KiB", 8 * _MIB + 64 * _KIB), _stick("the last of 65,536 boxes", 1, 16, 65_535),
-        _words("words of 8 MiB", 8 * _MIB), *_stick_sizes(), *_council_keys(),
-    ]  # fmt: skip
+        _stick("a part of 8 MiB and 64 KiB", 8 * _MIB + 64 * _KIB),
+        _stick("the last of 65,536 boxes", 1, 16, 65_535),
+        _words("words of 8 MiB", 8 * _MIB),
+        *_stick_sizes(),
+        *_council_keys(),
+    ]
     refused = [
         _checkpoint("3,601 heads in one entry", 3601) | {"reason": "at most 3,600"},
         _proof("a proof of 16 MiB and one byte", 16 * _MIB + 1) | {"reason": "form"},

@@ -63,13 +63,16 @@ def checkpoints() -> tuple[str, list[Case], list[Case]]:
         "a part is left out": ([(4, _changed(parts[0], rest=3)), (5, parts[1]), (6, parts[2])], "rest goes down"),
         **{
             f"parts that differ in {name}": (
-                [(4, parts[0]), (5, _changed(parts[1], **{name: value})), (6, parts[2])], "same fields",
-            ) for name, value in (("full", False), ("logs", 1), ("entries", 1), ("note", bytes(64)))
+                [(4, parts[0]), (5, _changed(parts[1], **{name: value})), (6, parts[2])],
+                "same fields",
+            )
+            for name, value in (("full", False), ("logs", 1), ("entries", 1), ("note", bytes(64)))
         },
         "parts whose heads go back": ([(4, _changed(parts[1], rest=1)), (5, _changed(parts[0], rest=0))], "ascending"),
         "all heads, not full, and none before it": ([(0, _changed(full[0], full=False))], "the first one is full"),
         "all parts, two of them exchanged": (
-            [(4, _changed(parts[1], rest=2)), (5, _changed(parts[0], rest=1)), (6, parts[2])], "ascending",
+            [(4, _changed(parts[1], rest=2)), (5, _changed(parts[0], rest=1)), (6, parts[2])],
+            "ascending",
         ),
         "does not add up": ([(0, full[0]), (1, shrunk[0])], "other numbers of logs and entries"),
     }

@@ -71,33 +71,69 @@ def _names() -> list[Case]:
     name = epoch_name(OLD, SPACE)
     spaces: list[Case] = [
         {
-            "name": name, "is": "space", "hex": encode(_value(one)).hex(), "network_id": NETWORK.hex(),
+            "name": name,
+            "is": "space",
+            "hex": encode(_value(one)).hex(),
+            "network_id": NETWORK.hex(),
             "space": one.space(NETWORK).hex(),
         }
         for name, one in (("a compartment", READERS), ("a compartment with an owner", OWNED))
-    ]  # fmt: skip
+    ]
     spaces += [
         {
-            "name": name, "is": "circle", "agency": MIA.hex(), "unit": unit, "network_id": NETWORK.hex(),
+            "name": name,
+            "is": "circle",
+            "agency": MIA.hex(),
+            "unit": unit,
+            "network_id": NETWORK.hex(),
             "space": circle_space(NETWORK, MIA, unit).hex(),
         }
         for name, unit in (("an agency as a whole", ""), ("an agency's people in a unit", "imt-4"))
-    ]  # fmt: skip
+    ]
     return [
         *spaces,
         {"name": "an X25519 key", "is": "sealing", "key": READER.public.hex(), "public": public.hex()},
         {"name": "a key of small order gives none", "is": "sealing", "key": bytes(32).hex(), "public": ""},
-        {"name": "a circle's key", "is": "pair", "secret": PAIR.hex(), "space": CIRCLE.hex(),
-         "public": circle_pair(PAIR, CIRCLE).public.hex()},
-        {"name": "an epoch", "is": "epoch", "secret": EPOCH.hex(), "space": SPACE.hex(),
-         "epoch": epoch_name(EPOCH, SPACE).hex()},
-        {"name": "a proof that an author has a key", "is": "proof", "secret": EPOCH.hex(), "author": GIVER.hex(),
-         "hex": proof_of(EPOCH, GIVER).hex()},
-        {"name": "a box", "is": "box", "secret": EPOCH.hex(), "giver": GIVER.hex(), "public": public.hex(),
-         "seed": READER.seed.hex(), "hex": box.hex()},
-        {"name": "a key under a newer one", "is": "carried", "secret": OLD.hex(), "under": EPOCH.hex(),
-         "giver": GIVER.hex(), "key": name.hex(), "hex": carry(OLD, EPOCH, GIVER, name).hex()},
-    ]  # fmt: skip
+        {
+            "name": "a circle's key",
+            "is": "pair",
+            "secret": PAIR.hex(),
+            "space": CIRCLE.hex(),
+            "public": circle_pair(PAIR, CIRCLE).public.hex(),
+        },
+        {
+            "name": "an epoch",
+            "is": "epoch",
+            "secret": EPOCH.hex(),
+            "space": SPACE.hex(),
+            "epoch": epoch_name(EPOCH, SPACE).hex(),
+        },
+        {
+            "name": "a proof that an author has a key",
+            "is": "proof",
+            "secret": EPOCH.hex(),
+            "author": GIVER.hex(),
+            "hex": proof_of(EPOCH, GIVER).hex(),
+        },
+        {
+            "name": "a box",
+            "is": "box",
+            "secret": EPOCH.hex(),
+            "giver": GIVER.hex(),
+            "public": public.hex(),
+            "seed": READER.seed.hex(),
+            "hex": box.hex(),
+        },
+        {
+            "name": "a key under a newer one",
+            "is": "carried",
+            "secret": OLD.hex(),
+            "under": EPOCH.hex(),
+            "giver": GIVER.hex(),
+            "key": name.hex(),
+            "hex": carry(OLD, EPOCH, GIVER, name).hex(),
+        },
+    ]
 
 
 def _value(said: Definition) -> object:
@@ -118,12 +154,16 @@ def _made_keys() -> dict[str, Keys]:
     older, name = epoch_name(OLD, SPACE), epoch_name(EPOCH, SPACE)
     return {
         "an epoch, for a circle and a person": Keys(
-            name, {READER.public: boxes[READER.public]}, {SealingPublic(pair.public): boxes[pair.public]},
-            {older: carry(OLD, EPOCH, GIVER, older)}, KNOWN, proof_of(EPOCH, GIVER),
+            name,
+            {READER.public: boxes[READER.public]},
+            {SealingPublic(pair.public): boxes[pair.public]},
+            {older: carry(OLD, EPOCH, GIVER, older)},
+            KNOWN,
+            proof_of(EPOCH, GIVER),
         ),
         "an epoch, handed on": Keys(name, {READER.public: boxes[READER.public]}, proof=proof_of(EPOCH, GIVER)),
         "a circle's key": Keys(pair.public, {GIVER: boxes[GIVER]}, made=(), proof=proof_of(PAIR, GIVER)),
-    }  # fmt: skip
+    }
 
 
 def _bodies() -> list[Case]:
@@ -162,24 +202,42 @@ def _sealed() -> list[Case]:
 
 def _sealed_case(name: str, body: bytes, content: Content) -> Case:
     return {
-        "name": name, "is": "sealed", "hex": body.hex(), "author": GIVER.hex(), "space": SPACE.hex(),
-        "network_id": NETWORK.hex(), "secret": EPOCH.hex(), "key": body_key(body, EPOCH, CONTEXT).hex(),
-        "kind": content.kind, "refs": [one.hex() for one in content.refs], "body": content.body.hex(),
-    }  # fmt: skip
+        "name": name,
+        "is": "sealed",
+        "hex": body.hex(),
+        "author": GIVER.hex(),
+        "space": SPACE.hex(),
+        "network_id": NETWORK.hex(),
+        "secret": EPOCH.hex(),
+        "key": body_key(body, EPOCH, CONTEXT).hex(),
+        "kind": content.kind,
+        "refs": [one.hex() for one in content.refs],
+        "body": content.body.hex(),
+    }
 
 
 def _lists() -> list[Case]:
     return [
-        {"name": f"the list {title}", "is": "list", "agency": MIA.hex(), "title": title, "network_id": NETWORK.hex(),
-         "space": list_definition(MIA, title).space(NETWORK).hex()}
+        {
+            "name": f"the list {title}",
+            "is": "list",
+            "agency": MIA.hex(),
+            "title": title,
+            "network_id": NETWORK.hex(),
+            "space": list_definition(MIA, title).space(NETWORK).hex(),
+        }
         for title in ("shamol", "шамол")
-    ]  # fmt: skip
+    ]
 
 
 _HANDED = filler("key of a record") + filler("key of a step")
 _HANDED_IN: Case = {
-    "is": "grant", "author": GIVER.hex(), "space": SPACE.hex(), "network_id": NETWORK.hex(), "secret": EPOCH.hex(),
-}  # fmt: skip
+    "is": "grant",
+    "author": GIVER.hex(),
+    "space": SPACE.hex(),
+    "network_id": NETWORK.hex(),
+    "secret": EPOCH.hex(),
+}
 
 
 def _grants() -> list[Case]:

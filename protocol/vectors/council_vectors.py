@@ -62,9 +62,10 @@ def _disowned() -> Iterator[Case]:
     one.approve("sss", new)
     one.staff("mia anew", "officer three", "mia")
     yield one.case(
-        "a stolen key completes an old proposal: its yes is disowned by a later word", {"mia": kept},
+        "a stolen key completes an old proposal: its yes is disowned by a later word",
+        {"mia": kept},
         {"sss": "agency", "mia anew": "agency", "officer two": "officer", "officer three": "officer"},
-    )  # fmt: skip
+    )
 
     one = CouncilTown("sss", "mod", threshold=3)
     one.staff("sss", "officer two", "sss")
@@ -76,9 +77,10 @@ def _disowned() -> Iterator[Case]:
     one.approve("scc", removal, last)
     one.staff("mia anew", "officer three", "mia")
     yield one.case(
-        "a yes stays disowned once the change that cuts it has passed", {"mia": kept},
+        "a yes stays disowned once the change that cuts it has passed",
+        {"mia": kept},
         {"sss": "agency", "mod": "agency", "mia anew": "agency", "officer two": "officer", "officer three": "officer"},
-    )  # fmt: skip
+    )
 
     for swapped in (False, True):
         one = CouncilTown("sss", threshold=3)
@@ -92,14 +94,16 @@ def _disowned() -> Iterator[Case]:
                 one.approve(voter, proposal)
         if swapped:
             yield one.case(
-                "two agencies ask for each other's removal, and the others differ in their last word", {},
+                "two agencies ask for each other's removal, and the others differ in their last word",
+                {},
                 {"sss": "agency", "officer one": "officer", "officer two": "officer"},
-            )  # fmt: skip
+            )
         else:
             yield one.case(
                 "two agencies ask for each other's removal: the later word of the others passes",
-                {"mia": kept, "officer one": 0}, {"sss": "agency", "officer one": "officer", "officer two": "officer"},
-            )  # fmt: skip
+                {"mia": kept, "officer one": 0},
+                {"sss": "agency", "officer one": "officer", "officer two": "officer"},
+            )
 
 
 def _rekeyed() -> Iterator[Case]:
@@ -114,19 +118,23 @@ def _rekeyed() -> Iterator[Case]:
     one.approve("sss", new, theft)
     one.staff("mia anew", "officer three", "mia")
     yield one.case(
-        "a yes is disowned also by a key that was replaced since", {"mia": kept},
-        {"sss": "agency", "ncdc anew": "agency", "mia anew": "agency", "officer two": "officer",
-         "officer three": "officer"},
-    )  # fmt: skip
+        "a yes is disowned also by a key that was replaced since",
+        {"mia": kept},
+        {
+            "sss": "agency",
+            "ncdc anew": "agency",
+            "mia anew": "agency",
+            "officer two": "officer",
+            "officer three": "officer",
+        },
+    )
 
     one = CouncilTown("sss")
     admission = one.propose("sss", Admit(Agency("mod", "Agency MOD", signer("mod").public)))
     one.pass_(Remove("sss", (one.cutoff("sss", 1),)), "mia", "ncdc")
     one.approve("mia", admission)
     one.staff("mod", "officer one", "mod")
-    yield one.case(
-        "the yes of an agency that has left is none", {"mod": 0, "officer one": 0}, {"sss": "agency"}
-    )  # fmt: skip
+    yield one.case("the yes of an agency that has left is none", {"mod": 0, "officer one": 0}, {"sss": "agency"})
 
     one = CouncilTown("sss")
     one.staff("sss", "officer two", "sss")
@@ -139,7 +147,7 @@ def _rekeyed() -> Iterator[Case]:
         "a removal that does not know of the new root key cuts that one wholly, and not the old one",
         {"officer two": 1, "sss anew": 0, "officer three": 0},
         {"sss": "agency", "sss anew": "agency", "officer two": "officer"},
-    )  # fmt: skip
+    )
 
     one = CouncilTown()
     one.staff("scc", "officer one", "scc")
@@ -148,13 +156,15 @@ def _rekeyed() -> Iterator[Case]:
     one.staff("scc anew", "officer two", "scc")
     yield one.case(
         "a circle: a new root key cuts the proposal that made it. Nothing passes, and the cutoff holds",
-        {"scc": 1, "scc anew": 0, "officer two": 0}, {"officer one": "officer"},
-    )  # fmt: skip
+        {"scc": 1, "scc anew": 0, "officer two": 0},
+        {"officer one": "officer"},
+    )
     one.approve("ncdc", one.propose("mia", one.rekey("scc", 1)))
     yield one.case(
-        "and the others give the agency its new key", {"scc": 1},
+        "and the others give the agency its new key",
+        {"scc": 1},
         {"scc anew": "agency", "officer one": "officer", "officer two": "officer"},
-    )  # fmt: skip
+    )
 
     one = CouncilTown("sss")
     one.staff("scc", "officer one", "scc")
@@ -170,7 +180,7 @@ def _rekeyed() -> Iterator[Case]:
         "a circle: two agencies want one new root key, and each proposal cuts itself. All cutoffs of the circle hold",
         {**ends, "one for both": 0, "officer three": 0},
         {"sss": "agency", "officer one": "officer", "officer two": "officer"},
-    )  # fmt: skip
+    )
 
 
 def _consents() -> Iterator[Case]:
@@ -186,9 +196,10 @@ def _consents() -> Iterator[Case]:
             one.certify("mia", "officer one", rank, "mia")
             one.revoke("mia", "officer one", 0)
             yield one.case(
-                f"whom an admin, certified {said}, certifies with consent is not another agency's {rank}", {},
+                f"whom an admin, certified {said}, certifies with consent is not another agency's {rank}",
+                {},
                 {"admin one": "admin", "officer one": "officer"},
-            )  # fmt: skip
+            )
 
     one = Script()
     one.certify("mia", "admin one", "admin", "mia", consenting=True)
@@ -198,7 +209,7 @@ def _consents() -> Iterator[Case]:
     one.records("officer one", 2)
     yield one.case(
         "a consent in a void certificate says nothing", {"admin one": 0}, {"admin one": "admin", "officer one": "node"}
-    )  # fmt: skip
+    )
 
     one = Script()
     key = signer("officer one")

@@ -41,9 +41,12 @@ class _Story(Script):
         expected = {"fields": {"place": ["Denov"]}, "tags": [], "links": [], "files": [], "retracted": []} | slots
         found = self.case(name, counts or {}, {})
         return {
-            "name": name, "hex": found["hex"], "record": self.record.hex(), **expected,
+            "name": name,
+            "hex": found["hex"],
+            "record": self.record.hex(),
+            **expected,
             "proposals": sorted(one.id.hex() for one in proposals),
-        }  # fmt: skip
+        }
 
 
 def _fields() -> Iterator[Case]:

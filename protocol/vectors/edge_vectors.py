@@ -43,16 +43,26 @@ def _valid(name: str, value: object) -> Case:
 
 def _codec() -> _Cases:
     longer = {
-        "65535 in uint 32": "ce0000ffff", "2^32-1 in uint 64": "cf00000000ffffffff", "-32768 in int 32": "d2ffff8000",
+        "65535 in uint 32": "ce0000ffff",
+        "2^32-1 in uint 64": "cf00000000ffffffff",
+        "-32768 in int 32": "d2ffff8000",
         "-2^31 in int 64": "d3ffffffff80000000",
-    }  # fmt: skip
+    }
     refused = [bad(name, bytes.fromhex(digits), "the shortest form") for name, digits in longer.items()]
     return [_valid("keys that UTF-16 would sort otherwise", {"\uff5e": 1, "\U00010000": 2})], refused
 
 
 def _certificates() -> dict[str, object]:
-    sound: Case = {"act": "certify", "agency": "mia", "consent": None, "name": "Ali", "rank": "officer", "roles": [],
-                   "subject": OFFICER.public, "unit": ""}  # fmt: skip
+    sound: Case = {
+        "act": "certify",
+        "agency": "mia",
+        "consent": None,
+        "name": "Ali",
+        "rank": "officer",
+        "roles": [],
+        "subject": OFFICER.public,
+        "unit": "",
+    }
     return {
         "certify with a consent of 63 bytes": sound | {"consent": bytes(63)},
         "certify for a unit in capitals": sound | {"unit": "IMT"},
@@ -62,19 +72,23 @@ def _certificates() -> dict[str, object]:
 def _changes() -> dict[str, object]:
     sound: dict[str, dict[str, object]] = {
         "admit": {"key": OFFICER.public, "name": "sss", "title": "Agency"},
-        "rekey": {"id": None, "key": OFFICER.public, "name": "scc", "seq": 0}, "remove": {"cutoffs": [], "name": "scc"},
-    }  # fmt: skip
+        "rekey": {"id": None, "key": OFFICER.public, "name": "scc", "seq": 0},
+        "remove": {"cutoffs": [], "name": "scc"},
+    }
     faults: list[tuple[str, str, dict[str, object]]] = [
-        ("admit rekey remove", "a field more", _MORE), ("admit rekey remove", "a code in capitals", {"name": "SCC"}),
-        ("admit rekey", "a key of 31 bytes", {"key": _SHORT}), ("admit", "an empty title", {"title": ""}),
+        ("admit rekey remove", "a field more", _MORE),
+        ("admit rekey remove", "a code in capitals", {"name": "SCC"}),
+        ("admit rekey", "a key of 31 bytes", {"key": _SHORT}),
+        ("admit", "an empty title", {"title": ""}),
         ("rekey", "a cutoff at nothing and seq 1", {"seq": 1}),
         ("remove", "a cutoff of four items", {"cutoffs": [[OFFICER.public, 0, None, 0]]}),
         ("remove", "a cutoff of a key of 31 bytes", {"cutoffs": [[_SHORT, 0, None]]}),
-    ]  # fmt: skip
+    ]
     return {
         f"{change} with {name}": {"act": "propose", "change": {change: sound[change] | fault}}
-        for changes, name, fault in faults for change in changes.split()
-    }  # fmt: skip
+        for changes, name, fault in faults
+        for change in changes.split()
+    }
 
 
 def _acts() -> _Cases:
@@ -83,23 +97,28 @@ def _acts() -> _Cases:
     removal = {"cutoffs": [], "name": "scc"}
     regions = [f"UZ-{number:02}" for number in range(65)]
     valid = [
-        _valid("a title of 200 bytes", unit | {"title": "ж" * 100}), _valid("a reason of 2,000 bytes", revoke),
+        _valid("a title of 200 bytes", unit | {"title": "ж" * 100}),
+        _valid("a reason of 2,000 bytes", revoke),
         _valid("a title with a soft hyphen and a joiner", unit | {"title": "a\u00ad\u200db"}),
         _valid("64 regions", unit | {"regions": regions[:64]}),
-    ]  # fmt: skip
+    ]
     forbidden = (0x1F, 0x7F, 0x9F, 0x61C, 0x200E, 0x200F, 0x2028, 0x202E, 0x2066, 0x2069)
     refused = {
         "a title of 101 letters and 202 bytes": unit | {"title": "ж" * 101},
         **{f"a title with U+{point:04X}": unit | {"title": f"a{chr(point)}"} for point in forbidden},
-        "a code with an underscore": unit | {"unit": "imt_4"}, "a code with a line feed": unit | {"unit": "imt\n"},
+        "a code with an underscore": unit | {"unit": "imt_4"},
+        "a code with a line feed": unit | {"unit": "imt\n"},
         "propose threshold 65": {"act": "propose", "change": {"threshold": 65}},
         "propose two sound changes": {"act": "propose", "change": {"remove": removal, "threshold": 2}},
-        "65 regions": unit | {"regions": regions}, "unit with a field more": unit | _MORE,
-        "revoke with a field more": revoke | _MORE, "revoke a key of 31 bytes": revoke | {"subject": _SHORT},
+        "65 regions": unit | {"regions": regions},
+        "unit with a field more": unit | _MORE,
+        "revoke with a field more": revoke | _MORE,
+        "revoke a key of 31 bytes": revoke | {"subject": _SHORT},
         "propose with a field more": {"act": "propose", "change": {"threshold": 2}} | _MORE,
         "approve with a field more": {"act": "approve", "proposal": bytes(32)} | _MORE,
-        **_certificates(), **_changes(),
-    }  # fmt: skip
+        **_certificates(),
+        **_changes(),
+    }
     return valid, [bad(name, encode(value), "the form of the field") for name, value in refused.items()]
 
 
@@ -112,15 +131,18 @@ def _bodies() -> _Cases:
     words = [f"w{number:03}" for number in range(257)]
     faults: dict[str, object] = {
         "step whose fields are a list": {"fields": [], "record": bytes(32), "step": "comment"},
-        "address that is empty": {"addresses": [""]}, "address of 257 bytes": {"addresses": ["a" * 257]},
+        "address that is empty": {"addresses": [""]},
+        "address of 257 bytes": {"addresses": ["a" * 257]},
         "version with 257 words": {"can": words, "program": "a"},
         "version with a word in capitals": {"can": ["Fleets"], "program": "a"},
-        "consultation without a command": read | {"command": ""}, "consultation without a user": read | {"user": ""},
+        "consultation without a command": read | {"command": ""},
+        "consultation without a user": read | {"user": ""},
         "consultation of an id of 31 bytes": read | {"records": [_SHORT]},
-        "reading with an index below 0": signed | {"index": -1}, "reading of size 2^53": signed | {"size": 2**53},
+        "reading with an index below 0": signed | {"index": -1},
+        "reading of size 2^53": signed | {"size": 2**53},
         "checkpoint with a root of 31 bytes": stated | {"root": _SHORT},
         "alarm about an id of 31 bytes": {"checkpoint": _SHORT, "root": bytes(32)},
-    }  # fmt: skip
+    }
     refused = [bad(name, encode(body), "the form of the field", kind=name.split()[0]) for name, body in faults.items()]
     return [unknown], [digit, *refused]
 
@@ -134,17 +156,20 @@ def _charters() -> _Cases:
         return bad(name, pack_file("charter", {"charter": charter, "signatures": signatures, **file}), "its form")
 
     return [], [
-        refused("65 agencies", 65), refused("founded before 1970", founded_ms=-1),
-        refused("an agency with a field more", agency=_MORE), refused("a file with a field more", file={"x": 1}),
+        refused("65 agencies", 65),
+        refused("founded before 1970", founded_ms=-1),
+        refused("an agency with a field more", agency=_MORE),
+        refused("a file with a field more", file={"x": 1}),
         refused("an agency without a title", agency={"title": ""}),
-    ]  # fmt: skip
+    ]
 
 
 def _invitations() -> _Cases:
     sound = {"addresses": [], "bundle": b"", "charter": b""}
     changes: dict[str, dict[str, object]] = {
-        "one field more": {"more": 1}, "257 addresses": {"addresses": ["/dns4/a/tcp/1"] * 257},
-    }  # fmt: skip
+        "one field more": {"more": 1},
+        "257 addresses": {"addresses": ["/dns4/a/tcp/1"] * 257},
+    }
     return [], [
         bad(f"invitation, {name}", pack_file("invitation", sound | change), "its fields", kind="invitation")
         for name, change in changes.items()
@@ -177,18 +202,23 @@ def _entries() -> _Cases:
 
     ids = sorted(filler(f"ref {number}") for number in range(33))
     return [], [
-        signed("signed, 33 refs", refs=ids), signed("signed, refs descend", refs=[ids[1], ids[0]]),
-        signed("signed, kind in capitals", kind="Record"), signed("signed, space of 31 bytes", space=bytes(31)),
-        signed("signed, body too large", size=262_145), signed("signed, time below 0", time=-1),
-        signed("signed, a ref of 31 bytes", refs=[_SHORT]), signed("signed, a body's hash of 31 bytes", hash=_SHORT),
+        signed("signed, 33 refs", refs=ids),
+        signed("signed, refs descend", refs=[ids[1], ids[0]]),
+        signed("signed, kind in capitals", kind="Record"),
+        signed("signed, space of 31 bytes", space=bytes(31)),
+        signed("signed, body too large", size=262_145),
+        signed("signed, time below 0", time=-1),
+        signed("signed, a ref of 31 bytes", refs=[_SHORT]),
+        signed("signed, a body's hash of 31 bytes", hash=_SHORT),
         signed("signed, prev at seq 0", at=Place(OFFICER.public, 0, EntryId(ids[0]))),
         signed("the equation holds, S is not reduced", _large_s),
         signed("the equation holds, R has small order", _small_r),
         signed(
-            "the equation holds, the key has small order", lambda _: _BASE + _NEUTRAL,
+            "the equation holds, the key has small order",
+            lambda _: _BASE + _NEUTRAL,
             Place(PublicKey(_NEUTRAL), 0, None),
         ),
-    ]  # fmt: skip
+    ]
 
 
 def _chains() -> _Cases:
@@ -196,9 +226,15 @@ def _chains() -> _Cases:
         place, rows, ids = _START, [], []
         for seq, kind in enumerate(kinds):
             fields = list(unpack_row(sign_row(OFFICER, NETWORK, place, kind=kind, body=b"", time_ms=0, space=space)))
-            row = bytes(pack([
-                *fields[:4], [0, sha256().digest()] if bare else b"", bytes(64) if seq == unsigned else fields[5],
-            ]))  # fmt: skip
+            row = bytes(
+                pack(
+                    [
+                        *fields[:4],
+                        [0, sha256().digest()] if bare else b"",
+                        bytes(64) if seq == unsigned else fields[5],
+                    ]
+                )
+            )
             entry = open_row(row, place)
             rows.append(row.hex())
             ids.append(entry.id.hex())
@@ -243,6 +279,14 @@ def _trees() -> _Cases:
 
 
 EDGES: Final[dict[str, Callable[[], _Cases]]] = {
-    "act": _acts, "body": _bodies, "bundle": _invitations, "chain": _chains, "charter": _charters, "codec": _codec,
-    "entry": _entries, "frame": _frames, "merkle": _trees, "message": _messages,
-}  # fmt: skip
+    "act": _acts,
+    "body": _bodies,
+    "bundle": _invitations,
+    "chain": _chains,
+    "charter": _charters,
+    "codec": _codec,
+    "entry": _entries,
+    "frame": _frames,
+    "merkle": _trees,
+    "message": _messages,
+}

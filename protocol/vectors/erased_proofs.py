@@ -105,14 +105,16 @@ def refused_erased() -> dict[str, Proof]:
         "an erasure whose body is none": with_(first, second, town.write("scc chief", "erasure", b"\x80")),
         "an erasure without its body": town.gone(town.record, first, second, withheld=[second]),
         "another record among the erasures": with_(first, second, other),
-        "an erased act": town.gone(town.named(town.acts)[-1], *(
-            town.erase(who, town.acts[-1]) for who in ("scc", "scc admin")
-        )),
+        "an erased act": town.gone(
+            town.named(town.acts)[-1], *(town.erase(who, town.acts[-1]) for who in ("scc", "scc admin"))
+        ),
         "an erased keys entry": _erased_keys(),
         "an erasure by an agency under a removed one's code": _by_namesake(certified_again=False),
         "an erasure by such an agency, which certified the author again": _by_namesake(certified_again=True),
         "an erasure in a proof of version 1": replace(
-            with_(first, second), erased=False, entries=town.proof(town.acts, [town.record, first]).entries,
+            with_(first, second),
+            erased=False,
+            entries=town.proof(town.acts, [town.record, first]).entries,
             attestations=(),
         ),
-    }  # fmt: skip
+    }

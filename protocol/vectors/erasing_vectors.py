@@ -62,11 +62,17 @@ class _Office(SealedStory):
         """The case. files: those that stay."""
         kept = (chunk for content in files for chunk in (content, sha256(content).digest()))
         return {
-            "name": name, "chunks": sorted(map(bytes.hex, self._chunks)), "bundles": [*self._bundles], "word": _WORD,
-            "bare": sorted(map(bytes.hex, bare)), "kept": sorted(map(bytes.hex, kept)),
-            "on_disk": self.record not in bare, "seed": signer("post").seed.hex(),
-            "key": signer("post").public.hex(), **{how: [*noted] for how, noted in self._noted.items()},
-        }  # fmt: skip
+            "name": name,
+            "chunks": sorted(map(bytes.hex, self._chunks)),
+            "bundles": [*self._bundles],
+            "word": _WORD,
+            "bare": sorted(map(bytes.hex, bare)),
+            "kept": sorted(map(bytes.hex, kept)),
+            "on_disk": self.record not in bare,
+            "seed": signer("post").seed.hex(),
+            "key": signer("post").public.hex(),
+            **{how: [*noted] for how, noted in self._noted.items()},
+        }
 
 
 def _cases() -> Iterator[Case]:

@@ -19,11 +19,14 @@ def key_files() -> tuple[str, list[Case], list[Case]]:
     raw = _key_file(owner)
     valid: list[Case] = [
         {
-            "name": "an officer's key", "hex": raw.hex(), "passphrase": WORDS, "seed": OFFICER.seed.hex(),
+            "name": "an officer's key",
+            "hex": raw.hex(),
+            "passphrase": WORDS,
+            "seed": OFFICER.seed.hex(),
             "owner": {"agency": "mia", "name": "Karimov A.", "rank": "officer", "unit": "imt-4"},
             "public": OFFICER.public.hex(),
         }
-    ]  # fmt: skip
+    ]
     fields = json.loads(raw.split(b"\n")[1])
     changed = {
         "other name": (fields | {"name": "Somebody"}, "the owner is sealed with the key"),
@@ -76,9 +79,15 @@ def marks() -> tuple[str, list[Case], list[Case]]:
     last = filler("an id")
 
     def mark(
-        size: int, known: bytes, blobs: list[bytes], *, state: int = 0, count: int | None = None,
-        public: bytes = OFFICER.public, magic: bytes = b"hamkor mark 2\n",
-    ) -> bytes:  # fmt: skip
+        size: int,
+        known: bytes,
+        blobs: list[bytes],
+        *,
+        state: int = 0,
+        count: int | None = None,
+        public: bytes = OFFICER.public,
+        magic: bytes = b"hamkor mark 2\n",
+    ) -> bytes:
         first = size - len(blobs)
         raw = magic + public + pack(">Q", size) + known + pack(">BQ", state, 0) + bytes(32)
         raw += pack(">QI", first, len(blobs) if count is None else count)
@@ -91,11 +100,15 @@ def marks() -> tuple[str, list[Case], list[Case]]:
     }
     valid: list[Case] = [
         {
-            "name": name, "hex": raw.hex(), "key": OFFICER.public.hex(), "size": size, "id": known.hex(),
+            "name": name,
+            "hex": raw.hex(),
+            "key": OFFICER.public.hex(),
+            "size": size,
+            "id": known.hex(),
             "rows": [row.hex() for row in held],
         }
         for name, (raw, size, known, held) in good.items()
-    ]  # fmt: skip
+    ]
     refused = [
         bad("wrong checksum", good["nothing signed yet"][0][:-1] + b"\0", "SHA-256 of all before it", error="mark"),
         bad("of another key", mark(0, bytes(32), [], public=filler("x")), "the key", error="mark"),

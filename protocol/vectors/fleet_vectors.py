@@ -14,8 +14,14 @@ def _dials() -> Iterator[Case]:
         ("an address in the settings is dialled though it is not published", "A", "N", True, [0, 2]),
         ("a node without an address is not dialled", "B", "N", False, None),
     ):
-        yield {"name": name, "is": "dial", "peer": peer, "publishes": publishes, "in_settings": in_settings,
-               "after_s": after_s}  # fmt: skip
+        yield {
+            "name": name,
+            "is": "dial",
+            "peer": peer,
+            "publishes": publishes,
+            "in_settings": in_settings,
+            "after_s": after_s,
+        }
 
 
 def _choices() -> Iterator[Case]:
@@ -26,8 +32,15 @@ def _choices() -> Iterator[Case]:
         ("a full node is dialled again after 30 minutes", "B", "G", "C", 1801, "ACDEF"),
         ("a node without a link dials a full node too", "", "G", "C", 60, "ABCDEFG"),
     ):
-        yield {"name": name, "is": "choice", "linked": linked, "metered": metered, "full": full, "after_s": after_s,
-               "dials": dials}  # fmt: skip
+        yield {
+            "name": name,
+            "is": "choice",
+            "linked": linked,
+            "metered": metered,
+            "full": full,
+            "after_s": after_s,
+            "dials": dials,
+        }
 
 
 def _searches() -> Iterator[Case]:
@@ -40,8 +53,15 @@ def _searches() -> Iterator[Case]:
         ("a metered node dials one that no route reaches, but no metered one", 2, "ADE", "G", "", "F"),
         ("a metered node whose peers tell no routes dials nobody", 2, None, "", "", ""),
     ):
-        yield {"name": name, "is": "search", "links": links, "routes": routes, "metered": metered, "full": full,
-               "dials": dials}  # fmt: skip
+        yield {
+            "name": name,
+            "is": "search",
+            "links": links,
+            "routes": routes,
+            "metered": metered,
+            "full": full,
+            "dials": dials,
+        }
 
 
 def _spare_links() -> Iterator[Case]:
@@ -52,8 +72,15 @@ def _spare_links() -> Iterator[Case]:
         ("a metered node keeps a further link that an older program dialled", 1, "C", True, True, ""),
         ("a metered node ends a further link with an older program that it dialled itself", 1, "C", True, False, "C"),
     ):
-        yield {"name": name, "is": "spare", "links": links, "routes": routes, "older": older, "inbound": inbound,
-               "ends": ends}  # fmt: skip
+        yield {
+            "name": name,
+            "is": "spare",
+            "links": links,
+            "routes": routes,
+            "older": older,
+            "inbound": inbound,
+            "ends": ends,
+        }
 
 
 def _file_links() -> Iterator[Case]:
@@ -65,8 +92,15 @@ def _file_links() -> Iterator[Case]:
         ("a link for a file stays for 2 minutes after its last use", 3, "E", 100, 219, "E"),
         ("a link for a file ends 2 minutes after its last use", 3, "E", 100, 221, ""),
     ):
-        yield {"name": name, "is": "file", "links": links, "callers": callers, "used_s": used_s, "at_s": at_s,
-               "linked": linked}  # fmt: skip
+        yield {
+            "name": name,
+            "is": "file",
+            "links": links,
+            "callers": callers,
+            "used_s": used_s,
+            "at_s": at_s,
+            "linked": linked,
+        }
 
 
 def _room() -> Iterator[Case]:
@@ -109,19 +143,28 @@ def _calls() -> Iterator[Case]:
     seeks: Case = {"at": 10_000, "seeks": True, "does": [f"{peer}: file N *" for peer in "BCD"]}
     yield _called(
         "a call for a link is heeded for a minute after a call for a file",
-        _call(0, "B", "link E N"), seeks, _call(69, "B", "link E N", "dials E"), _call(71, "B", "link F N"),
-    )  # fmt: skip
+        _call(0, "B", "link E N"),
+        seeks,
+        _call(69, "B", "link E N", "dials E"),
+        _call(71, "B", "link F N"),
+    )
     passed = "C: attest E F"
     yield _called(
         "a call that was seen in the last 5 seconds is dropped, from any peer",
-        _call(0, "B", "attest E F", passed), _call(4.9, "D", "attest E F"), _call(5.1, "D", "attest E F", passed),
-    )  # fmt: skip
+        _call(0, "B", "attest E F", passed),
+        _call(4.9, "D", "attest E F"),
+        _call(5.1, "D", "attest E F", passed),
+    )
     burst = [_call(0, "B", f"p{number} E C", f"C: p{number} E C") for number in range(64)]
     yield _called(
-        "a peer has 64 calls at once, and then 2 a second", *burst, _call(0, "B", "more E C"),
-        _call(0, "D", "other E C", "C: other E C"), _call(0.4, "B", "soon E C"),
-        _call(0.5, "B", "late E C", "C: late E C"), _call(0.5, "B", "again E C"),
-    )  # fmt: skip
+        "a peer has 64 calls at once, and then 2 a second",
+        *burst,
+        _call(0, "B", "more E C"),
+        _call(0, "D", "other E C", "C: other E C"),
+        _call(0.4, "B", "soon E C"),
+        _call(0.5, "B", "late E C", "C: late E C"),
+        _call(0.5, "B", "again E C"),
+    )
 
 
 def _intervals() -> Iterator[Case]:
@@ -133,8 +176,15 @@ def _intervals() -> Iterator[Case]:
         ("an older node does not shorten the setting", 900, 100, True, 900, 900),
         ("the interval is a day at most", 3600, 1000, False, 86_400, 86_400),
     ):
-        yield {"name": name, "is": "interval", "setting_s": setting_s, "nodes": nodes, "older": older,
-               "interval_s": interval_s, "stated_s": stated_s}  # fmt: skip
+        yield {
+            "name": name,
+            "is": "interval",
+            "setting_s": setting_s,
+            "nodes": nodes,
+            "older": older,
+            "interval_s": interval_s,
+            "stated_s": stated_s,
+        }
 
 
 def fleets() -> tuple[str, list[Case], list[Case]]:

@@ -58,20 +58,28 @@ class _Team(Story):
             self.gives("ali", _OURS, _MEMBERS, made=())
 
     def gives(
-        self, who: str, key: _Key, to: str, *, made: tuple[Known, ...] | None = None, carries: Sequence[_Key] = (),
+        self,
+        who: str,
+        key: _Key,
+        to: str,
+        *,
+        made: tuple[Known, ...] | None = None,
+        carries: Sequence[_Key] = (),
         wrong: str = "",
-    ) -> None:  # fmt: skip
+    ) -> None:
         """Seal a key to people, and to the circle if `to` has that word. wrong: "box" or "proof"."""
         author, other = signer(who).public, Secret(filler("another secret"))
         boxed = other if wrong == "box" else key.secret
         people = [signer(one).public for one in to.split() if one != "circle"]
         circles = [SealingPublic(_OURS.name)] * ("circle" in to)
         keys = Keys(
-            key.name, {one: _box(boxed, who, sealing_public(one)) for one in people},
+            key.name,
+            {one: _box(boxed, who, sealing_public(one)) for one in people},
             {one: _box(boxed, who, one) for one in circles},
-            {one.name: carry(one.secret, key.secret, author, one.name) for one in carries}, made,
+            {one.name: carry(one.secret, key.secret, author, one.name) for one in carries},
+            made,
             proof_of(other if wrong == "proof" else key.secret, author),
-        )  # fmt: skip
+        )
         self.write(who, "keys", encode_keys(keys), space=key.space)
 
     def makes(self, who: str, key: _Key, to: str = "circle dilya", *carries: _Key) -> "_Team":
@@ -89,17 +97,26 @@ class _Team(Story):
         return self
 
     def then(
-        self, name: str, who: str, key: _Key | None, to: str = "", *carries: _Key, space: Space = _COMPARTMENT,
+        self,
+        name: str,
+        who: str,
+        key: _Key | None,
+        to: str = "",
+        *carries: _Key,
+        space: Space = _COMPARTMENT,
         turn: tuple[bytes, int] | None = None,
-    ) -> Case:  # fmt: skip
+    ) -> Case:
         """The case: what `who` does. turn: a subject, and the minutes that this node waits."""
         names = [_OURS.name if one == "circle" else signer(one).public for one in to.split()]
         return self.bundle(name) | {
-            "seed": signer(who).seed.hex(), "author": signer(who).public.hex(), "space": space.hex(),
-            "key": key and key.name.hex(), "to": sorted(map(bytes.hex, names)),
+            "seed": signer(who).seed.hex(),
+            "author": signer(who).public.hex(),
+            "space": space.hex(),
+            "key": key and key.name.hex(),
+            "to": sorted(map(bytes.hex, names)),
             "carries": sorted(one.name.hex() for one in carries),
             "turns": [[turn[0].hex(), 60_000 * turn[1]]] if turn else [],
-        }  # fmt: skip
+        }
 
 
 def _writing() -> Iterator[Case]:

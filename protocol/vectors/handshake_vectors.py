@@ -49,9 +49,11 @@ def _protocols() -> Iterator[Case]:
         ("a node accepts version 1", ["/noise"], ["/yamux/1.0.0"], ["/hamkor/1"]),
         (
             "a node answers na to other protocols, and waits for the next offer",
-            ["/plaintext/2.0.0", "/tls/1.0.0", "/noise"], ["/mplex/6.7.0", "/yamux/1.0.0"], ["/hamkor/3", "/hamkor/2"],
+            ["/plaintext/2.0.0", "/tls/1.0.0", "/noise"],
+            ["/mplex/6.7.0", "/yamux/1.0.0"],
+            ["/hamkor/3", "/hamkor/2"],
         ),
-    ):  # fmt: skip
+    ):
         offers = [security, multiplexer, stream]
         answers = [["na"] * (len(stage) - 1) + stage[-1:] for stage in offers]
         yield {"name": name, "is": "accept", "offers": offers, "answers": answers, "first": "00000000"}

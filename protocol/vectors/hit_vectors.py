@@ -42,22 +42,30 @@ def _group() -> Iterator[Case]:
     key = DeskKey(_ASKING)
     for name, form in (("a plate", _PLATE.forms[0]), ("letters of two bytes", "9 слово"), ("a long form", "9" * 100)):
         yield {
-            "name": f"code name of {name}", "is": "code name", "secret": _ASKING.hex(), "form": form,
-            "point": point_of(form.encode()).hex(), "hex": key.code_name(form).hex(),
-        }  # fmt: skip
+            "name": f"code name of {name}",
+            "is": "code name",
+            "secret": _ASKING.hex(),
+            "form": form,
+            "point": point_of(form.encode()).hex(),
+            "hex": key.code_name(form).hex(),
+        }
     good, question = point_of(b"good"), _question(_ASKING, TargetBody((_PLATE,), KEEP, "why"))
     for name, point in {
-        "a point of the group": good, "the identity": (1).to_bytes(32, "little"), "a point of order 8": _ORDER_8,
-        "a point of mixed order": crypto_core_ed25519_add(good, _ORDER_8), "zeros": bytes(32),
-        "no point at all": (2).to_bytes(32, "little"), "a y beyond the field": (_FIELD + 3).to_bytes(32, "little"),
-    }.items():  # fmt: skip
+        "a point of the group": good,
+        "the identity": (1).to_bytes(32, "little"),
+        "a point of order 8": _ORDER_8,
+        "a point of mixed order": crypto_core_ed25519_add(good, _ORDER_8),
+        "zeros": bytes(32),
+        "no point at all": (2).to_bytes(32, "little"),
+        "a y beyond the field": (_FIELD + 3).to_bytes(32, "little"),
+    }.items():
         points = key.evaluate(replace(question, blinds=(point,))).hex()
         yield {"name": f"blind: {name}", "is": "points", "secret": _ASKING.hex(), "of": point.hex(), "hex": points}
 
 
 def _question(
     secret: Secret, target: TargetBody, known: bytes = _ID, *, time_ms: int = T0, name: str = "Tosheva", taken: int = 0
-) -> QuestionBody:  # fmt: skip
+) -> QuestionBody:
     """taken: under so many salts, in the order in which they are tried, one of its forms stands already."""
     key = DeskKey(secret)
     tag = key.tag(EntryId(known))
@@ -79,10 +87,16 @@ def _questions() -> Iterator[Case]:
         made = _question(_ASKING, target, name=name.encode()[:80].decode(errors="ignore"), taken=taken)
         before = [_question(_ASKING, target, taken=n).salt.hex() for n in range(taken)]
         yield {
-            "name": f"question {title}", "is": "question", "secret": _ASKING.hex(), "id": _ID.hex(), "time_ms": T0,
-            "target": encode_hit(target).hex(), "officer": [name, "imt-4"], "salts_taken": before,
+            "name": f"question {title}",
+            "is": "question",
+            "secret": _ASKING.hex(),
+            "id": _ID.hex(),
+            "time_ms": T0,
+            "target": encode_hit(target).hex(),
+            "officer": [name, "imt-4"],
+            "salts_taken": before,
             "hex": encode_hit(made).hex(),
-        }  # fmt: skip
+        }
 
 
 def _replies() -> Iterator[Case]:
@@ -107,10 +121,16 @@ def _replies() -> Iterator[Case]:
     for name, (target, time_ms, body, hit) in cases.items():
         proofs = b"".join(sorted(proof_of_hit(other.code_name(forms[at]), body.tag) for at in hit))
         yield {
-            "name": f"reply to {name}", "is": "reply", "secret": _HOLDING.hex(), "id": own.hex(), "time_ms": time_ms,
-            "target": encode_hit(target).hex(), "points": other.evaluate(_question(_HOLDING, target, own)).hex(),
-            "question": encode_hit(body).hex(), "hex": proofs.ljust(4 * len(forms), b"\x00").hex(),
-        }  # fmt: skip
+            "name": f"reply to {name}",
+            "is": "reply",
+            "secret": _HOLDING.hex(),
+            "id": own.hex(),
+            "time_ms": time_ms,
+            "target": encode_hit(target).hex(),
+            "points": other.evaluate(_question(_HOLDING, target, own)).hex(),
+            "question": encode_hit(body).hex(),
+            "hex": proofs.ljust(4 * len(forms), b"\x00").hex(),
+        }
 
 
 def _samples() -> dict[str, dict[str, Any]]:
@@ -124,10 +144,13 @@ def _samples() -> dict[str, dict[str, Any]]:
         "question": question,
         "answer": {"replies": [[_ID, 3, b"four"]], "points": [[_ID, bytes(16), _ID]], "fill": None},
         "heard": {
-            "questions": [[_ID, _ID]], "responses": [[_ID, "scc", 3, b"\x01", b"word"]],
-            "inquiries": [[_ID, "mia", b"\x01", T0, 0, _CALLER]], "more": 0, "fill": None,
+            "questions": [[_ID, _ID]],
+            "responses": [[_ID, "scc", 3, b"\x01", b"word"]],
+            "inquiries": [[_ID, "mia", b"\x01", T0, 0, _CALLER]],
+            "more": 0,
+            "fill": None,
         },
-    }  # fmt: skip
+    }
 
 
 def _selectors(count: int, forms: int = 1) -> list[object]:

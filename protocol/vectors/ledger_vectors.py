@@ -46,9 +46,14 @@ class Script:
     network: NetworkId = field(default=NETWORK, init=False)
 
     def write(
-        self, who: str, kind: str, body: bytes, refs: Sequence[EntryId] = (), at: int | None = None,
+        self,
+        who: str,
+        kind: str,
+        body: bytes,
+        refs: Sequence[EntryId] = (),
+        at: int | None = None,
         space: bytes | None = None,
-    ) -> Entry:  # fmt: skip
+    ) -> Entry:
         """Sign an entry; at: on another branch, after that many entries."""
         log = self.entries.setdefault(who, [])
         before = log if at is None else log[:at]
@@ -130,10 +135,12 @@ class Script:
         sizes = sorted((keys[who], who, counts[who]) for who in self.entries)
         root = tree_root(self._leaf(key, who, size) for key, who, size in sizes if size)
         return {
-            "name": name, "hex": b"".join(parts).hex(), "root": root.hex(),
+            "name": name,
+            "hex": b"".join(parts).hex(),
+            "root": root.hex(),
             "logs": [[key.hex(), size, len(self.entries[who][: sent.get(who)])] for key, who, size in sizes],
             "standing": {signer(who).public.hex(): rank for who, rank in sorted(standing.items())},
-        }  # fmt: skip
+        }
 
     def _leaf(self, key: PublicKey, who: str, size: int) -> bytes:
         log_root = tree_root(entry.id for entry, _ in self.entries[who][:size])
@@ -179,14 +186,16 @@ def _admins() -> Iterator[Case]:
     one.records("officer two", 2)
     one.revoke("mia", "admin one", 1)
     yield one.case(
-        "a revoked admin's later certificate falls", {"admin one": 1, "officer two": 0},
+        "a revoked admin's later certificate falls",
+        {"admin one": 1, "officer two": 0},
         {"admin one": "admin", "officer one": "officer"},
-    )  # fmt: skip
+    )
     one.certify("mia", "officer two", "officer", "mia")
     yield one.case(
-        "and counts again when the agency certifies", {"admin one": 1},
+        "and counts again when the agency certifies",
+        {"admin one": 1},
         {"admin one": "admin", "officer one": "officer", "officer two": "officer"},
-    )  # fmt: skip
+    )
 
     one = Script()
     one.certify("mia", "admin one", "admin", "mia")
@@ -216,9 +225,10 @@ def _council() -> Iterator[Case]:
     one.certify("mia anew", "officer three", "officer", "mia")
     one.records("officer three", 1)
     yield one.case(
-        "a stolen root key: the council cuts it and names a new one", {"mia": 1, "officer two": 0},
+        "a stolen root key: the council cuts it and names a new one",
+        {"mia": 1, "officer two": 0},
         {"mia anew": "agency", "officer one": "officer", "officer three": "officer"},
-    )  # fmt: skip
+    )
 
     one = Script()
     said = one.decide(Admit(Agency("sss", "Agency SSS", signer("sss").public)), "mia", "scc")
@@ -245,7 +255,7 @@ def _council() -> Iterator[Case]:
         "a removed agency: its keys are cut as named, the others wholly",
         {"mia": 2, "officer one": 2, "officer two": 0},
         {"officer one": "officer", "officer two": "officer"},
-    )  # fmt: skip
+    )
 
 
 def _forks() -> Iterator[Case]:
@@ -289,13 +299,17 @@ def _units() -> Iterator[Case]:
     case = one.case("of a joint team every agency's word stands", {}, {"admin scc": "admin"})
     yield case | {
         "units": {
-            "imt-4": ["Disbanded (mia); Team 4 (scc)", ["UZ-QA", "UZ-SU"]], "mia-hq": ["Headquarters", ["UZ-TK"]],
+            "imt-4": ["Disbanded (mia); Team 4 (scc)", ["UZ-QA", "UZ-SU"]],
+            "mia-hq": ["Headquarters", ["UZ-TK"]],
         },
         "speaks": [  # to whom who writes, whose word counts
-            ["scc", "mia-hq", ["mia"]], ["mia", "scc", ["scc"]], ["mia", "imt-4", ["mia", "scc"]],
-            ["scc", "imt-4", ["mia", "ncdc", "scc"]], ["mia", "imt-5", ["mia", "ncdc", "scc"]],
+            ["scc", "mia-hq", ["mia"]],
+            ["mia", "scc", ["scc"]],
+            ["mia", "imt-4", ["mia", "scc"]],
+            ["scc", "imt-4", ["mia", "ncdc", "scc"]],
+            ["mia", "imt-5", ["mia", "ncdc", "scc"]],
         ],
-    }  # fmt: skip
+    }
 
 
 def ledgers() -> tuple[str, list[Case], list[Case]]:

@@ -116,9 +116,14 @@ class Scene:
         return self._event(peer=peer, opens=version, inbound=inbound, answers=answers.split())
 
     def link(
-        self, peers: str, answers: str = "ping digest frame", version: int = 2, *, inbound: bool = False,
+        self,
+        peers: str,
+        answers: str = "ping digest frame",
+        version: int = 2,
+        *,
+        inbound: bool = False,
         same: bool = True,
-    ) -> Self:  # fmt: skip
+    ) -> Self:
         """Links come up, and each peer says hello. same: with the digest that N begins with."""
         for peer in peers:
             self.opens(peer, answers, version, inbound=inbound)
@@ -180,9 +185,15 @@ class Scene:
     # -- what N must do ---------------------------------------------------------------------------
 
     def gets(
-        self, peers: str, name: str, within: float = 0.2, count: int | tuple[int, int] = 1, *, says: object = None,
+        self,
+        peers: str,
+        name: str,
+        within: float = 0.2,
+        count: int | tuple[int, int] = 1,
+        *,
+        says: object = None,
         silence: tuple[float, float] | None = None,
-    ) -> Self:  # fmt: skip
+    ) -> Self:
         """From now on and within so long, N sends so many such messages to these peers together."""
         times = [round(self._now * 1000), round((self._now + within) * 1000)]
         row: Case = {"to": peers, "name": name, "ms": times, "count": [count] * 2 if isinstance(count, int) else count}

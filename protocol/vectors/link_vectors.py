@@ -305,8 +305,19 @@ def links() -> tuple[str, list[Case], list[Case]]:
         " its words that are `crowded` or begin with `unwell-`."
     )
     parts = (
-        _opening, _admission, _wants, _acks, _bodies, _forks, _keepalive, _bans, _budgets, _gossip, _history, _routes,
+        _opening,
+        _admission,
+        _wants,
+        _acks,
+        _bodies,
+        _forks,
+        _keepalive,
+        _bans,
+        _budgets,
+        _gossip,
+        _history,
+        _routes,
         _words,
-    )  # fmt: skip
+    )
     first, *rest = (case for part in parts for case in part())
     return about, [first | cast(), *rest], []

@@ -144,15 +144,44 @@ EXAMPLE_MARKS: Final = ("<!-- made by protocol/vectors/make_vectors.py: begin --
 def codec() -> tuple[str, list[Case], list[Case]]:
     """SPEC.md 2."""
     values: dict[str, object] = {
-        "nil": None, "false": False, "true": True, "0": 0, "127": 127, "128": 128, "255": 255, "256": 256,
-        "65535": 65535, "65536": 65536, "2^32-1": 2**32 - 1, "2^32": 2**32, "2^64-1": 2**64 - 1, "-1": -1, "-32": -32,
-        "-33": -33, "-128": -128, "-129": -129, "-32769": -32769, "-2^31-1": -(2**31) - 1, "-2^63": -(2**63),
-        "empty text": "", "31 letters": "a" * 31, "32 letters": "a" * 32, "256 letters": "a" * 256,
-        "Cyrillic": "Қорақалпоғистон", "beyond the BMP": "\U0001f33e", "no normalisation": "e\u0301",
-        "empty bytes": b"", "256 bytes": bytes(256), "empty array": [], "16 items": [0] * 16, "empty map": {},
-        "keys by UTF-8 bytes": {"b": 1, "a": 2, "aa": 3, "ў": 4, "": 5}, "16 keys": {f"{i:02}": i for i in range(16)},
-        "depth 16": nested(16), "most items": [None] * ITEMS_MAX,
-    }  # fmt: skip
+        "nil": None,
+        "false": False,
+        "true": True,
+        "0": 0,
+        "127": 127,
+        "128": 128,
+        "255": 255,
+        "256": 256,
+        "65535": 65535,
+        "65536": 65536,
+        "2^32-1": 2**32 - 1,
+        "2^32": 2**32,
+        "2^64-1": 2**64 - 1,
+        "-1": -1,
+        "-32": -32,
+        "-33": -33,
+        "-128": -128,
+        "-129": -129,
+        "-32769": -32769,
+        "-2^31-1": -(2**31) - 1,
+        "-2^63": -(2**63),
+        "empty text": "",
+        "31 letters": "a" * 31,
+        "32 letters": "a" * 32,
+        "256 letters": "a" * 256,
+        "Cyrillic": "Қорақалпоғистон",
+        "beyond the BMP": "\U0001f33e",
+        "no normalisation": "e\u0301",
+        "empty bytes": b"",
+        "256 bytes": bytes(256),
+        "empty array": [],
+        "16 items": [0] * 16,
+        "empty map": {},
+        "keys by UTF-8 bytes": {"b": 1, "a": 2, "aa": 3, "ў": 4, "": 5},
+        "16 keys": {f"{i:02}": i for i in range(16)},
+        "depth 16": nested(16),
+        "most items": [None] * ITEMS_MAX,
+    }
     refused = {
         "nothing at all": ("", "no value"),
         "two values": ("c0c0", "bytes after the value"),
@@ -211,13 +240,24 @@ def entry_case(name: str, place: Place, row: bytes) -> Case:
     """A valid entry: its row and place, and all that follows from them."""
     entry = open_row(row, place)
     value = {
-        "refs": list(entry.refs), "kind": entry.kind, "space": entry.space, "body_size": entry.body_size,
-        "body_hash": entry.body_hash, "time_ms": entry.time_ms, "body": entry.body,
-    }  # fmt: skip
+        "refs": list(entry.refs),
+        "kind": entry.kind,
+        "space": entry.space,
+        "body_size": entry.body_size,
+        "body_hash": entry.body_hash,
+        "time_ms": entry.time_ms,
+        "body": entry.body,
+    }
     return {
-        "name": name, "network_id": NETWORK.hex(), **placed(place), "hex": row.hex(), "header": entry.header.hex(),
-        "signature": entry.signature.hex(), "id": entry.id.hex(), "value": plain(value),
-    }  # fmt: skip
+        "name": name,
+        "network_id": NETWORK.hex(),
+        **placed(place),
+        "hex": row.hex(),
+        "header": entry.header.hex(),
+        "signature": entry.signature.hex(),
+        "id": entry.id.hex(),
+        "value": plain(value),
+    }
 
 
 def changed_row(row: bytes, **fields: object) -> bytes:
@@ -235,9 +275,15 @@ def entries() -> tuple[str, list[Case], list[Case]]:
     refs = [EntryId(filler(f"ref {number}")) for number in range(REFS_MAX + 1)]
     far = Place(OFFICER.public, SEQ_MAX, EntryId(filler("before")))
     most = sign_row(
-        OFFICER, NETWORK, far, kind="x" * KIND_BYTES_MAX,
-        body=b"", time_ms=TIME_MS_MAX, refs=refs[:REFS_MAX], space=filler("compartment"),
-    )  # fmt: skip
+        OFFICER,
+        NETWORK,
+        far,
+        kind="x" * KIND_BYTES_MAX,
+        body=b"",
+        time_ms=TIME_MS_MAX,
+        refs=refs[:REFS_MAX],
+        space=filler("compartment"),
+    )
     valid = [entry_case(name, *at) for name, at in zip(("record", "step", "in a compartment"), log, strict=True)]
     valid.append(entry_case("every field at its largest", far, most))
     withheld = changed_row(row, body=[len(body), sha256(body).digest()])
@@ -407,11 +453,11 @@ def frames() -> tuple[str, list[Case], list[Case]]:
         bad("zstd, a window of 4 MiB", wide, "a window of at most 2 MiB"),
         bad(
             "zstd bomb: states 1 GiB",
-            bytes.fromhex("01" "28b52ffd" "a0" "00000040" "550000" "00"),
+            bytes.fromhex("0128b52ffda00000004055000000"),
             f"a stated size of at most {FRAME_BYTES_MAX}",
         ),
-        bad("zstd without a stated size", bytes.fromhex("01" "28b52ffd" "0058" "110000" "91c0"), "a stated size"),
-    ]  # fmt: skip
+        bad("zstd without a stated size", bytes.fromhex("0128b52ffd005811000091c0"), "a stated size"),
+    ]
     return "SPEC.md 5.1. `value` is the array of runs.", valid, refused
 
 
@@ -428,12 +474,15 @@ def messages() -> tuple[str, list[Case], list[Case]]:
         Ranges(
             filler("salt")[:8],
             (
-                Range(b"\x20", SKIP), Range(b"\x40\x01", FINGERPRINT, (filler("one")[:8], filler("two")[:8])),
+                Range(b"\x20", SKIP),
+                Range(b"\x40\x01", FINGERPRINT, (filler("one")[:8], filler("two")[:8])),
                 Range(
-                    b"\x60", LIST,
+                    b"\x60",
+                    LIST,
                     marks=(HeadPrint(b"\x50" * 8, bytes(8), 9), HeadPrint(b"\x51" * 8, known[:8], 300, forked=True)),
                 ),
-                Range(b"\x80", LIST), Range(b"\xa0", ANSWER),
+                Range(b"\x80", LIST),
+                Range(b"\xa0", ANSWER),
                 Range(b"", ANSWER, heads=(Head(PublicKey(b"\xb0" * 32), 9, known, forked=True),), asked=(b"\xc0" * 8,)),
             ),
         ),
@@ -455,7 +504,7 @@ def messages() -> tuple[str, list[Case], list[Case]]:
         Ping(7),
         Pong(7),
         Bye("the disk is full"),
-    )  # fmt: skip
+    )
     valid: list[Case] = []
     for message in one_of_each:
         raw = encode_message(message)
@@ -507,10 +556,12 @@ def messages() -> tuple[str, list[Case], list[Case]]:
         "fork of no mark": (ranges([b"", 2, bytes(16), [1], [1]]), "places below the number of marks"),
         "forks not ascending": (ranges([b"", 2, bytes(32), [1, 1], [1, 0]]), "ascending"),
         "head outside its range": (
-            ranges([b"\x10", 3, [[b"\x10" + bytes(31), 1, h32, False]], b""]), "in the range",
+            ranges([b"\x10", 3, [[b"\x10" + bytes(31), 1, h32, False]], b""]),
+            "in the range",
         ),
         "heads not ascending": (
-            ranges([b"", 3, [[b"b" * 32, 1, h32, False], [b"a" * 32, 1, h32, False]], b""]), "ascending by key",
+            ranges([b"", 3, [[b"b" * 32, 1, h32, False], [b"a" * 32, 1, h32, False]], b""]),
+            "ascending by key",
         ),
         "asked for by 7 bytes": (ranges([b"", 3, [], bytes(7)]), "tags of 8 bytes"),
         "1,025 ranges": (ranges(*[[n.to_bytes(2, "big"), 0] for n in range(1, 1026)]), "at most 1,024"),
@@ -535,7 +586,7 @@ def messages() -> tuple[str, list[Case], list[Case]]:
         "piece of nothing": (["piece", h32, 5, 9, b""], "at least a byte"),
         "piece beyond its chunk": (["piece", h32, 5, 9, bytes(5)], "within the chunk"),
         "long reason": (["bye", "x" * 201], "at most 200 characters"),
-    }  # fmt: skip
+    }
     refused = []
     for name, (value, why) in values.items():
         case = bad(name, encode(value), why)
@@ -569,22 +620,30 @@ def reconcile() -> tuple[str, list[Case], list[Case]]:
     listed = [[head.key.hex(), head.size, head.id.hex() if head.id else None, head.forked] for head in index]
     salt = index.fingerprint()[:8]
     spans: dict[str, tuple[bytes, bytes]] = {
-        "everything": (b"", b""), "nothing": (b"\xff" * 32, b""), "first one": (b"", list(index)[1].key),
-        "from 40 to c0": (b"\x40", b"\xc0"), "from 40 on": (b"\x40", b""),
+        "everything": (b"", b""),
+        "nothing": (b"\xff" * 32, b""),
+        "first one": (b"", list(index)[1].key),
+        "from 40 to c0": (b"\x40", b"\xc0"),
+        "from 40 on": (b"\x40", b""),
         "fewer keys than parts": (b"", bytes(31) + b"\x05"),
-    }  # fmt: skip
+    }
     valid: list[Case] = [
         {
-            "name": name, "heads": listed, "lower": lower.hex(), "upper": upper.hex(),
-            "count": index.count(lower, upper), "fingerprint": index.fingerprint(lower, upper).hex(),
-            "salt": salt.hex(), "print": index.prints(salt, lower, [upper])[0].hex(),
+            "name": name,
+            "heads": listed,
+            "lower": lower.hex(),
+            "upper": upper.hex(),
+            "count": index.count(lower, upper),
+            "fingerprint": index.fingerprint(lower, upper).hex(),
+            "salt": salt.hex(),
+            "print": index.prints(salt, lower, [upper])[0].hex(),
             "marks": [
                 (mark.tag + mark.print).hex() for mark in map(partial(index.mark, salt), index.between(lower, upper))
             ],
             "cuts": [end.hex() for end in cut(lower, upper, 16)],
         }
         for name, (lower, upper) in spans.items()
-    ]  # fmt: skip
+    ]
     return "SPEC.md 6.2. Heads are [key, size, id, forked]. The cuts are those into 16 parts.", valid, []
 
 
@@ -602,9 +661,10 @@ def merkle() -> tuple[str, list[Case], list[Case]]:
         key: sha256(b"\x00" + key + len(ids).to_bytes(8, "big") + tree_root(ids)).digest() for key, ids in logs.items()
     }
     ledger: Case = {
-        "name": "ledger root of five logs", "logs": [[key.hex(), len(ids)] for key, ids in sorted(logs.items())],
+        "name": "ledger root of five logs",
+        "logs": [[key.hex(), len(ids)] for key, ids in sorted(logs.items())],
         "root": tree_root(leaf_of[key] for key in sorted(leaf_of)).hex(),
-    }  # fmt: skip
+    }
     about = (
         "SPEC.md 7. Leaf n is SHA-256 of the text 'leaf n'; log entries' ids are leaves 0, 1, 2 and so on. With `path`:"
         " an inclusion proof of `leaf`. With `proof`: a consistency proof between `first` and `size`."
@@ -660,11 +720,14 @@ def charters() -> tuple[str, list[Case], list[Case]]:
         bad("this is a card", encode_card_file(CARDS[0], ROOTS["mia"]), "the kind in the first line"),
         bad("version 2 of the file", full.replace(b" 1\n", b" 2\n", 1), "the version in the first line"),
         bad("no first line", full.partition(b"\n")[2], "the first line"),
-    ]  # fmt: skip
+    ]
     case: Case = {
-        "name": "three agencies", "hex": full.hex(), "value": plain(in_order(value)), "signed": charter.encode().hex(),
+        "name": "three agencies",
+        "hex": full.hex(),
+        "value": plain(in_order(value)),
+        "signed": charter.encode().hex(),
         "network_id": charter.network_id.hex(),
-    }  # fmt: skip
+    }
     about = "SPEC.md 4.1. `hex` is the charter file, `signed` what is hashed and, after its context, signed."
     return about, [case], refused
 
@@ -789,9 +852,10 @@ def bodies() -> tuple[str, list[Case], list[Case]]:
         "erasure": ("erasure", encode_erasure(Erasure((known,), "expired", "five years have passed"))),
         "erasure taken back": ("erasure", encode_erasure(Erasure((known,), None, "a court needs it"))),
         "version with a name this version does not know": (
-            "version", encode({"can": ["sing", "whistle"], "mood": 1, "program": "hamkor 7.0.0"}),
+            "version",
+            encode({"can": ["sing", "whistle"], "mood": 1, "program": "hamkor 7.0.0"}),
         ),
-    }  # fmt: skip
+    }
     valid: list[Case] = [
         {"name": name, "kind": kind, "hex": raw.hex(), "value": plain(decode(raw, size_max=1 << 20))}
         for name, (kind, raw) in good.items()
@@ -847,10 +911,12 @@ def bundles() -> tuple[str, list[Case], list[Case]]:
     valid: list[Case] = [
         {"name": "nothing", "kind": "bundle", "hex": bundle_bytes().hex(), "messages": []},
         {
-            "name": "a frame and a fork", "kind": "bundle", "hex": full.hex(),
+            "name": "a frame and a fork",
+            "kind": "bundle",
+            "hex": full.hex(),
             "messages": [encode_message(frame).hex(), encode_message(fork).hex()],
         },
-    ]  # fmt: skip
+    ]
     invitation = Invitation(encode_charter_file(founded()), bundle_bytes(frame), ("/ip4/192.0.2.1/tcp/4001",))
     value = {"charter": invitation.charter_file, "bundle": invitation.bundle, "addresses": invitation.addresses}
     valid.append(
@@ -903,18 +969,28 @@ def example() -> str:
     place, row = officer_log()[0]
     entry = open_row(row, place)
     parts: dict[str, object] = {
-        "version": 1, "key": entry.key, "seq": entry.seq, "prev": entry.prev, "refs": list(entry.refs),
-        "kind": entry.kind, "space": entry.space, "body_size": entry.body_size, "body_hash": entry.body_hash,
+        "version": 1,
+        "key": entry.key,
+        "seq": entry.seq,
+        "prev": entry.prev,
+        "refs": list(entry.refs),
+        "kind": entry.kind,
+        "space": entry.space,
+        "body_size": entry.body_size,
+        "body_hash": entry.body_hash,
         "time_ms": entry.time_ms,
-    }  # fmt: skip
+    }
     lines = ['seed          SHA-256 of the text "officer one"', f"network_id    {NETWORK.hex()}", ""]
     lines += [f"{'' if number else 'body':14}{line}" for number, line in enumerate(wrapped(entry.body or b""))]
     lines += ["", "header, field by field", "              9a"]
     lines += [f"{name:14}{bytes(pack(value)).hex()}" for name, value in parts.items()]
     lines.append("")
     named = {
-        "signed": signed_bytes(NETWORK, entry.header), "signature": entry.signature, "id": entry.id, "row": row,
-    }  # fmt: skip
+        "signed": signed_bytes(NETWORK, entry.header),
+        "signature": entry.signature,
+        "id": entry.id,
+        "row": row,
+    }
     for name, raw in named.items():
         lines += [f"{'' if number else name:14}{line}" for number, line in enumerate(wrapped(raw))]
     assert entry.header == make_header(

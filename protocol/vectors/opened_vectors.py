@@ -41,9 +41,13 @@ class _Told(SealedStory):
         """The case: a node hands these to scc-hq, in its turn among the nodes of both circles."""
         line = sorted(("post", "depot", "gate"), key=lambda who: sha256(self.tell + signer(who).public).digest())
         grant = {
-            "after_ms": 10_000 + 60_000 * line.index(node), "space": _space(AWAY), "record": self.record.hex(),
-            "tell": self.tell.hex(), "entries": _ids(*entries), "to": [circle_key(SCC_HQ).hex()],
-        }  # fmt: skip
+            "after_ms": 10_000 + 60_000 * line.index(node),
+            "space": _space(AWAY),
+            "record": self.record.hex(),
+            "tell": self.tell.hex(),
+            "entries": _ids(*entries),
+            "to": [circle_key(SCC_HQ).hex()],
+        }
         return self.at(name, node) | {"is": "hands", "hands": grant if entries else None}
 
 

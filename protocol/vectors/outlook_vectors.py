@@ -46,9 +46,11 @@ def _descriptions() -> Iterator[Case]:
     one.says("", _NEW)
     yield one.runs("the last version and the last address hold", "a 2", _NEW, 1200)
     for name, stated, read in (
-        ("a node may state that it signs no checkpoints", 0, 0), ("an interval of a day is read", 86_400, 86_400),
-        ("an interval of more than a day reads as 300", 86_401, 300), ("an interval in text reads as 300", "600", 300),
-    ):  # fmt: skip
+        ("a node may state that it signs no checkpoints", 0, 0),
+        ("an interval of a day is read", 86_400, 86_400),
+        ("an interval of more than a day reads as 300", 86_401, 300),
+        ("an interval in text reads as 300", "600", 300),
+    ):
         one = _Described()
         one.says("a 1", checkpoint_s=stated)
         yield one.runs(name, "a 1", checkpoint_s=read)

@@ -31,9 +31,14 @@ class ProofScript(Script):
         return sorted(Attested(signer(who).public, len(log), log[-1][0].id) for who, log in self.entries.items())
 
     def attest(
-        self, node: str, root: bytes | None = None, *, by: str | None = None, kind: str = "checkpoint",
+        self,
+        node: str,
+        root: bytes | None = None,
+        *,
+        by: str | None = None,
+        kind: str = "checkpoint",
         space: bytes | None = None,
-    ) -> Entry:  # fmt: skip
+    ) -> Entry:
         """Write a checkpoint of the current state. by: whose key signs the note."""
         sizes = {who: len(log) for who, log in self.entries.items()}
         found = tree_root(self.leaf(who, size) for who, size in self.in_order(sizes)) if root is None else root

@@ -47,15 +47,23 @@ class _Compartment(Story):
         return Known(signer(who).public, len(self.entries[who]) - 1)
 
     def key(
-        self, who: str, to: str, *made: Known, circles: Sequence[bytes] = (), carries: Sequence[bytes] = (),
+        self,
+        who: str,
+        to: str,
+        *made: Known,
+        circles: Sequence[bytes] = (),
+        carries: Sequence[bytes] = (),
         circle: Grantee | None = None,
-    ) -> bytes:  # fmt: skip
+    ) -> bytes:
         """Make a key for the compartment or for a circle; returns its name."""
         name = filler(f"key {who} {len(self.entries.get(who, ()))}", EPOCH_BYTES if circle is None else 32)
         keys = Keys(
-            name, {signer(one).public: _BOX for one in to.split()}, {SealingPublic(one): _BOX for one in circles},
-            dict.fromkeys(carries, bytes(32)), tuple(sorted(made)),
-        )  # fmt: skip
+            name,
+            {signer(one).public: _BOX for one in to.split()},
+            {SealingPublic(one): _BOX for one in circles},
+            dict.fromkeys(carries, bytes(32)),
+            tuple(sorted(made)),
+        )
         space = self.space if circle is None else circle_space(NETWORK, circle.agency, circle.unit)
         self.write(who, "keys", encode_keys(keys), space=space)
         return name

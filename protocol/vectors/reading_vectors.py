@@ -36,13 +36,16 @@ def readings() -> tuple[str, list[Case], list[Case]]:
     sought, search = signed_reading(nothing)
 
     def case(name: str, read: Consultation, signed: Reading, node: str = "mia node") -> Case:
-        body = {"consultation": encode_consultation(read).hex()} if read.records else {
-            "search": encode_search(read).hex()
-        }  # fmt: skip
+        body = (
+            {"consultation": encode_consultation(read).hex()} if read.records else {"search": encode_search(read).hex()}
+        )
         return {
-            "name": name, "network_id": NETWORK.hex(), "node": signer(node).public.hex(), **body,
+            "name": name,
+            "network_id": NETWORK.hex(),
+            "node": signer(node).public.hex(),
+            **body,
             "reading": encode_reading(signed).hex(),
-        }  # fmt: skip
+        }
 
     valid = [
         case("signed", read, signed) | {"signed": said.hex()},

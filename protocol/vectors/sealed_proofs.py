@@ -32,9 +32,17 @@ class SealedTown(Town):
         self.seals: dict[EntryId, Seal] = {}
 
     def seal(
-        self, kind: str, body: bytes, refs: Sequence[EntryId] = (), *, readers: bytes = READERS.raw,
-        text: bytes | None = None, network: NetworkId = NETWORK, author: str = "scc officer", first: bytes = b"\x01",
-    ) -> Entry:  # fmt: skip
+        self,
+        kind: str,
+        body: bytes,
+        refs: Sequence[EntryId] = (),
+        *,
+        readers: bytes = READERS.raw,
+        text: bytes | None = None,
+        network: NetworkId = NETWORK,
+        author: str = "scc officer",
+        first: bytes = b"\x01",
+    ) -> Entry:
         """A sealed entry by scc's officer. text: sealed as it is; network, author: for whose log it was sealed."""
         space = Space(sha256(b"hamkor/space/1\x00" + NETWORK + readers).digest())
         context = context_of(network, signer(author).public, space)

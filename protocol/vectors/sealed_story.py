@@ -75,14 +75,19 @@ class SealedStory(Story):
 
     def step(
         self, record: EntryId, name: str, where: Definition | None = HOME, who: str = "ali", **fields: object
-    ) -> EntryId:  # fmt: skip
+    ) -> EntryId:
         """Write a step."""
         return self.seal(who, where, "step", encode_step(record, name, fields), [record])
 
     def grant(
-        self, record: EntryId, *entries: EntryId, to: Definition = AWAY, who: str = "ali", tell: EntryId | None = None,
+        self,
+        record: EntryId,
+        *entries: EntryId,
+        to: Definition = AWAY,
+        who: str = "ali",
+        tell: EntryId | None = None,
         states: bool = True,
-    ) -> EntryId:  # fmt: skip
+    ) -> EntryId:
         """Hand on the keys of these entries. states: the audience's definition, too."""
         ids = tuple(sorted(entries))
         content = contents("grant", (), b"".join(self.body_keys[known] for known in ids))

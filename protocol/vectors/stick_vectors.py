@@ -19,9 +19,16 @@ from protocol.vectors.vector_cast import NETWORK, NODE, OFFICER, T0, Case, fille
 
 _OTHER: Final = seeded("node two")
 _WORD: Final = Word(
-    _OTHER.public, T0 + 1, T0, 3, pack_heads({OFFICER.public: (2, filler("last", 8))}),
-    pack_spans([(OFFICER.public, 0, 1)]), filler("wanted"), filler("offered"), filler("taken"),
-)  # fmt: skip
+    _OTHER.public,
+    T0 + 1,
+    T0,
+    3,
+    pack_heads({OFFICER.public: (2, filler("last", 8))}),
+    pack_spans([(OFFICER.public, 0, 1)]),
+    filler("wanted"),
+    filler("offered"),
+    filler("taken"),
+)
 _END: Final = bytes(4)
 _WORDS_BYTES: Final = 8 * 1024 * 1024
 
@@ -89,9 +96,15 @@ def _text(parts: Sequence[tuple[int, bytes]]) -> bytes:
 
 
 def _sealed(
-    text: bytes, *, reader: SigningKey = NODE, network: bytes = NETWORK, exponent: int = 3, number: int = 0,
-    shift: int = 0, copy_at: int | None = None,
-) -> bytes:  # fmt: skip
+    text: bytes,
+    *,
+    reader: SigningKey = NODE,
+    network: bytes = NETWORK,
+    exponent: int = 3,
+    number: int = 0,
+    shift: int = 0,
+    copy_at: int | None = None,
+) -> bytes:
     """A file of one segment, in which the reader's box is the third."""
     private, key = filler("ephemeral"), filler("key of the file")
     ephemeral, secret = public_of(private), agreed_secret(private, public_of(private_of(reader))) or b""
@@ -129,12 +142,16 @@ def _words() -> tuple[list[Case], list[Case]]:
         "no word, compressed": (_compressed(b""), []),
     }
     changed: dict[str, dict[str, object]] = {
-        "a serial of 2^53": {"serial": 2**53}, "a time below 0": {"time_ms": -1}, "text in signed": {"signed": "3"},
-        "a head of 47 bytes": {"heads": head[:-1]}, "65 stretches": {"bodies": _WORD.bodies * 65},
+        "a serial of 2^53": {"serial": 2**53},
+        "a time below 0": {"time_ms": -1},
+        "text in signed": {"signed": "3"},
+        "a head of 47 bytes": {"heads": head[:-1]},
+        "65 stretches": {"bodies": _WORD.bodies * 65},
         "a log of 2^53 entries": {"heads": head[:32] + (2**53).to_bytes(8, "big") + head[40:]},
-        "a hash of 31 bytes": {"wants": bytes(31)}, "nil for a list": {"took": None},
+        "a hash of 31 bytes": {"wants": bytes(31)},
+        "nil for a list": {"took": None},
         "4,097 wants": {"wants": bytes(32 * 4097)},
-    }  # fmt: skip
+    }
     refused = {name: _packed(_signed(encode(fields | other))) for name, other in changed.items()} | {
         "signed by another node": _packed(_signed(encode(fields), NODE)),
         "signed for another network": _packed(_signed(encode(fields), network=filler("network"))),

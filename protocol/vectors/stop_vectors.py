@@ -64,9 +64,15 @@ class _Stop(Story, ProofScript):
         self._held = self.bundle("")["hex"]
 
     def word(
-        self, *, node: str = "there", time_ms: int = T0 + _HOUR_MS, signed: int = 0, last: bytes = b"",
-        more: Mapping[str, Any] = {}, **sizes: int,
-    ) -> _Part:  # fmt: skip
+        self,
+        *,
+        node: str = "there",
+        time_ms: int = T0 + _HOUR_MS,
+        signed: int = 0,
+        last: bytes = b"",
+        more: Mapping[str, Any] = {},
+        **sizes: int,
+    ) -> _Part:
         """A node says that it holds everything, but of these logs so much. last: its id of each of these.
 
         more: other fields of the word.
@@ -89,18 +95,32 @@ class _Stop(Story, ProofScript):
         return PartKind.FRAME, encode_frame([run], compress=False)
 
     def leaves(
-        self, name: str, *files: bytes, stay: tuple[int, ...] = (), words: str = "here there", takes: int = 0,
-        receipts: int = 0, **seqs: range,
-    ) -> Case:  # fmt: skip
+        self,
+        name: str,
+        *files: bytes,
+        stay: tuple[int, ...] = (),
+        words: str = "here there",
+        takes: int = 0,
+        receipts: int = 0,
+        **seqs: range,
+    ) -> Case:
         """The case. seqs: what the new file has beside the log of mia, which certifies."""
         logs: Mapping[str, range] = {"mia": range(len(self.entries["mia"])), "here": range(receipts), **seqs}
         return {
-            "name": name, "hex": self._held, "seed": signer("here").seed.hex(), "files": [raw.hex() for raw in files],
-            "key": signer("here").public.hex(), "now_ms": _NOW_MS, "takes": takes, "receipts": receipts,
-            "stay": list(stay), "forks": len(self.forks), "attached": [],
+            "name": name,
+            "hex": self._held,
+            "seed": signer("here").seed.hex(),
+            "files": [raw.hex() for raw in files],
+            "key": signer("here").public.hex(),
+            "now_ms": _NOW_MS,
+            "takes": takes,
+            "receipts": receipts,
+            "stay": list(stay),
+            "forks": len(self.forks),
+            "attached": [],
             "words": sorted(signer(who).public.hex() for who in words.split()),
             "entries": {signer(who).public.hex(): list(log) for who, log in logs.items() if log},
-        }  # fmt: skip
+        }
 
 
 def _says(**lists: bytes) -> Case:

@@ -30,9 +30,14 @@ class Story(CouncilTown):
         super().__init__(*names, threshold=threshold)
 
     def write(
-        self, who: str, kind: str, body: bytes, refs: Sequence[EntryId] = (), at: int | None = None,
+        self,
+        who: str,
+        kind: str,
+        body: bytes,
+        refs: Sequence[EntryId] = (),
+        at: int | None = None,
         space: bytes | None = None,
-    ) -> Entry:  # fmt: skip
+    ) -> Entry:
         """Sign an entry. Badly signed ones before it go into the same run."""
         entry = super().write(who, kind, body, refs, at, space)
         if unsent := self.entries[who][self._sent.get(who, 0) :]:

@@ -8,10 +8,13 @@ ABOUT = (
     " record of mia; `saw` are indexes."
 )
 _PEOPLE = {
-    "author": {"circle": "mia/home"}, "retired": {"circle": "mia/home", "ended": True},
-    "node": {"circle": "mia/home", "node": True}, "moved": {"circle": "mia/away", "was": "mia/home"},
-    "guest": {"circle": "scc/one"}, "stranger": {"circle": "scc/two"},
-}  # fmt: skip
+    "author": {"circle": "mia/home"},
+    "retired": {"circle": "mia/home", "ended": True},
+    "node": {"circle": "mia/home", "node": True},
+    "moved": {"circle": "mia/away", "was": "mia/home"},
+    "guest": {"circle": "scc/one"},
+    "stranger": {"circle": "scc/two"},
+}
 
 
 def _by(author: str, to: str, continues: int | None = None, *, counts: bool = True) -> Case:
@@ -33,16 +36,21 @@ def tells() -> list[Case]:
         "continued for other readers": ([_by("moved", one), _by("author", two, 0)], [], {}),
         "continued by a void entry": ([_by("moved", one), _by("retired", one, 0, counts=False)], [], {}),
         "a void tell, told anew by its audience": (
-            [_by("retired", one, counts=False), _by("author", one, 0), _by("guest", one)], [], {},
+            [_by("retired", one, counts=False), _by("author", one, 0), _by("guest", one)],
+            [],
+            {},
         ),
         "marked H2": ([_by("author", one), _by("guest", two)], [one], {"only_by": "mia"}),
         "no officer is left at home": ([_by("moved", one), _by("stranger", two)], [one], deserted),
-    }  # fmt: skip
+    }
     return [
-        {"name": name, "is": "tells",
-         "scene": {"people": _PEOPLE, "only_by": None, "grants": grants, "holding": holding, **more}}
+        {
+            "name": name,
+            "is": "tells",
+            "scene": {"people": _PEOPLE, "only_by": None, "grants": grants, "holding": holding, **more},
+        }
         for name, (grants, holding, more) in scenes.items()
-    ]  # fmt: skip
+    ]
 
 
 def withdrawals() -> list[Case]:

@@ -22,12 +22,20 @@ def visits() -> tuple[str, list[Case], list[Case]]:
         ("a card", card, Answer("waits")),
     ):
         question = seal_question(secret, GuestQuestion(guest, file), nonce)
-        valid.append({
-            "name": name, "is": "pair", "secret": secret.hex(), "words": to_words(secret), "question": question.hex(),
-            "guest": guest.hex(), "file": file.hex() if file is not None else None,
-            "answer": seal_answer(secret, answer, nonce, question).hex(), "state": answer.state,
-            "given": answer.file.hex() if answer.file is not None else None,
-        })  # fmt: skip
+        valid.append(
+            {
+                "name": name,
+                "is": "pair",
+                "secret": secret.hex(),
+                "words": to_words(secret),
+                "question": question.hex(),
+                "guest": guest.hex(),
+                "file": file.hex() if file is not None else None,
+                "answer": seal_answer(secret, answer, nonce, question).hex(),
+                "state": answer.state,
+                "given": answer.file.hex() if answer.file is not None else None,
+            }
+        )
     about = "SPEC.md 19.3. `is` pair: what a machine without a certificate asks, and is answered." + ABOUT
     return about, [*valid, *courses(), *foundings()], [*wrong_answers()]
 
@@ -53,23 +61,34 @@ def texts() -> tuple[str, list[Case], list[Case]]:
         "quoted twice with initials": "".join(f"AK> BT> {line}\n" for line in lines).encode(),
         "cut short, and then whole": "\n".join([*lines[:2], text]).encode(),
         "twice, as sent and as quoted": (text + "".join(f">{line}\n" for line in lines)).encode(),
-    }  # fmt: skip
+    }
     valid: list[Case] = [
         {"name": name, "kind": "card", "hex": raw.hex(), "files": [first.hex()]} for name, raw in came.items()
     ]
     valid += [
-        {"name": "two cards", "kind": "card", "hex": (text + to_text(second)).encode().hex(),
-         "files": [first.hex(), second.hex()]},
+        {
+            "name": "two cards",
+            "kind": "card",
+            "hex": (text + to_text(second)).encode().hex(),
+            "files": [first.hex(), second.hex()],
+        },
         {"name": "none of that kind", "kind": "charter", "hex": text.encode().hex(), "files": []},
-        {"name": "41 signs make no mark", "kind": "card", "hex": text.replace(" ", "-" * 41).encode().hex(),
-         "files": []},
+        {
+            "name": "41 signs make no mark",
+            "kind": "card",
+            "hex": text.replace(" ", "-" * 41).encode().hex(),
+            "files": [],
+        },
         {"name": "a longer word makes no mark", "kind": "card", "hex": b"BEGIN HAMKOR CARDS".hex(), "files": []},
         {"name": "words in capitals, with other signs", "typed": " LUSAB, Babad_zuzuz.", "bytes": "7f000001ffff"},
-        {"name": "words in Cyrillic", "typed": "бадаф гаҳаж хакал манап расат вазиз бобуб",
-         "bytes": "004231054187824ab30de3df0830"},
+        {
+            "name": "words in Cyrillic",
+            "typed": "бадаф гаҳаж хакал манап расат вазиз бобуб",
+            "bytes": "004231054187824ab30de3df0830",
+        },
         {"name": "a network's words", "network_id": NETWORK.hex(), "words": to_words(NETWORK[:16])},
         {"name": "bytes as words", "words": to_words(bytes([127, 0, 0, 1, 255, 255])), "bytes": "7f000001ffff"},
-    ]  # fmt: skip
+    ]
     swapped = [*lines[:2], lines[3], lines[2], *lines[4:]]
     refused = {
         "no end": ("\n".join(lines[:-1]), "both marks"),

@@ -39,8 +39,14 @@ def _piece(content: bytes, start: int, end: int) -> Piece:
 
 def _served(name: str, piece_bytes: int | None, gets: Sequence[Get], *answers: Message) -> Case:
     held = [_ONE.hex(), _TWO.hex()]
-    return {"name": name, "is": "serve", "holds": held, "piece_bytes": piece_bytes, "gets": _wire(gets),
-            "answers": _wire(answers)}  # fmt: skip
+    return {
+        "name": name,
+        "is": "serve",
+        "holds": held,
+        "piece_bytes": piece_bytes,
+        "gets": _wire(gets),
+        "answers": _wire(answers),
+    }
 
 
 def _serving() -> Iterator[Case]:
@@ -115,8 +121,12 @@ def _keeping() -> Iterator[Case]:
     ):
         [message] = _wire([Keep(_hash(_list(_ONE)), step)])
         yield story.bundle(name) | {
-            "is": "keep", "message": message, "attached_here": here, "has_room": room, "fetches": fetches,
-        }  # fmt: skip
+            "is": "keep",
+            "message": message,
+            "attached_here": here,
+            "has_room": room,
+            "fetches": fetches,
+        }
 
 
 def _offering() -> Iterator[Case]:
@@ -127,9 +137,15 @@ def _offering() -> Iterator[Case]:
     step = story.write("ali", "sealed", filler("step"), space=filler("a compartment")).id
     file = _hash(_list(_ONE, _TWO))
     usual: Case = {
-        "is": "offer", "file": file.hex(), "holds": chunks, "step": step.hex(), "taken_from": None,
-        "peer": signer("peer").public.hex(), "peer_can": ["keep", "pieces"], "peer_holds": [],
-    }  # fmt: skip
+        "is": "offer",
+        "file": file.hex(),
+        "holds": chunks,
+        "step": step.hex(),
+        "taken_from": None,
+        "peer": signer("peer").public.hex(),
+        "peer_can": ["keep", "pieces"],
+        "peer_holds": [],
+    }
     cases: tuple[tuple[str, Case, int], ...] = (
         ("again and again, to a peer that lacks the file", {}, 2),
         ("again and again, to a peer that lacks one chunk", {"peer_holds": chunks[:2]}, 2),

@@ -46,9 +46,14 @@ def _decides(state: str, file: bytes = b"invitation", at_ms: int = 0) -> Case:
 
 def _course(name: str, *steps: Case, brought: tuple[bytes, ...] = (), founders: int = 0) -> Case:
     return {
-        "name": name, "is": "course", "secret": _SECRET.hex(), "node": None if founders else NODE.public.hex(),
-        "places": founders or 1, "steps": [_decides("open"), *steps], "brought": sorted(map(bytes.hex, brought)),
-    }  # fmt: skip
+        "name": name,
+        "is": "course",
+        "secret": _SECRET.hex(),
+        "node": None if founders else NODE.public.hex(),
+        "places": founders or 1,
+        "steps": [_decides("open"), *steps],
+        "brought": sorted(map(bytes.hex, brought)),
+    }
 
 
 def courses() -> Iterator[Case]:
@@ -94,9 +99,10 @@ def foundings() -> Iterator[Case]:
             story, root = Story(), ROOTS[card.agency]
             story.hire(card.agency, f"node of {card.agency}", "node", card.agency)
             files = {
-                "card": encode_card_file(card, root), "charter": encode_charter_file(sign_charter(draft, root)),
+                "card": encode_card_file(card, root),
+                "charter": encode_charter_file(sign_charter(draft, root)),
                 "invitation": encode_invitation(Invitation(complete, bytes.fromhex(str(story.bundle("")["hex"])), ())),
-            }  # fmt: skip
+            }
             steps.append({"guest": card.agency, "brings": files[kind].hex(), "hears": hears})
         heard = [*then]
     case: Case = {"is": "founding", "seed": ROOTS["mia"].seed.hex()}

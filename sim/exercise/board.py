@@ -87,7 +87,7 @@ class Board:
 
     def _deed(
         self, known: str, type_name: str, step: str, author: bytes, time_ms: int, fields: Mapping[str, Value]
-    ) -> Deed:  # fmt: skip
+    ) -> Deed:
         who = author_view(self._ledger.authority, author)
         to = names(fields.get("to")) if not step else ()
         about = summary(dict(fields))

@@ -47,9 +47,12 @@ def add(commands: Commands) -> None:
     convert.add_argument("-o", "--output", type=Path, required=True, metavar="FILE")
     convert.set_defaults(run=convert_case)
     play = command(
-        named, "play", "", _("play a case without people, over real nodes on this machine"),
+        named,
+        "play",
+        "",
+        _("play a case without people, over real nodes on this machine"),
         "hamkor exercise play joint-seizure --auto --html debrief.html",
-    )  # fmt: skip
+    )
     play.add_argument("--auto", action="store_true", help=_("play the file's moves automatically"))
     faster = _("let the clock go N times as fast (default: it leaps from event to event)")
     play.add_argument("--speed", type=float, metavar="N", help=faster)
@@ -57,13 +60,18 @@ def add(commands: Commands) -> None:
     for parser in (check, play):
         parser.add_argument("case", metavar="CASE", help=_("a file, or the name of a case that comes with the program"))
     start = command(
-        named, "start", "", _("lead an exercise that people play: found its network, tell them what happens"),
+        named,
+        "start",
+        "",
+        _("lead an exercise that people play: found its network, tell them what happens"),
         "hamkor exercise start joint-seizure --keep my-exercise",
-    )  # fmt: skip
+    )
     start.add_argument(
-        "case", metavar="CASE", nargs="?" if at_terminal() else None,
+        "case",
+        metavar="CASE",
+        nargs="?" if at_terminal() else None,
         help=_("as for play; or the folder of an exercise, to go on with it"),
-    )  # fmt: skip
+    )
     start.add_argument("--keep", type=Path, metavar="DIR", help=_("the folder to make it in"))
     start.add_argument(
         "--away", metavar="TEAM,...", help=_("teams that play on machines of their own; each gets a file")
@@ -71,9 +79,12 @@ def add(commands: Commands) -> None:
     start.add_argument("--address", metavar="IP", help=_("with --away: where these machines reach this one"))
     start.set_defaults(run=start_case)
     joined = command(
-        named, "join", "", _("play as a team on this machine, by the code or the file that the instructor gave you"),
+        named,
+        "join",
+        "",
+        _("play as a team on this machine, by the code or the file that the instructor gave you"),
         "hamkor exercise join 192.0.2.7:4092 kutol-pahoh-gakab-sabih-japiv",
-    )  # fmt: skip
+    )
     joined.add_argument(
         "team",
         nargs="+",
@@ -84,9 +95,12 @@ def add(commands: Commands) -> None:
     joined.add_argument("--keep", type=Path, default=_JOINED, metavar="DIR", help=made)
     joined.set_defaults(run=join_case)
     debrief = command(
-        named, "debrief", "", _("the results, and how the news spread"),
+        named,
+        "debrief",
+        "",
+        _("the results, and how the news spread"),
         "hamkor exercise debrief my-exercise --html debrief.html",
-    )  # fmt: skip
+    )
     debrief.add_argument("folder", type=Path, metavar="DIR", help=_("where the exercise was kept"))
     for parser in (play, start, debrief):
         parser.add_argument("--html", type=Path, metavar="FILE", help=_("write the page to project and to print"))
@@ -110,8 +124,11 @@ def case_of(name: str) -> "tuple[Case, bytes]":
     if name in cases and not Path(name).exists():
         return parse_case(cases[name], f"{name}.toml"), cases[name]
     if "." not in name and "/" not in name and not Path(name).exists():
-        raise UsageError("there is no case {name}; those that come with the program are {known}, others are files",
-                         name=repr(name), known=", ".join(cases))  # fmt: skip
+        raise UsageError(
+            "there is no case {name}; those that come with the program are {known}, others are files",
+            name=repr(name),
+            known=", ".join(cases),
+        )
     raw = read_raw(Path(name))
     return parse_case(raw, Path(name).name), raw
 
@@ -379,20 +396,32 @@ def _tell(args: argparse.Namespace, found: "Debrief", spoken: str) -> int:
     scored, most, _states = judged(found)
     sound = found.audit.get("verdict") == "sound"
     if args.json:
-        print_json({
-            "network": found.network, "points": scored, "points_max": most, "audit": found.audit.get("verdict"),
-            "expected": [
-                {"name": one.expected.name, "points": one.points, "late_ms": one.late_ms,
-                 "id": one.deed.id if one.deed is not None else None,
-                 "time_ms": one.deed.time_ms if one.deed is not None else None}
-                for one in found.came
-            ],
-            "facts": [
-                {"name": word.fact.name, "id": word.deed.id if word.deed is not None else None,
-                 "teams": {knew.unit: [knew.could_ms, knew.read_ms, knew.acted_ms] for knew in word.teams}}
-                for word in found.words
-            ],
-        })  # fmt: skip
+        print_json(
+            {
+                "network": found.network,
+                "points": scored,
+                "points_max": most,
+                "audit": found.audit.get("verdict"),
+                "expected": [
+                    {
+                        "name": one.expected.name,
+                        "points": one.points,
+                        "late_ms": one.late_ms,
+                        "id": one.deed.id if one.deed is not None else None,
+                        "time_ms": one.deed.time_ms if one.deed is not None else None,
+                    }
+                    for one in found.came
+                ],
+                "facts": [
+                    {
+                        "name": word.fact.name,
+                        "id": word.deed.id if word.deed is not None else None,
+                        "teams": {knew.unit: [knew.could_ms, knew.read_ms, knew.acted_ms] for knew in word.teams},
+                    }
+                    for word in found.words
+                ],
+            }
+        )
         return 0 if scored == most and sound else 1
     tell_scores(found, spoken)
     if args.html is not None:

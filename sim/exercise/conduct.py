@@ -195,8 +195,9 @@ class Conductor:
         linked = {node.unit for node in network.nodes.values() if not node.cut} - network.unscored
         return all(
             row["checkpoint"] is not None and row["behind"]["entries"] == 0
-            for row in network.request(CONTROL, "checkpoints") if row["unit"] in linked
-        )  # fmt: skip
+            for row in network.request(CONTROL, "checkpoints")
+            if row["unit"] in linked
+        )
 
 
 def told_injects(found: Mapping[str, Any]) -> dict[str, int]:

@@ -14,9 +14,10 @@ from sim.exercise.score import Came
 
 _WIDTH_PX, _NAME_PX, _LANE_PX, _TOP_PX = 940, 90, 34, 20
 _MARKS: Final = (  # what is drawn, in which column, its words
-    ("could_ms", "circle", noted("could know it")), ("read_ms", "dot", noted("read it")),
+    ("could_ms", "circle", noted("could know it")),
+    ("read_ms", "dot", noted("read it")),
     ("acted_ms", "square", noted("wrote about it")),
-)  # fmt: skip
+)
 
 
 def render_debrief(found: Debrief, language: str) -> str:
@@ -40,10 +41,9 @@ def _head(found: Debrief, title: str, language: str) -> str:
         network=found.network, teams=", ".join(team.unit for team in found.case.teams), time=when_of(found.made_ms)
     )
     about = found.case.about.in_(language)
-    return (
-        f'<h1>{escaped(_("Debrief"))}: {escaped(title)}</h1>\n<p class="made">{escaped(made)}</p>'
-        + (f"\n<p>{escaped(about)}</p>" if about else "")
-    )  # fmt: skip
+    return f'<h1>{escaped(_("Debrief"))}: {escaped(title)}</h1>\n<p class="made">{escaped(made)}</p>' + (
+        f"\n<p>{escaped(about)}</p>" if about else ""
+    )
 
 
 def judged(found: Debrief) -> tuple[int, int, list[str]]:
@@ -71,9 +71,13 @@ def _figures(found: Debrief) -> str:
     figures = (
         (f"{scored} / {most}", _("points")),
         *((results.count(result), _(result)) for result in ("in time", "late", "did not come")),
-        (verdict, _("audit: {signatures} signatures on {entries} entries").format(
-            signatures=audit.get("signatures", 0), entries=audit.get("entries", 0))),
-    )  # fmt: skip
+        (
+            verdict,
+            _("audit: {signatures} signatures on {entries} entries").format(
+                signatures=audit.get("signatures", 0), entries=audit.get("entries", 0)
+            ),
+        ),
+    )
     items = "".join(f"<li><strong>{escaped(figure)}</strong>{escaped(told)}</li>" for figure, told in figures)
     return f'<ul class="figures">{items}</ul>'
 
@@ -113,10 +117,15 @@ def _scores(found: Debrief, language: str) -> str:
     for one, state in zip(found.came, judged(found)[2], strict=True):
         missed = one.is_judged and (one.deed is None or one.late_ms)
         mark = f'<span class="late">{escaped(state)}</span>' if missed else escaped(state)
-        rows.append((
-            escaped(one.expected.by), escaped(one.expected.say.in_(language)), mark, escaped(sentence(one)),
-            f"{one.points} / {one.expected.points}" if one.is_judged else "",
-        ))  # fmt: skip
+        rows.append(
+            (
+                escaped(one.expected.by),
+                escaped(one.expected.say.in_(language)),
+                mark,
+                escaped(sentence(one)),
+                f"{one.points} / {one.expected.points}" if one.is_judged else "",
+            )
+        )
     head = (_("team"), _("expected"), _("came"), _("what is behind it"), _("points"))
     return table(head, rows, ("s", "w", "s", "w", "n"))
 
@@ -145,10 +154,15 @@ def _word(found: Debrief, word: FactSpread, language: str) -> str:
         unit=word.deed.unit, time=clock(word.deed.time_ms), summary=in_words(word.deed.summary)
     )
     rows = [
-        (escaped(knew.unit), clock(knew.could_ms), clock(knew.read_ms), clock(knew.acted_ms),
-         f'<span class="late">{escaped(stopped(word, knew))}</span>' if stopped(word, knew) else "")
+        (
+            escaped(knew.unit),
+            clock(knew.could_ms),
+            clock(knew.read_ms),
+            clock(knew.acted_ms),
+            f'<span class="late">{escaped(stopped(word, knew))}</span>' if stopped(word, knew) else "",
+        )
         for knew in word.teams
-    ]  # fmt: skip
+    ]
     head = (_("team"), *(_(told) for _name, _shape, told in _MARKS), _("where the word stopped"))
     listed = table(head, rows, ("s", "s", "s", "s", "w"))
     legend = " · ".join(f"{sign} {_(told)}" for sign, (_name, _shape, told) in zip("○●□", _MARKS, strict=True))
@@ -170,8 +184,10 @@ def _lanes(found: Debrief, word: FactSpread) -> str:
         return round(_NAME_PX + 12 + (time_ms - start_ms) / (end_ms - start_ms) * (_WIDTH_PX - _NAME_PX - 40), 1)
 
     height = _TOP_PX + _LANE_PX * len(word.teams) + 6
-    drawn = [f'<text x="{_NAME_PX + 12}" y="14" font-size="12">{clock(start_ms)}</text>',
-             f'<text x="{_WIDTH_PX - 4}" y="14" font-size="12" text-anchor="end">{clock(end_ms)}</text>']  # fmt: skip
+    drawn = [
+        f'<text x="{_NAME_PX + 12}" y="14" font-size="12">{clock(start_ms)}</text>',
+        f'<text x="{_WIDTH_PX - 4}" y="14" font-size="12" text-anchor="end">{clock(end_ms)}</text>',
+    ]
     for at, knew in enumerate(word.teams):
         y = _TOP_PX + _LANE_PX * at + _LANE_PX // 2
         drawn.append(f'<text x="0" y="{y + 5}" font-size="14" font-weight="700">{escaped(knew.unit)}</text>')
@@ -221,6 +237,6 @@ def _foot(found: Debrief) -> str:
     how = _(
         "Checkpoints show who could know a fact, signed readings show who read it, and entries show who acted. "
         "Records that teams sealed for one another are not included."
-    )  # fmt: skip
+    )
     zone = _("Times are in the zone {zone}.").format(zone=zone_of(found.case.begins_ms))
     return f'<footer><p class="note">{escaped(how)} {escaped(zone)}</p></footer>'

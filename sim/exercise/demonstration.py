@@ -54,12 +54,16 @@ def show(keep: Path | None, data: Path | None, *, json: bool) -> int:
         status = network.ask("status", unit=CONTROL)
         use(spoken)
         result = {
-            "nodes": len(network.nodes), "entries": status["entries"], "records": status["records"],
-            "conflicts": status["conflicts"], "same": network.ask("stats", unit=CONTROL)["same"],
-            "roots": roots, "converged": converged,
+            "nodes": len(network.nodes),
+            "entries": status["entries"],
+            "records": status["records"],
+            "conflicts": status["conflicts"],
+            "same": network.ask("stats", unit=CONTROL)["same"],
+            "roots": roots,
+            "converged": converged,
             "audit": {name: report.audit[name] for name in ("verdict", "entries", "signatures", "faults")},
             "seconds": round(perf_counter() - started, 1),
-        }  # fmt: skip
+        }
         if json:
             print_json(result)
         else:
@@ -94,9 +98,11 @@ def _seal(network: Network, tell: Callable[[str], None]) -> bool:
         tell(_("imt-1 can read what was sealed for others"))
         return False
     tell(
-        _("scc@imt-4 writes intel {record}, sealed for two agencies (scc, sss). imt-3 finds it by a name in it; imt-1"
-          " carries it, does not find it, and has that name nowhere on its disk.").format(record=record[:7])
-    )  # fmt: skip
+        _(
+            "scc@imt-4 writes intel {record}, sealed for two agencies (scc, sss). imt-3 finds it by a name in it; imt-1"
+            " carries it, does not find it, and has that name nowhere on its disk."
+        ).format(record=record[:7])
+    )
     return True
 
 

@@ -21,19 +21,7 @@ from ledger.search.query import parse_query
 from node.commands.records.fit_to_type import fill_record, fill_step
 from protocol.charter import CONTROL
 from protocol.schema import record_problems, step_problems
-from sim.exercise.case import (  # fmt: skip
-    ACTS,
-    MOVES,
-    Case,
-    ExerciseTeam,
-    Expected,
-    Fact,
-    Inject,
-    Move,
-    When,
-    spoken_in,
-    with_ids,
-)
+from sim.exercise.case import ACTS, MOVES, Case, ExerciseTeam, Expected, Fact, Inject, Move, When, spoken_in, with_ids
 from sim.exercise.parts import CODE, Lines, Part
 
 BYTES_MAX: Final = 1024 * 1024
@@ -116,8 +104,12 @@ class _Reader:
         part = self._top.part("agencies")
         for name in part.values:
             if CODE.fullmatch(name) is None or name == CONTROL:
-                part.refuse(name, told("a short name has a-z, 0-9 and '-', at most 24 of them, and is not {control}",
-                                       control=CONTROL))  # fmt: skip
+                part.refuse(
+                    name,
+                    told(
+                        "a short name has a-z, 0-9 and '-', at most 24 of them, and is not {control}", control=CONTROL
+                    ),
+                )
             self._agencies[name] = part.word(name)
         if not self._agencies:
             self._top.refuse("", told("{key} is missing", key="[agencies]"))
@@ -213,10 +205,19 @@ class _Reader:
         if not isinstance(early, bool):
             part.refuse("early", told("this is true or false"))
         found = Expected(
-            self._named(part, "expect", part.code("name")), of, by, part.text("say"),
-            "" if do else self._query(part, "find"), "" if do else part.code("step", ""),
-            () if do else self._units(part, "to"), part.span_ms("within"), points, early, do, self._key(part, do),
-        )  # fmt: skip
+            self._named(part, "expect", part.code("name")),
+            of,
+            by,
+            part.text("say"),
+            "" if do else self._query(part, "find"),
+            "" if do else part.code("step", ""),
+            () if do else self._units(part, "to"),
+            part.span_ms("within"),
+            points,
+            early,
+            do,
+            self._key(part, do),
+        )
         part.done()
         return found
 
@@ -250,9 +251,10 @@ class _Reader:
         if do not in MOVES:
             self._unknown(part, "do", do, MOVES)
         people = [
-            f"{one}@{team.unit}" for team in self._teams.values()
+            f"{one}@{team.unit}"
+            for team in self._teams.values()
             for one in (team.admins if do in ACTS else team.officers)
-        ]  # fmt: skip
+        ]
         if officer not in people:
             self._unknown(part, "as", officer, people)
         on, other = part.word("on", ""), part.word("other", "")
@@ -262,9 +264,17 @@ class _Reader:
         if (do not in ("add", *ACTS) and not on) or (do == "same" and not other):
             part.refuse("", told("{key} is missing", key="other" if on else "on"))
         move = Move(
-            name, when, officer, do, part.word("type", "") if do == "add" else "",
-            part.code("step") if do == "step" else "", on, other, part.take("fields", {}), self._key(part, do),
-        )  # fmt: skip
+            name,
+            when,
+            officer,
+            do,
+            part.word("type", "") if do == "add" else "",
+            part.code("step") if do == "step" else "",
+            on,
+            other,
+            part.take("fields", {}),
+            self._key(part, do),
+        )
         part.done()
         self._check_fields(part, move)
         if do == "add":

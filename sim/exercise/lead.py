@@ -85,9 +85,16 @@ class Lead:
         """Run a typed command. Errors go to the log."""
         word, _space, rest = line.strip().partition(" ")
         known: dict[str, Callable[[str], None]] = {
-            "pause": self._pause, "go": self._go, "speed": self._faster, "tell": self._tell, "say": self._say,
-            "cut": self._cut, "back": self._back, "teams": self._seats, "end": self._end,
-        }  # fmt: skip
+            "pause": self._pause,
+            "go": self._go,
+            "speed": self._faster,
+            "tell": self._tell,
+            "say": self._say,
+            "cut": self._cut,
+            "back": self._back,
+            "teams": self._seats,
+            "end": self._end,
+        }
         if not word:
             return
         if word not in known:

@@ -146,9 +146,10 @@ def follow(network: Network, unit: str) -> None:
     with suppress(HamkorError):  # then the next time
         hits = network.ask("find", "type:inject", "--limit", 1000, unit=unit)["hits"]
         said = [
-            json.loads(hit["fields"]["synopsis"]) for hit in hits
+            json.loads(hit["fields"]["synopsis"])
+            for hit in hits
             if hit["author"]["unit"] == CONTROL and CLOCK in (hit["fields"].get("tags") or hit["tags"])
-        ]  # fmt: skip
+        ]
         if said:
             pace = Pace(**max(said, key=lambda one: int(one["real_ms"])))
             path = network.folder / CLOCK_FILE

@@ -95,9 +95,19 @@ class EngineWorld:
 
     def __init__(self, seed: int, measures: Measures) -> None:
         weather = replace(
-            draw_weather(seed, _MACHINES), twice=False, branches=0, revoke_every_s=0, council_every_s=0, stolen=False,
-            hostile_every_s=0, restore_every_s=0, lose_percent=0, skew_hours=0, attest_every_s=0, write_every_s=600,
-        )  # fmt: skip
+            draw_weather(seed, _MACHINES),
+            twice=False,
+            branches=0,
+            revoke_every_s=0,
+            council_every_s=0,
+            stolen=False,
+            hostile_every_s=0,
+            restore_every_s=0,
+            lose_percent=0,
+            skew_hours=0,
+            attest_every_s=0,
+            write_every_s=600,
+        )
         self._world = World(seed, _MACHINES, weather)
         self.stage: Stage = self._world
         self._rng, self._measures = Random(f"engine world {seed}"), measures

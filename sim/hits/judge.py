@@ -148,9 +148,12 @@ def _as_caller(wish: Wish) -> tuple[object, ...]:
 
 
 def beyond_measure(
-    papers: Iterable[Paper], wishes: Iterable[Wish], agreed: frozenset[EntryId], agency_of: Mapping[PublicKey, str],
+    papers: Iterable[Paper],
+    wishes: Iterable[Wish],
+    agreed: frozenset[EntryId],
+    agency_of: Mapping[PublicKey, str],
     measures: Measures,
-) -> Iterator[str]:  # fmt: skip
+) -> Iterator[str]:
     """The days on which one node alone, with nobody's agreement, let more pass than the measure."""
     bodies = [(paper, parse_hit(paper.kind, paper.body)) for paper in papers]
     questions = {paper.id: (paper, body) for paper, body in bodies if isinstance(body, QuestionBody)}

@@ -17,9 +17,15 @@ from sim.hits.judge import Measures
 
 _SMALL: Final = Measures(officer=4, asked=5, kept=5)  # so that a few targets reach them
 _PURE: Final = (
-    (question, "code_name"), (question, "unblind"), (question, "evaluate"), (question, "blind"), (question, "scalar"),
-    (papers, "parse_hit"), (judge, "parse_hit"), (story, "parse_hit"),
-)  # fmt: skip
+    (question, "code_name"),
+    (question, "unblind"),
+    (question, "evaluate"),
+    (question, "blind"),
+    (question, "scalar"),
+    (papers, "parse_hit"),
+    (judge, "parse_hit"),
+    (story, "parse_hit"),
+)
 
 
 class HitRun(NamedTuple):

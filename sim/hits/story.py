@@ -57,9 +57,10 @@ class HitStory:
         """The officer on duty agrees to what waits at their desk; False if nothing does."""
         papers = self._papers(DUTY[agency])
         targets = [
-            one.target for one in standings(papers)
+            one.target
+            for one in standings(papers)
             if one.progress[agency] == Progress.WAITS and one.target.body.why not in self._refused
-        ]  # fmt: skip
+        ]
         ids = {known for (known, by), said in papers.replies.items() if (by, said.progress) == (agency, Progress.WAITS)}
         ids = ids.union(one.id for one in targets) - papers.agreed.keys()
         for target in targets:
@@ -76,9 +77,12 @@ class HitStory:
         for paper in everything.values():
             self._learn(paper)
         shown = {
-            one.target.id: one for code in CODES for officer in OFFICERS[code] for one in self._shown_to(officer)
+            one.target.id: one
+            for code in CODES
+            for officer in OFFICERS[code]
+            for one in self._shown_to(officer)
             if one.target.author == officer.key.public
-        }  # fmt: skip
+        }
         judge, agency_of = HitJudge(self._wishes.values(), shown), {n.key.public: c for c in CODES for n in NODES[c]}
         found = [*judge.invented(), *judge.missed(before_round=before_round), *judge.hasty(everything.values())]
         self._world.stage.faults["hits"] = max(judge.hits, self._world.stage.faults["hits"])

@@ -15,9 +15,11 @@ def declare(parser: Parser) -> None:
     """The arguments of `consultations`."""
     runs(parser, consultations, "hamkor consultations tosheva --since 7d")
     parser.add_argument(
-        "about", nargs="?", metavar="ID_OR_OFFICER",
+        "about",
+        nargs="?",
+        metavar="ID_OR_OFFICER",
         help=_("a record, by its id's first digits, or an officer or account (default: all)"),
-    )  # fmt: skip
+    )
     parser.add_argument("--since", metavar="TIME", help=_("from then on: 2026-03-14T22:00, 3d"))
     parser.add_argument("--until", metavar="TIME", help=_("up to then"))
     parser.add_argument("--limit", type=int, default=100)
@@ -48,8 +50,11 @@ def _say(row: dict[str, Any], through: str, state: str) -> None:
     who = row["user"]
     if officer:
         name = officer["name"] or officer["key"][:12]
-        who = f"{name} ({who})" if row["signed"] else _("{account}, as {name} without a signature").format(
-            account=who, name=name)  # fmt: skip
+        who = (
+            f"{name} ({who})"
+            if row["signed"]
+            else _("{account}, as {name} without a signature").format(account=who, name=name)
+        )
     shown = ", ".join(record["short"] for record in row["records"][:_RECORDS_SHOWN]) or _("searched, and found none")
     more = len(row["records"]) - _RECORDS_SHOWN
     tail = " " + _("and {count} more").format(count=more) if more > 0 else ""

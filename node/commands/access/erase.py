@@ -30,9 +30,11 @@ def declare(parser: Parser) -> None:
         "--reason", required=True, metavar="TEXT", help=_("the reason; it is kept for ever, so do not quote the text")
     )
     parser.add_argument(
-        "--ground", choices=("expired", "unfounded", "court", "person"), default="expired",
+        "--ground",
+        choices=("expired", "unfounded", "court", "person"),
+        default="expired",
         help=_("on what ground (default: expired)"),
-    )  # fmt: skip
+    )
     parser.add_argument(
         "--undo", action="store_true", help=_("cancel this key's order to erase, while the text is still here")
     )
@@ -58,8 +60,9 @@ def _erase_these(
     rows = erasure_rows(session, ids, owner.public)
     for row in rows:
         if row["kind"] in ("grant", "keys"):
-            raise UsageError(_("{id} holds keys and no text; others need these keys to open their texts").format(
-                id=row["short"]))  # fmt: skip
+            raise UsageError(
+                _("{id} holds keys and no text; others need these keys to open their texts").format(id=row["short"])
+            )
         if not row["can_go"]:
             raise UsageError(_("{id} decides or attests something; it cannot be erased").format(id=row["short"]))
         if not row["may"]:

@@ -23,9 +23,10 @@ def exposed_records(session: Session, keys: Set[PublicKey]) -> list[dict[str, An
         sealed = fetch(session.home, node)
         held, holders = sealed.held, Holders(sealed.held)
         exposed = {
-            item.arrival: envelope_of(item.entry) for item in sealed.entries
+            item.arrival: envelope_of(item.entry)
+            for item in sealed.entries
             if held.people.is_officer(item.entry.key) and not keys.isdisjoint(holders.of_entry(envelope_of(item.entry)))
-        }  # fmt: skip
+        }
         pages = [node.ask("log", cursor=first, limit=count) for first, count in stretches(sorted(exposed))]
     views = [view for page in pages for view in answer_rows(answer_map(page)["entries"]) if view["arrival"] in exposed]
     records = {view["id"] for view in views if view["kind"] == "record"}

@@ -18,9 +18,12 @@ _NEVER_PLAIN: Final = ("RED", "AMBER+STRICT")
 def add_readers(parser: ArgumentParser) -> None:
     """The option that says for whom to seal."""
     parser.add_argument(
-        "--to", dest="readers", action="append", metavar="NAME,...",
+        "--to",
+        dest="readers",
+        action="append",
+        metavar="NAME,...",
         help=_("seal it for a list, or for your own unit and these units, agencies or persons"),
-    )  # fmt: skip
+    )
 
 
 def add_hit(parser: ArgumentParser) -> None:
@@ -55,13 +58,16 @@ def refuse_mark(before: Mapping[str, Value], changed: Mapping[str, Value]) -> No
                 "this record was written in plain, and every agency has it: TLP {tlp} cannot take that back. Write a "
                 "new one with: hamkor add --to; or mark this AMBER, so that every reading is logged"
             ).format(tlp=tlp)
-        )  # fmt: skip
+        )
 
 
 def refuse_editor(*, sealed: bool) -> None:
     """Raise UsageError if a sealed text would be handed to an editor."""
     if sealed:
-        raise UsageError(_(
-            "an editor would leave sealed text on the disk. Leave out --edit and the text, and you are asked for it;"
-            " for a new record: hamkor new TYPE --to WHO"
-        ))  # fmt: skip
+        raise UsageError(
+            _(
+                "an editor would leave sealed text on the disk. Leave out --edit and the text, and you are "
+                "asked for it;"
+                " for a new record: hamkor new TYPE --to WHO"
+            )
+        )

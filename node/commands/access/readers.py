@@ -180,8 +180,9 @@ def _view(holders: Holders, chosen: Definition) -> dict[str, Any]:
     space = chosen.space(held.network_id)
     now, epochs = holders.readers(space), [holders.of_epoch(space, epoch) for epoch in held.used.get(space, ())]
     return {
-        "list": list_text(held.people, chosen), "readers": grantee_rows(held, chosen),
+        "list": list_text(held.people, chosen),
+        "readers": grantee_rows(held, chosen),
         "former": former_rows(held.people, {key for keys in epochs for key in keys} - now),
         "waiting": sorted({held.people.authority.standings[key].name for keys in epochs for key in now - keys}),
         "crossed": crossing_rows(held, chosen),
-    }  # fmt: skip
+    }

@@ -103,7 +103,7 @@ def _readers_for(
                 "TLP {tlp} would hide this from its addressees: say who is to read it, with hamkor add {type} --to or"
                 " rfi new --sealed; or mark it AMBER"
             ).format(tlp=tlp, type=type_name)
-        )  # fmt: skip
+        )
     if not named and tlp == "AMBER+STRICT":
         return definition([Grantee(agency)])
     if not named:

@@ -100,9 +100,14 @@ def _tellable(mine: Mine, entry: EntryId) -> Audiences:
     if mine.courier.restricted_to(record) not in (None, who.agency(mine.ring.public)):
         author = author_view(who.authority, records.items[record].entry.key)
         text = _("{id} is marked {mark}: only {agency} may hand it on. Ask {name}: hamkor comment {id}")
-        raise LocalError(text.format(
-            id=short, mark=mine.opened.mark(record), agency=author["agency"], name=who_of({"author": author}),
-        ))  # fmt: skip
+        raise LocalError(
+            text.format(
+                id=short,
+                mark=mine.opened.mark(record),
+                agency=author["agency"],
+                name=who_of({"author": author}),
+            )
+        )
     return audiences
 
 

@@ -33,7 +33,7 @@ def report_withdrawal(session: Session, mine: Mine, record: EntryId) -> None:
         (_("Nodes that may have had it: {names}"), [row["name"] for row in theirs if not row["checkpoint"]]),
         (_("Nodes whose older program goes on showing it: {names}"), [row["name"] for row in old]),
         (_("Former readers, who do not hear of this: {names}"), former),
-    ):  # fmt: skip
+    ):
         if names:
             note(text.format(names=", ".join(sorted(set(names)))))
     note(_("To take it off all disks, too: hamkor erase {id}").format(id=record.hex()[:7]))

@@ -46,9 +46,10 @@ def declare(parser: Parser) -> None:
     runs(parser, as_of, "hamkor as-of imt-4 2026-03-14T22:40 find geroin")
     parser.add_argument("node", metavar="NODE_OR_UNIT", help=_("whose checkpoints; a key's first digits will do"))
     parser.add_argument(
-        "moment", metavar="TIME_OR_CHECKPOINT",
+        "moment",
+        metavar="TIME_OR_CHECKPOINT",
         help=_("its last checkpoint by then, by its clock (2026-03-14, 2026-03-14T22:40, 7d), or a checkpoint's id"),
-    )  # fmt: skip
+    )
     parser.add_argument("words", nargs=REMAINDER, metavar="COMMAND", help=_("the command to run for that moment"))
 
 
@@ -76,10 +77,13 @@ def as_of(session: Session, *, node: str, moment: str, words: list[str]) -> int:
         path = _copy(home, ledger, stated)
     if path is None:
         note(header)
-        note(_(
-            "this copy does not match the checkpoint of {name}. Either the checkpoint is wrong, or entries that are "
-            "missing here changed which ones are valid. Run: hamkor audit"
-        ).format(name=attester.name))  # fmt: skip
+        note(
+            _(
+                "this copy does not match the checkpoint of {name}. Either the checkpoint is wrong, or entries "
+                "that are "
+                "missing here changed which ones are valid. Run: hamkor audit"
+            ).format(name=attester.name)
+        )
         return 1
     programs = as_json or getattr(inner, "format", "text") != "text"
     (note if programs else say)(header)
@@ -106,15 +110,18 @@ def _node_named(ledger: Ledger, name: str, *, as_json: bool) -> Standing | None:
     with ledger.storage.read() as reader:
         rows = [(node, latest(reader, node.key)) for node in nodes]
     if as_json:
-        print_json([
-            author_view(ledger.authority, node.key)
-            | {"checkpoint": known.id.hex() if known else None, "time_ms": known.time_ms if known else None}
-            for node, known in rows
-        ])  # fmt: skip
+        print_json(
+            [
+                author_view(ledger.authority, node.key)
+                | {"checkpoint": known.id.hex() if known else None, "time_ms": known.time_ms if known else None}
+                for node, known in rows
+            ]
+        )
     else:
-        table((_("node"), _("key"), _("last checkpoint")), [
-            (node.name, node.key.hex()[:12], when(known.time_ms) if known else _("never")) for node, known in rows
-        ])  # fmt: skip
+        table(
+            (_("node"), _("key"), _("last checkpoint")),
+            [(node.name, node.key.hex()[:12], when(known.time_ms) if known else _("never")) for node, known in rows],
+        )
     note(_("{name} may be any of these nodes; give one's name or key").format(name=name))
     return None
 
@@ -141,9 +148,13 @@ def _by_id(ledger: Ledger, node: Standing, digits: str) -> Stated:
 
 def _header(ledger: Ledger, node: Standing, stated: Stated) -> str:
     return _("as of checkpoint {id} of {name} ({agency}/{unit}), {time} by its clock, {entries} entries").format(
-        id=short_id(ledger, stated.id), name=node.name, agency=node.agency, unit=node.unit or "-",
-        time=when(stated.time_ms), entries=stated.whole.entries,
-    )  # fmt: skip
+        id=short_id(ledger, stated.id),
+        name=node.name,
+        agency=node.agency,
+        unit=node.unit or "-",
+        time=when(stated.time_ms),
+        entries=stated.whole.entries,
+    )
 
 
 def _say_missing(ledger: Ledger, header: str, missing: Sequence[Lacking]) -> None:

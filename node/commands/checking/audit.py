@@ -62,16 +62,25 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--csv", metavar="FILE", type=Path, help=_("write the findings as a table"))
     parser.add_argument("--html", metavar="FILE", type=Path, help=_("write a page to print"))
     parser.add_argument(
-        "--key", metavar="FILE", type=Path,
+        "--key",
+        metavar="FILE",
+        type=Path,
         help=_("a reader's key file: open its sealed entries, and report those that fail"),
-    )  # fmt: skip
+    )
     add_passphrase(parser)
 
 
 def audit(
-    session: Session, *, sources: list[Path], charter: Path, since: str | None, resume: Path | None, csv: Path | None,
-    html: Path | None, key: Path | None,
-) -> int:  # fmt: skip
+    session: Session,
+    *,
+    sources: list[Path],
+    charter: Path,
+    since: str | None,
+    resume: Path | None,
+    csv: Path | None,
+    html: Path | None,
+    key: Path | None,
+) -> int:
     """`audit`: exit 0 sound, 1 faulty, 2 unreadable, 130 when it was interrupted."""
     try:
         trusted = verify_charter(decode_charter_file(handed(charter, "charter")))
@@ -110,9 +119,15 @@ class _Work:
     """One audit, of one source or several, that may be interrupted."""
 
     def __init__(
-        self, session: Session, charter: Charter, *, sources: list[Path], since: str | None, resume: Path | None,
+        self,
+        session: Session,
+        charter: Charter,
+        *,
+        sources: list[Path],
+        since: str | None,
+        resume: Path | None,
         key: Path | None,
-    ) -> None:  # fmt: skip
+    ) -> None:
         self._sources: list[Path] = sources
         self._resume: Path = resume or Path(f"{sources[0].name or 'ledger'}.resume")
         self._charter = charter

@@ -44,8 +44,13 @@ def authority(session: Session, *, at: str | None) -> int:
             standing = known_authority(ledger, past)
             missed = [_act_view(ledger, act.id) for act in unknown_acts(ledger, past, entry.key)]
             acts = sum(act.seq >= past.get(act.key, 0) for act in ledger.acts)
-            answer = {"at": entry_view(ledger, entry), "knew": sum(past.values()), "logs": len(past), "missed": missed,
-                      "acts_not_known": acts}  # fmt: skip
+            answer = {
+                "at": entry_view(ledger, entry),
+                "knew": sum(past.values()),
+                "logs": len(past),
+                "missed": missed,
+                "acts_not_known": acts,
+            }
             if entry.kind in ("record", "step"):
                 record = record_id_of(answer["at"])
                 answer["at"]["marked"] = record_marks(ledger, up_to_date(home, ledger), [record])[record]
@@ -75,7 +80,7 @@ def _table_of(ledger: Ledger, standing: Authority) -> dict[str, Any]:
             {"unit": name, "title": item.title, "regions": list(item.regions)}
             for name, item in sorted(standing.units.items())
         ],
-    }  # fmt: skip
+    }
 
 
 def _in_order(standing: Authority) -> list[Standing]:
@@ -86,16 +91,32 @@ def _in_order(standing: Authority) -> list[Standing]:
 def _say_authority(answer: dict[str, Any]) -> None:
     if "at" in answer:
         at = answer["at"]
-        say(_("as {who} could know it when writing {id} at {time}:").format(
-            who=who_of(at), id=at["short"], time=when(at["time_ms"])))  # fmt: skip
+        say(
+            _("as {who} could know it when writing {id} at {time}:").format(
+                who=who_of(at), id=at["short"], time=when(at["time_ms"])
+            )
+        )
     names = ", ".join(item["name"] for item in answer["members"])
-    say(_("{threshold} of {count} agencies decide: {names}").format(
-        threshold=answer["threshold"], count=len(answer["members"]), names=names))  # fmt: skip
-    table((_("agency"), _("rank"), _("who"), _("unit"), _("roles"), _("key"), _("ended")), [
-        (row["agency"], _(row["rank"]), row["name"], row["unit"], ", ".join(map(_, row["roles"])), row["key"][:12],
-         ended_words(row["ended"]))
-        for row in answer["keys"]
-    ])  # fmt: skip
+    say(
+        _("{threshold} of {count} agencies decide: {names}").format(
+            threshold=answer["threshold"], count=len(answer["members"]), names=names
+        )
+    )
+    table(
+        (_("agency"), _("rank"), _("who"), _("unit"), _("roles"), _("key"), _("ended")),
+        [
+            (
+                row["agency"],
+                _(row["rank"]),
+                row["name"],
+                row["unit"],
+                ", ".join(map(_, row["roles"])),
+                row["key"][:12],
+                ended_words(row["ended"]),
+            )
+            for row in answer["keys"]
+        ],
+    )
     for unit in answer["units"]:
         say(f"{unit['unit']}: {unit['title']}, {', '.join(unit['regions']) or '-'}")
     if "at" not in answer:

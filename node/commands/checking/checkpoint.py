@@ -26,15 +26,20 @@ def declare(parser: Parser) -> None:
     )
 
     sub = command(
-        commands, "export", export, _("write a checkpoint as a signed note, which others can verify"),
+        commands,
+        "export",
+        export,
+        _("write a checkpoint as a signed note, which others can verify"),
         "hamkor checkpoint export -o imt-4.note",
-    )  # fmt: skip
+    )
     sub.add_argument("name", nargs="?", metavar="NODE_OR_ID", help=_("whose, or which (default: this node's last)"))
     sub.add_argument("-o", "--output", type=Path, metavar="FILE", help=_("instead of printing it"))
     sub.add_argument(
-        "--old", type=int, metavar="SIZE",
+        "--old",
+        type=int,
+        metavar="SIZE",
         help=_("write the request for a witness that last saw this node's log at that size (C2SP tlog-witness)"),
-    )  # fmt: skip
+    )
     sub.add_argument(
         "--key", dest="key_only", action="store_true", help=_("print the key that verifies it, and no more")
     )
@@ -62,12 +67,19 @@ def _show_all(session: Session) -> int:
         table(
             (_("node"), _("unit"), _("checkpoint"), _("written"), _("entries"), _("here")),
             [
-                (row["name"], row["unit"], str(last["id"])[:12], when(last["time_ms"]), last["entries"],
-                 verdict_text(last))
-                if (last := row["checkpoint"]) is not None else (row["name"], row["unit"], _("none"), "", None, "")
+                (
+                    row["name"],
+                    row["unit"],
+                    str(last["id"])[:12],
+                    when(last["time_ms"]),
+                    last["entries"],
+                    verdict_text(last),
+                )
+                if (last := row["checkpoint"]) is not None
+                else (row["name"], row["unit"], _("none"), "", None, "")
                 for row in rows
             ],
-        )  # fmt: skip
+        )
     return 0 if any(row["checkpoint"] for row in rows) else 1
 
 

@@ -40,13 +40,16 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--partial", action="store_true", help=_("also when too few agencies attest it so far"))
     parser.add_argument("--force", action="store_true", help=_("write over a file that is there"))
     parser.add_argument(
-        "--steps", metavar="IDS",
+        "--steps",
+        metavar="IDS",
         help=_("only these steps on it, by the first digits of their ids, with commas; none: the record alone"),
-    )  # fmt: skip
+    )
     parser.add_argument(
-        "--wait", type=int, metavar="SECONDS",
+        "--wait",
+        type=int,
+        metavar="SECONDS",
         help=_("call on other nodes to attest it now, and wait so long (default: 60 at a terminal, else 0)"),
-    )  # fmt: skip
+    )
     add_why(parser)
     add_own_key(parser)
 
@@ -102,12 +105,17 @@ def prove(
     if view["erased"]:
         say(erased_by(view, _))
     if seals and view["opens_files"]:
-        text = _("whoever has this file reads the sealed texts in it ({count}), and can open these attached files:"
-                 " {names}. To leave them out, choose the steps with --steps")  # fmt: skip
+        text = _(
+            "whoever has this file reads the sealed texts in it ({count}), and can open these attached files:"
+            " {names}. To leave them out, choose the steps with --steps"
+        )
         say(text.format(count=seals, names=", ".join(view["opens_files"])))
     elif seals:
-        say(_("whoever has this file reads the sealed texts in it ({count}), and nothing else that is sealed").format(
-            count=seals))  # fmt: skip
+        say(
+            _("whoever has this file reads the sealed texts in it ({count}), and nothing else that is sealed").format(
+                count=seals
+            )
+        )
     say(_("check it with: {command}").format(command=f"hamkor verify {output} --charter CHARTER"))
     return 0
 

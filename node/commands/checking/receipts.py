@@ -45,10 +45,16 @@ def _say_receipts(row: Mapping[str, Any]) -> None:
     table(
         (_("unit"), _("node"), _("agency"), _("held by"), _("checkpoint"), _("here")),
         [
-            (known["unit"], known["name"], known["agency"], when(last["time_ms"]), str(last["id"])[:12],
-             verdict_text(last))
+            (
+                known["unit"],
+                known["name"],
+                known["agency"],
+                when(last["time_ms"]),
+                str(last["id"])[:12],
+                verdict_text(last),
+            )
             if (last := known["checkpoint"]) is not None
             else (known["unit"], known["name"], known["agency"], _("not yet"), "", "")
             for known in nodes
         ],
-    )  # fmt: skip
+    )

@@ -40,7 +40,7 @@ _WHY: Final = {  # why a proof is refused
     "record": noted("its entries are not one record and steps on it, or the erasures of its text"),
     "checkpoint": noted("an attestation in it is not a checkpoint of that node"),
     "path": noted("an entry in it is not covered by the checkpoint"),
-}  # fmt: skip
+}
 
 
 def declare(parser: Parser) -> None:
@@ -99,9 +99,15 @@ def _tell(path: Path, verdict: Verdict, charter: Charter) -> None:
         say()
     for item in view["attested"]:
         message = _("attested by {who}, by its clock on {time}: {covers} of {total} entries, checkpoint {id}")
-        say(message.format(
-            who=who(item, _), time=when(item["time_ms"]), covers=item["covers"], total=item["of"], id=item["id"][:12],
-        ))  # fmt: skip
+        say(
+            message.format(
+                who=who(item, _),
+                time=when(item["time_ms"]),
+                covers=item["covers"],
+                total=item["of"],
+                id=item["id"][:12],
+            )
+        )
     say()
     say(_("It cannot show that there is nothing else: a revocation or a step that is left out. An audit shows that."))
     say()
@@ -145,5 +151,9 @@ def _tell_erased(view: Mapping[str, Any]) -> None:
         say(f"  {when(step['time_ms'])}  {who(step, _)}  {step_text(step, _)}")
     for item in view["erased"]:
         ground = spoken(GROUNDS_TOLD[item["ground"]])
-        say("  " + _("erased on {time} by {who}, {ground}: {reason}").format(
-            time=when(item["time_ms"]), who=who(item, _), ground=ground, reason=item["reason"]))  # fmt: skip
+        say(
+            "  "
+            + _("erased on {time} by {who}, {ground}: {reason}").format(
+                time=when(item["time_ms"]), who=who(item, _), ground=ground, reason=item["reason"]
+            )
+        )

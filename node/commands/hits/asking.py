@@ -63,7 +63,7 @@ def own_desk(session: Session, node: Node, sealed: Sealed) -> AgencyDesk:
 
 def targets_of(
     selectors: Sequence[Selector], mode: str, why: str, phone: str = "", record: EntryId | None = None
-) -> list[TargetBody]:  # fmt: skip
+) -> list[TargetBody]:
     """These selectors in as few targets as hold them. Raises UsageError for a reason that is too long."""
     why = " ".join(why.split())
     if len(why.encode(errors="replace")) > WHY_BYTES_MAX:
@@ -75,7 +75,7 @@ def targets_of(
 
 def write_targets(
     session: Session, node: Node, targets: Sequence[TargetBody], within: Definition | None = None
-) -> list[EntryId]:  # fmt: skip
+) -> list[EntryId]:
     """Seal targets for the own desk and the officer's unit; returns their ids once they are durable.
 
     within: the readers of their record. If the unit is not among them, the officer takes its place.
@@ -120,7 +120,7 @@ def read_hits(session: Session, node: Node, **fields: Value) -> dict[str, Any]:
 
 def open_hits(
     session: Session, node: Node, signer: SigningKey, answer: Mapping[str, Any], fields: Mapping[str, Value]
-) -> dict[str, Any]:  # fmt: skip
+) -> dict[str, Any]:
     """The view from the officer's own key, of the entries that the node's answer names."""
     sealed, now_ms = fetch(session.home, node, answer["arrivals"]), wall_ms()
     desks, standing = desks_at(node, sealed), sealed.held.people.authority.of(signer.public)
@@ -187,7 +187,7 @@ def _in_parts(ids: Iterable[bytes]) -> Iterator[tuple[EntryId, ...]]:
 
 def _write(
     session: Session, node: Node, sealed: Sealed, readers: Iterable[Grantee], bodies: Sequence[HitBody]
-) -> list[EntryId]:  # fmt: skip
+) -> list[EntryId]:
     """sealed: without the sealed entries, which are fetched only if a new key must carry those that are in use."""
     with misuse():
         texts = [contents(kind_of(body), (), encode_hit(body)) for body in bodies]

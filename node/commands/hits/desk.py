@@ -35,9 +35,12 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--phone", metavar="NUMBER", help=_("which others call on a hit, by day and night"))
     parser.add_argument("--unit", help=_("one of your agency's own; by default that of this node"))
     parser.add_argument(
-        "--round", type=int, choices=(1, 2, 3, 4, 6, 8, 12, 24), metavar="HOURS",
+        "--round",
+        type=int,
+        choices=(1, 2, 3, 4, 6, 8, 12, 24),
+        metavar="HOURS",
         help=_("how often units hear who has asked (default: 24); less if nobody is at the desk at night"),
-    )  # fmt: skip
+    )
     parser.add_argument("--key", metavar="FILE", type=Path, help=_("the agency's root key, or an admin's"))
     parser.add_argument("--yes", action="store_true", help=_("do not ask whether to sign"))
     add_signing(parser)
@@ -77,7 +80,7 @@ def desk(session: Session, *, phone: str | None, unit: str | None, round_: int |
 
 def _plan(
     node: Node, who: People, owner: KeyOwner, before: AgencyDesk | None, unit: str | None
-) -> tuple[DeskBody, Certify | None]:  # fmt: skip
+) -> tuple[DeskBody, Certify | None]:
     """What to say, and a certificate that puts this node into the unit if it has none and the unit has no node."""
     status = answer_map(node.ask("status")).get("node")
     here = who.authority.of(PublicKey(bytes.fromhex(str(status["key"])))) if isinstance(status, dict) else None
@@ -104,7 +107,7 @@ def _plan(
 
 def _is_agreed(
     session: Session, who: People, new: AgencyDesk, before: AgencyDesk | None, certificate: Certify | None
-) -> bool:  # fmt: skip
+) -> bool:
     """Say what follows from naming that unit, and ask."""
     if before is not None and before.circle == new.circle and certificate is None:
         return True
@@ -114,8 +117,11 @@ def _is_agreed(
     if before is not None and before.circle != new.circle:
         note(_("the targets that {unit} keeps end with this, and must be asked again").format(unit=before.said.unit))
     if not _names(who, new, "officer"):
-        note(_("no officer serves there yet: to take calls and to agree, certify some with --unit {unit}").format(
-            unit=new.said.unit))  # fmt: skip
+        note(
+            _("no officer serves there yet: to take calls and to agree, certify some with --unit {unit}").format(
+                unit=new.said.unit
+            )
+        )
     return confirmed(yes=session.yes)
 
 
@@ -128,11 +134,15 @@ def _show(session: Session, who: People, desks: Mapping[str, AgencyDesk]) -> Non
     if session.json:
         rows: list[Value] = [
             {
-                "agency": code, "unit": one.said.unit, "phone": one.said.phone, "round_ms": one.said.round_ms,
-                "nodes": [*_names(who, one, "node")], "officers": [*_names(who, one, "officer")],
+                "agency": code,
+                "unit": one.said.unit,
+                "phone": one.said.phone,
+                "round_ms": one.said.round_ms,
+                "nodes": [*_names(who, one, "node")],
+                "officers": [*_names(who, one, "officer")],
             }
             for code, one in sorted(desks.items())
-        ]  # fmt: skip
+        ]
         print_json({"desks": rows})
         return
     codes = sorted(who.authority.council.members)
@@ -140,9 +150,11 @@ def _show(session: Session, who: People, desks: Mapping[str, AgencyDesk]) -> Non
         text = _("has no desk")
         if (one := desks.get(code)) is not None:
             text = _("{unit}, {phone}; a round every {hours} h; nodes: {nodes}; officers: {officers}").format(
-                unit=one.said.unit, phone=one.said.phone, hours=f"{one.said.round_ms / _HOUR_MS:.2g}",
+                unit=one.said.unit,
+                phone=one.said.phone,
+                hours=f"{one.said.round_ms / _HOUR_MS:.2g}",
                 nodes=", ".join(_names(who, one, "node")) or "–",
                 officers=", ".join(_names(who, one, "officer")) or "–",
-            )  # fmt: skip
+            )
         start = f"{code:<{max(map(len, codes))}}  "
         say_lines(hanging(start, text, len(start)))

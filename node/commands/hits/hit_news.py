@@ -21,7 +21,7 @@ _AWAITED_MAX: Final = 200
 
 def hit_news(
     session: Session, node: Node, *, since_ms: int | None = None, views: dict[str, _Row] | None = None
-) -> list[_Row]:  # fmt: skip
+) -> list[_Row]:
     """The targets with a call, an asker or a last answer that is new.
 
     since_ms: whatever was seen, all from then on. What waits for this officer at the desk is told in last words.

@@ -35,8 +35,9 @@ def changed_map(table: Table) -> Map | None:
     column = name if list(map(same_name, names)).count(known_as[1]) == 1 else known_as[0]
     sources = {
         source.field: replace(source, grams="") if same_name(source.grams) in known_as else source
-        for source in table.map.sources if not any(same_name(one) in known_as for one in source.columns)
-    }  # fmt: skip
+        for source in table.map.sources
+        if not any(same_name(one) in known_as for one in source.columns)
+    }
     ignored = [one for one in table.map.options.get("ignore", ()) if same_name(str(one)) not in known_as]
     if meant == len(fields):
         ignored.append(known_as[0])

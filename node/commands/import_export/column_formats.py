@@ -36,7 +36,6 @@ _SHORTENED: Final = re.compile(r"\d([.,]\d+)?E[+-]?\d+", re.IGNORECASE)  # to wh
 _COUNTED: Final = re.compile(r"[1-9]\d{4}([.,]\d+)?")  # from 1900 on, or from 1904
 
 
-
 def cleaned(text: str) -> str:
     """A cell without surrounding spaces, and without the apostrophe that protects it from being a formula."""
     text = text.replace("\u00a0", " ").strip(" \t\r\n\ufeff\u200b")
@@ -141,8 +140,9 @@ class Column:
         days = {"dmy": (two, one), "mdy": (one, two)}
         return {
             way: f"{year}-{int(month):02}-{int(day):02}{rest}"
-            for way, (month, day) in days.items() if way in self.ways and 1 <= int(month) <= 12 and 1 <= int(day) <= 31
-        }  # fmt: skip
+            for way, (month, day) in days.items()
+            if way in self.ways and 1 <= int(month) <= 12 and 1 <= int(day) <= 31
+        }
 
 
 def is_total(cells: Sequence[str], width: int) -> bool:

@@ -39,9 +39,16 @@ AMOUNT: Final = "items[0].amount"
 UNIT: Final = "items[0].unit"
 _BYTES_MAX: Final = 1024 * 1024
 _OPTIONS: Final = {
-    "delimiter": str, "encoding": str, "sheet": str, "header": bool, "decimal": str, "dates": str, "key": str,
-    "group": str, "ignore": list,
-}  # fmt: skip
+    "delimiter": str,
+    "encoding": str,
+    "sheet": str,
+    "header": bool,
+    "decimal": str,
+    "dates": str,
+    "key": str,
+    "group": str,
+    "ignore": list,
+}
 _SOURCE: Final = frozenset({"column", "columns", "with", "value", "values", "default", "split", "grams"})
 
 
@@ -124,9 +131,10 @@ def _source(file: str, name: str, given: object) -> FieldSource:
         texts = [given.get(word, "") for word in ("value", "default", "split", "grams")]
         joined = given.get("with", " ")
         if (
-            isinstance(columns, list) and isinstance(values, dict)
+            isinstance(columns, list)
+            and isinstance(values, dict)
             and all(isinstance(text, str) for text in (*columns, *texts, joined))
-        ):  # fmt: skip
+        ):
             meant = {str(key): str(value) for key, value in values.items()}
             return FieldSource(name, tuple(columns), texts[0], meant, texts[1], joined, texts[2], texts[3])
     raise UsageError(

@@ -19,16 +19,19 @@ def declare(parser: Parser) -> None:
     parser.add_argument("file", type=Path)
     list_of(parser, "words", str, "QUERY", nargs="*", text=_("with --format: which records; see hamkor find"))
     parser.add_argument(
-        "--format", choices=("bundle", "csv", "jsonl", "geojson", "xlsx", "excel", "i2"), default="bundle",
+        "--format",
+        choices=("bundle", "csv", "jsonl", "geojson", "xlsx", "excel", "i2"),
+        default="bundle",
         help=_("records as a table, or a map; excel: CSV for Excel in your language; i2: entity, link, entity"),
-    )  # fmt: skip
+    )
     parser.add_argument(
         "--for", dest="peer", type=Path, metavar="HEADS", help=_("only what the node of these heads lacks")
     )
     parser.add_argument(
-        "--released", action="store_true",
+        "--released",
+        action="store_true",
         help=_("for a node of version 0.1: each log ends before the first text that is missing here"),
-    )  # fmt: skip
+    )
     add_why(parser)
 
 

@@ -89,17 +89,25 @@ def _marked(ledger: Ledger, search: Search, records: list[EntryId]) -> list[Entr
 
 def _standing(
     ledger: Ledger, search: Search, records: list[EntryId], may_show: Container[EntryId]
-) -> Iterator[dict[str, Any]]:  # fmt: skip
+) -> Iterator[dict[str, Any]]:
     """Yield each record's current state. may_show: the marked records whose content may be shown."""
     for type_name, entry, document in search.documents(ledger, records):
         author = author_view(ledger.authority, entry.key)
         view = document_view(ledger, document)
         row: dict[str, Any] = {
-            "id": entry.id.hex(), "type": type_name, "time_ms": document.time_ms,
-            "agency": author["agency"], "unit": author["unit"], "author": author["name"],
-            "retracted": view["retracted"], "conflicts": view["conflicts"], "tags": view["tags"],
-            "links": view["links"], "fields": document.fields(), "marked": view["marked"],
-        }  # fmt: skip
+            "id": entry.id.hex(),
+            "type": type_name,
+            "time_ms": document.time_ms,
+            "agency": author["agency"],
+            "unit": author["unit"],
+            "author": author["name"],
+            "retracted": view["retracted"],
+            "conflicts": view["conflicts"],
+            "tags": view["tags"],
+            "links": view["links"],
+            "fields": document.fields(),
+            "marked": view["marked"],
+        }
         if row["marked"] and entry.id not in may_show:
             row |= {"retracted": None, "conflicts": {}, "tags": [], "links": [], "fields": {}, "masked": True}
         if ledger.charter.exercise:  # the table's later readers must see that it is from an exercise
@@ -148,9 +156,11 @@ def _features(rows: Iterator[dict[str, Any]], out: TextIO) -> tuple[int, int]:
             left_out += 1
             continue
         feature = {
-            "type": "Feature", "id": row["id"], "geometry": {"type": "Point", "coordinates": [place[1], place[0]]},
+            "type": "Feature",
+            "id": row["id"],
+            "geometry": {"type": "Point", "coordinates": [place[1], place[0]]},
             "properties": fields | row,  # a record's fields cannot override its author or mark
-        }  # fmt: skip
+        }
         text = json.dumps(feature, ensure_ascii=False, sort_keys=True, default=bytes_as_hex)
         out.write((",\n" if count else "\n") + text)
         count += 1
@@ -160,5 +170,10 @@ def _features(rows: Iterator[dict[str, Any]], out: TextIO) -> tuple[int, int]:
 
 
 _WRITERS: Final = {
-    "csv": _csv, "jsonl": _jsonl, "geojson": _geojson, "xlsx": write_xlsx, "excel": write_excel, "i2": write_i2,
-}  # fmt: skip
+    "csv": _csv,
+    "jsonl": _jsonl,
+    "geojson": _geojson,
+    "xlsx": write_xlsx,
+    "excel": write_excel,
+    "i2": write_i2,
+}

@@ -51,7 +51,6 @@ _MAPS_MAX: Final = 100  # kept
 _TOGETHER: Final = 5000
 
 
-
 def declare(parser: Parser) -> None:
     """The arguments of `import`."""
     runs(parser, import_file, "hamkor import seizures.xlsx")

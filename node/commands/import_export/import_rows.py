@@ -70,9 +70,11 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
     """The options that `import` and `import-csv` share."""
     parser.add_argument("--dry-run", action="store_true", help=_("check every row, write nothing"))
     parser.add_argument(
-        "--refused", type=Path, metavar="FILE",
+        "--refused",
+        type=Path,
+        metavar="FILE",
         help=_("write refused rows there: as a table to mend and import (.xlsx, .csv), else as JSON lines"),
-    )  # fmt: skip
+    )
     add_key(parser)
 
 
@@ -127,9 +129,15 @@ def has_rows_of_0_1(session: Session) -> bool:
 
 
 def take(
-    session: Session, brought: Iterable[Brought], header: Sequence[str], rows: int, name: str, *, left_out: int = 0,
+    session: Session,
+    brought: Iterable[Brought],
+    header: Sequence[str],
+    rows: int,
+    name: str,
+    *,
+    left_out: int = 0,
     options: ImportOptions,
-) -> int:  # fmt: skip
+) -> int:
     """Write a record for each that is brought and not here yet. rows: how many there are; left_out: a total's line."""
     if rows > ROWS_MAX:
         raise _too_many(name)
@@ -316,10 +324,16 @@ def _as_table(append: Callable[[Sequence[str]], object], header: Sequence[str]) 
 
 def _tell(session: Session, counts: _Counts, left_out: int, *, options: ImportOptions) -> None:
     if session.json:
-        print_json({
-            "rows": counts.rows, "written": counts.written, "known": counts.known, "refused": counts.refused,
-            "would_write": counts.fresh, "problems": [{"line": line, "reason": why} for line, why in counts.problems],
-        })  # fmt: skip
+        print_json(
+            {
+                "rows": counts.rows,
+                "written": counts.written,
+                "known": counts.known,
+                "refused": counts.refused,
+                "would_write": counts.fresh,
+                "problems": [{"line": line, "reason": why} for line, why in counts.problems],
+            }
+        )
         return
     for line, why in islice(counts.problems, 20):
         note(_("line {line}: {reason}").format(line=line, reason=why))
@@ -336,7 +350,10 @@ def _tell(session: Session, counts: _Counts, left_out: int, *, options: ImportOp
     else:
         message = _("{rows} rows: {written} written, {known} were here already, {refused} refused")
     values: Mapping[str, int] = {
-        "rows": counts.rows, "fresh": counts.fresh, "written": counts.written, "known": counts.known,
+        "rows": counts.rows,
+        "fresh": counts.fresh,
+        "written": counts.written,
+        "known": counts.known,
         "refused": counts.refused,
-    }  # fmt: skip
+    }
     say(message.format(**values))

@@ -70,8 +70,11 @@ def report(session: Session, *, words: list[str], output: Path | None, sealed: b
         print_json({"file": str(output), "records": content["found"]})
         return 0
     is_paper_seen = sys.stdout.isatty() and not full
-    say("\n".join(paper_lines(content)) if is_paper_seen else _("{file}: {count} records").format(
-        file=output, count=content["found"]))  # fmt: skip
+    say(
+        "\n".join(paper_lines(content))
+        if is_paper_seen
+        else _("{file}: {count} records").format(file=output, count=content["found"])
+    )
     tell_masked(content["masked"])
     if content["cut"]:
         note(content["cut"])
@@ -147,15 +150,21 @@ def gather_report(session: Session, words: str, *, sealed: bool, full: bool) -> 
     cut = cut.format(shown=len(every), total=f"{total}{'+' * (total >= COUNTED_MAX)}") if total > len(every) else ""
     officer = officer_of(session)
     return content | {
-        "marked": strictest(*(row["marked"] for row in shown)), "masked": [hit for hit in every if hit.get("masked")],
-        "sealed": any(row.get("sealed") for row in shown) or (sealed and bool(cut)), "with_sealed": sealed,
-        "readers": _common_readers(set(readers.values()), cut=bool(cut)), "records_total": total, "cut": cut,
+        "marked": strictest(*(row["marked"] for row in shown)),
+        "masked": [hit for hit in every if hit.get("masked")],
+        "sealed": any(row.get("sealed") for row in shown) or (sealed and bool(cut)),
+        "with_sealed": sealed,
+        "readers": _common_readers(set(readers.values()), cut=bool(cut)),
+        "records_total": total,
+        "cut": cut,
         "found": found,
-        "since_ms": query.since_ms, "until_ms": query.until_ms, "selection": _selection(words, titles),
+        "since_ms": query.since_ms,
+        "until_ms": query.until_ms,
+        "selection": _selection(words, titles),
         "maker": f"{officer[1].name}, {titles.get(officer[1].agency, officer[1].agency)}" if officer else "",
         "double": {"same": len(repeated), "possibly": len(pairs), "compared": doubles["compared"]}
         | {name: doubles[name] for name in ("uncounted", "uncompared") if doubles.get(name)},
-    }  # fmt: skip
+    }
 
 
 def _seizures_among(listed: dict[str, Value], node: Node, words: str, scope: Mapping[str, Value]) -> dict[str, Value]:
@@ -190,10 +199,11 @@ def _selection(words: str, titles: Mapping[str, Value]) -> str:
     typed, selectors = split_query(words)
     parts = [f"«{' '.join(word for word, _phrase in typed)}»"] if typed else []
     named: dict[str, Callable[[str], str]] = {
-        "type": type_label, "agency": lambda code: str(titles.get(code.casefold(), code)),
+        "type": type_label,
+        "agency": lambda code: str(titles.get(code.casefold(), code)),
         "region": lambda name: region_name(region_of(name) or name, language()),
         "substance": lambda name: substance_name(substance_of(name) or name, language()),
-    }  # fmt: skip
+    }
     for name, values in selectors:
         if name in named:
             parts.append(", ".join(map(named[name], values.split(","))))
@@ -203,22 +213,32 @@ def _selection(words: str, titles: Mapping[str, Value]) -> str:
 
 
 def _report(
-    words: str, status: Mapping[str, Value], hits: list[dict[str, Any]], counted: Mapping[str, Mapping[str, Value]],
-    conflicts: list[dict[str, Any]], requests: list[dict[str, Any]],
-) -> dict[str, Any]:  # fmt: skip
+    words: str,
+    status: Mapping[str, Value],
+    hits: list[dict[str, Any]],
+    counted: Mapping[str, Mapping[str, Value]],
+    conflicts: list[dict[str, Any]],
+    requests: list[dict[str, Any]],
+) -> dict[str, Any]:
     """The content of the page."""
     by = {name: answer_rows(answer["rows"]) for name, answer in counted.items()}
     lang = language()
     regions = {row["key"]: row for row in by["region"]}
     node = status.get("node")
     return {
-        "query": words, "made_ms": wall_ms(), "network": status["network"], "entries": status["entries"],
-        "node": node.get("name", "") if isinstance(node, dict) else "", "not_heard": status.get("not_heard") or [],
+        "query": words,
+        "made_ms": wall_ms(),
+        "network": status["network"],
+        "entries": status["entries"],
+        "node": node.get("name", "") if isinstance(node, dict) else "",
+        "not_heard": status.get("not_heard") or [],
         "records": [_report_row(hit) for hit in hits],
         "regions": {
             code: {
-                "name": region_name(code, lang), "centroid": centroid(code),
-                "count": regions.get(code, {}).get("count", 0), "mass_g": regions.get(code, {}).get("mass_g", "0"),
+                "name": region_name(code, lang),
+                "centroid": centroid(code),
+                "count": regions.get(code, {}).get("count", 0),
+                "mass_g": regions.get(code, {}).get("mass_g", "0"),
             }
             for code in region_codes()
         },
@@ -229,7 +249,10 @@ def _report(
         "agencies": [{"agency": row["key"], **row} for row in by["agency"]],
         "conflicts": [
             {
-                "id": row["id"], "short": row["short"], "type": row["type"], "field": field,
+                "id": row["id"],
+                "short": row["short"],
+                "type": row["type"],
+                "field": field,
                 "values": [
                     {"value": said.get("value"), "who": said["author"]["name"], "time_ms": said["time_ms"]}
                     for said in values
@@ -240,16 +263,20 @@ def _report(
         ],
         "requests": [
             {
-                "id": row["id"], "short": row["short"], "question": masked_text(row) or row["question"],
-                "from": row["author"]["unit"], "to": names(row["to"]), "urgency": row["urgency"],
+                "id": row["id"],
+                "short": row["short"],
+                "question": masked_text(row) or row["question"],
+                "from": row["author"]["unit"],
+                "to": names(row["to"]),
+                "urgency": row["urgency"],
                 "due_ms": row["due_ms"] if row["due_ms"] != 2**53 else None,
-                "state": "overdue" if row["late"] else next(
-                    (unit["state"] for unit in row["units"] if unit["state"] not in ("replied", "refused")), ""
-                ),
+                "state": "overdue"
+                if row["late"]
+                else next((unit["state"] for unit in row["units"] if unit["state"] not in ("replied", "refused")), ""),
             }
             for row in requests
         ],
-    }  # fmt: skip
+    }
 
 
 def _own_text(fields: Mapping[str, Value]) -> str:
@@ -263,11 +290,20 @@ def _report_row(hit: dict[str, Any]) -> dict[str, Any]:
     text = message(hit) or gist(fields | {"place": ""}) or _own_text(fields)
     author = hit["author"]
     return {
-        "id": hit["id"], "short": hit["short"], "type": hit["type"], "time_ms": hit["time_ms"],
-        "time": happened(fields) or "", "region": region_name(str(fields.get("region") or ""), language()),
-        "place": fields.get("place", ""), "agency": author["agency"], "unit": author["unit"], "author": author["name"],
+        "id": hit["id"],
+        "short": hit["short"],
+        "type": hit["type"],
+        "time_ms": hit["time_ms"],
+        "time": happened(fields) or "",
+        "region": region_name(str(fields.get("region") or ""), language()),
+        "place": fields.get("place", ""),
+        "agency": author["agency"],
+        "unit": author["unit"],
+        "author": author["name"],
         "summary": masked_text(hit) or text or hit.get("summary", ""),
-        "conflicts": len(hit.get("conflicts") or {}), "state": state_word(hit),
+        "conflicts": len(hit.get("conflicts") or {}),
+        "state": state_word(hit),
         "status": hit["status"],
-        "marked": "" if hit.get("masked") else hit["marked"], "sealed": bool(hit.get("sealed")),
-    }  # fmt: skip
+        "marked": "" if hit.get("masked") else hit["marked"],
+        "sealed": bool(hit.get("sealed")),
+    }

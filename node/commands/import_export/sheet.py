@@ -113,9 +113,7 @@ def _lines(sheet: Sheet) -> Iterator[Row]:
     except OSError as error:
         raise LocalError("{file} cannot be read: {why}", file=sheet.name, why=error) from None
     except (UnicodeError, LookupError, TypeError, ValueError) as error:
-        raise UsageError(
-            _("{file} cannot be read as CSV: {why}").format(file=sheet.name, why=error)
-        ) from None
+        raise UsageError(_("{file} cannot be read as CSV: {why}").format(file=sheet.name, why=error)) from None
 
 
 def _told_separator(path: Path, encoding: str) -> str:

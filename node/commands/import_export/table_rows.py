@@ -167,9 +167,10 @@ class Table:
         read = {self._key, self._group, *(at for taken in self._read for at in taken.places)}
         ignored = {same_name(str(name)) for name in self.map.options.get("ignore", ())}
         return [
-            at for at, name in enumerate(self.names)
+            at
+            for at, name in enumerate(self.names)
             if self.header and at not in read and ignored.isdisjoint((f"#{at + 1}", same_name(name)))
-        ]  # fmt: skip
+        ]
 
     def column(self, at: int) -> Iterator[str]:
         """The cells of a column. Cost: reads the table once more, unless the column is nameless and empty."""
@@ -334,10 +335,12 @@ class Table:
     def _former_texts(self, row: Row) -> tuple[str, ...]:
         """What identified a row in version 0.1: the texts of the mapped fields, in the order of their names."""
         cells = [*map(str.strip, row.cells), *[""] * (self._width - len(row.cells))]
-        return tuple([
-            cells[taken.places[0]] if taken.is_copied else taken.source.of([cells[at] for at in taken.places])
-            for taken in self._former.values()
-        ])  # fmt: skip
+        return tuple(
+            [
+                cells[taken.places[0]] if taken.is_copied else taken.source.of([cells[at] for at in taken.places])
+                for taken in self._former.values()
+            ]
+        )
 
     def _then(self, row: Row) -> str:
         """The import id that 0.1 gave to this row with this map."""

@@ -23,9 +23,22 @@ from node.session.answers import agency_titles
 from node.session.prompt import Unranked, can_ask, choose
 
 _NUMBER: Final = re.compile(r"\d[\d\s.,]*(?:[^\W\d]{1,7}\.?)?")
-_SEIZED_BY: Final = frozenset(map(fold, (
-    "кто изъял", "кем изъято", "ведомство", "орган", "kim olgan", "kim ushlagan", "idora", "seized by", "agency",
-)))  # fmt: skip
+_SEIZED_BY: Final = frozenset(
+    map(
+        fold,
+        (
+            "кто изъял",
+            "кем изъято",
+            "ведомство",
+            "орган",
+            "kim olgan",
+            "kim ushlagan",
+            "idora",
+            "seized by",
+            "agency",
+        ),
+    )
+)
 _PLACES_MAX: Final = 20  # that are asked about; with more, a column of regions is less work
 _PLACES_REMEMBERED: Final = 4096
 _AGENCIES_MAX: Final = 20  # different names in a column; more are persons

@@ -37,8 +37,17 @@ _COLUMNS_MAX: Final = 10_000  # a sheet has 16,384; further fields share one col
 _PLAIN: Final = re.compile(r"-?[0-9]+(\.[0-9]+)?")
 _ITSELF: Final = {"vehicle": "plate", "phone": "msisdn", "person": "names"}  # types that are what this field names
 _I2: Final = (
-    "Entity 1 type", "Entity 1", "Link", "Date", "Details", "Entity 2 type", "Entity 2", "Agency", "Record", "Marked",
-)  # fmt: skip
+    "Entity 1 type",
+    "Entity 1",
+    "Link",
+    "Date",
+    "Details",
+    "Entity 2 type",
+    "Entity 2",
+    "Agency",
+    "Record",
+    "Marked",
+)
 
 
 def columned(rows: Rows, folder: Path, put: Callable[[list[str], Waiting], None], *, sheet: bool = False) -> int:
@@ -66,7 +75,7 @@ def columned(rows: Rows, folder: Path, put: Callable[[list[str], Waiting], None]
 
 def _within_limits(
     head: list[Any], fields: dict[str, str], columns: Mapping[str, None]
-) -> tuple[list[str], dict[str, str]]:  # fmt: skip
+) -> tuple[list[str], dict[str, str]]:
     """A row with its long texts cut into several columns. columns: those of the rows before."""
     new = [name for name in fields if name not in columns]
     if crowded := [name for at, name in enumerate(new, len(columns)) if at >= _COLUMNS_MAX or len(name) > 255]:

@@ -13,9 +13,12 @@ def declare(parser: Parser) -> None:
     commands = subcommands(parser)
 
     sub = command(
-        commands, "new", new_agency, _("make an agency's root key, and its card beside it"),
+        commands,
+        "new",
+        new_agency,
+        _("make an agency's root key, and its card beside it"),
         "hamkor agency new scc --title 'State Customs Committee' --key scc.key",
-    )  # fmt: skip
+    )
     sub.add_argument("name", help=_("short name: a-z, 0-9, '-'"))
     sub.add_argument("--title", required=True, help=_("full name"))
     one_of = sub.add_mutually_exclusive_group(required=True)

@@ -21,9 +21,16 @@ from protocol.text_form import to_text
 
 
 def new_key(
-    session: Session, path: Path, rank: str, name: str, agency: str, unit: str = "", roles: tuple[str, ...] = (), *,
+    session: Session,
+    path: Path,
+    rank: str,
+    name: str,
+    agency: str,
+    unit: str = "",
+    roles: tuple[str, ...] = (),
+    *,
     kdf: str,
-) -> int:  # fmt: skip
+) -> int:
     """Make a key file and its card, and say where they are."""
     card = make_key(session, path, rank, name, agency, unit, roles, kdf=kdf)
     if session.json:

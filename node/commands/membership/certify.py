@@ -34,9 +34,11 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--rank", choices=("admin", "node", "officer"), help=_("instead of what the cards ask for"))
     parser.add_argument("--unit", help=_("instead of what the cards say; '' for none"))
     parser.add_argument(
-        "--role", action="append", choices=("officer", "coordinator", "auditor", "admin"),
+        "--role",
+        action="append",
+        choices=("officer", "coordinator", "auditor", "admin"),
         help=_("instead of what the cards ask for; may be repeated"),
-    )  # fmt: skip
+    )
     parser.add_argument("--name", help=_("instead of the name on the one card, where somebody else has or had it"))
     parser.add_argument("--same-person", action="store_true", help=_("a name that was used is the same person's"))
     add_signing(parser)
@@ -76,11 +78,19 @@ def certify(
         print_json({"ids": ids, "certified": [act.subject for act in acts]})
     else:
         for act, known in zip(acts, ids, strict=True):
-            say(f"{known.hex()[:10]}  " + _("{agency} certifies {name}: {roles}").format(
-                agency=owner.agency, name=act.name, roles=", ".join(map(_, act.roles or (act.rank,)))))  # fmt: skip
+            say(
+                f"{known.hex()[:10]}  "
+                + _("{agency} certifies {name}: {roles}").format(
+                    agency=owner.agency, name=act.name, roles=", ".join(map(_, act.roles or (act.rank,)))
+                )
+            )
         if any(act.subject == _own_node(home) for act in acts):
-            say(_("other nodes let this one in once they have its certificate: type hamkor invite -o FILE here, and "
-                  "hamkor join FILE at one of them"))  # fmt: skip
+            say(
+                _(
+                    "other nodes let this one in once they have its certificate: type hamkor invite -o FILE here, and "
+                    "hamkor join FILE at one of them"
+                )
+            )
         if any(act.rank == "node" for act in acts):
             say(_("new nodes need an invitation: hamkor invite"))
     return 0
@@ -102,9 +112,12 @@ def _own_node(home: Home) -> PublicKey | None:
 
 
 def certificate(
-    card: Card, owner: KeyOwner, other_rank: str | None = None, unit: str | None = None,
+    card: Card,
+    owner: KeyOwner,
+    other_rank: str | None = None,
+    unit: str | None = None,
     roles: Sequence[str] | None = None,
-) -> Certify:  # fmt: skip
+) -> Certify:
     """The certificate that a card asks for, with the options' overrides. Raises UsageError if it has no effect."""
     if card.rank == "agency":
         raise UsageError("{name} is an agency; agencies are named in the charter", name=card.name)

@@ -32,9 +32,12 @@ def declare(parser: Parser) -> None:
     commands = subcommands(parser)
 
     sub = command(
-        commands, "draft", draft, _("draft a charter from the agencies' cards"),
+        commands,
+        "draft",
+        draft,
+        _("draft a charter from the agencies' cards"),
         "hamkor charter draft mia.card scc.card sss.card --network demo --threshold 2 -o charter",
-    )  # fmt: skip
+    )
     list_of(sub, "cards", Path, "CARD")
     sub.add_argument("--network", required=True, help=_("the network's name"))
     sub.add_argument("--threshold", type=int, required=True, help=_("how many agencies the council needs"))
@@ -42,18 +45,24 @@ def declare(parser: Parser) -> None:
     add_clock(sub)
 
     sub = command(
-        commands, "sign", sign, _("sign a charter with an agency's root key"),
+        commands,
+        "sign",
+        sign,
+        _("sign a charter with an agency's root key"),
         "hamkor charter sign charter --key scc.key",
-    )  # fmt: skip
+    )
     sub.add_argument("charter", type=Path)
     sub.add_argument("--key", metavar="FILE", type=Path, required=True)
     sub.add_argument("-o", "--output", type=Path, metavar="FILE", help=_("write a signed copy (default: in place)"))
     add_signing(sub)
 
     sub = command(
-        commands, "merge", merge, _("merge copies of a charter that were signed separately"),
+        commands,
+        "merge",
+        merge,
+        _("merge copies of a charter that were signed separately"),
         "hamkor charter merge from-mia from-scc -o charter",
-    )  # fmt: skip
+    )
     list_of(sub, "charters", Path, "CHARTER")
     sub.add_argument("-o", "--output", type=Path, required=True, metavar="FILE")
 
@@ -129,12 +138,16 @@ def _show(session: Session, signed: SignedCharter, text: str = "") -> int:
     if session.json:
         print_json(
             {
-                "network": charter.network, "network_id": charter.network_id.hex(), "threshold": charter.threshold,
-                "founded_ms": charter.founded_ms, "missing": list(signed.missing),
+                "network": charter.network,
+                "network_id": charter.network_id.hex(),
+                "threshold": charter.threshold,
+                "founded_ms": charter.founded_ms,
+                "missing": list(signed.missing),
                 "agencies": [{"name": a.name, "title": a.title, "key": a.key} for a in charter.agencies],
-                "words": to_words(charter.network_id[:WORDS_BYTES]), **({"text": text} if text else {}),
+                "words": to_words(charter.network_id[:WORDS_BYTES]),
+                **({"text": text} if text else {}),
             }
-        )  # fmt: skip
+        )
         return 0
     say(f"{charter.network}: founded {when(charter.founded_ms)}, network {charter.network_id.hex()[:16]}")
     needs = _("the council needs {threshold} of {count} agencies")

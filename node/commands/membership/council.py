@@ -56,34 +56,47 @@ def declare(parser: Parser) -> None:
     add_agency_key(sub, _("your agency's root key"))
 
     sub = command(
-        changes, "remove", propose, _("remove an agency; its entries that are held here still count"),
+        changes,
+        "remove",
+        propose,
+        _("remove an agency; its entries that are held here still count"),
         "hamkor council propose remove sss --key scc.key",
-    )  # fmt: skip
+    )
     sub.add_argument("agency")
     sub.add_argument(
-        "--cutoff", action="append", default=[], metavar="KEY=ENTRY",
+        "--cutoff",
+        action="append",
+        default=[],
+        metavar="KEY=ENTRY",
         help=_("the last entry of that key that counts, or none; may be repeated"),
-    )  # fmt: skip
+    )
     sub.set_defaults(what="remove")
     add_agency_key(sub, _("your agency's root key"))
 
     sub = command(
-        changes, "rekey", propose, _("give an agency a new root key, and end the log of the old one"),
+        changes,
+        "rekey",
+        propose,
+        _("give an agency a new root key, and end the log of the old one"),
         "hamkor council propose rekey sss sss-new.card --key scc.key",
-    )  # fmt: skip
+    )
     sub.add_argument("agency")
     sub.add_argument("card", type=Path, help=_("the card of its new root key"))
     sub.add_argument(
-        "--last", metavar="ENTRY",
+        "--last",
+        metavar="ENTRY",
         help=_("the last entry of the old key that counts, or none (default: the last held here)"),
-    )  # fmt: skip
+    )
     sub.set_defaults(what="rekey")
     add_agency_key(sub, _("your agency's root key"))
 
     sub = command(
-        changes, "threshold", propose, _("change how many agencies must agree"),
+        changes,
+        "threshold",
+        propose,
+        _("change how many agencies must agree"),
         "hamkor council propose threshold 3 --key scc.key",
-    )  # fmt: skip
+    )
     sub.add_argument("number", type=int)
     sub.set_defaults(what="threshold")
     add_agency_key(sub, _("your agency's root key"))
@@ -95,9 +108,12 @@ def declare(parser: Parser) -> None:
     add_agency_key(sub, _("your agency's root key"))
 
     sub = command(
-        commands, "list", list_, _("proposals, who said yes, who is missing, and acts without effect"),
+        commands,
+        "list",
+        list_,
+        _("proposals, who said yes, who is missing, and acts without effect"),
         "hamkor council list",
-    )  # fmt: skip
+    )
     sub.add_argument("--ids", action="store_true", help=_("only the ids of those that are open"))
 
     sub = command(commands, "show", show, _("a proposal, and what it would change"), "hamkor council show 3fa9c1d")
@@ -123,16 +139,28 @@ def list_(session: Session, *, ids: bool) -> int:
             say(known)
         return 0 if still_open else 1
     if session.json:
-        print_json({"members": sorted(council.members), "threshold": council.threshold, "proposals": rows,
-                    "without_effect": nothing})  # fmt: skip
+        print_json(
+            {
+                "members": sorted(council.members),
+                "threshold": council.threshold,
+                "proposals": rows,
+                "without_effect": nothing,
+            }
+        )
         return 0 if rows else 1
-    say(_("{threshold} of {count} agencies decide: {names}").format(
-        threshold=council.threshold, count=len(council.members), names=", ".join(sorted(council.members))))  # fmt: skip
+    say(
+        _("{threshold} of {count} agencies decide: {names}").format(
+            threshold=council.threshold, count=len(council.members), names=", ".join(sorted(council.members))
+        )
+    )
     if rows:
-        table((_("proposal"), _("state"), _("by"), _("what"), _("yes"), _("missing")), [
-            (row["short"], _(str(row["state"])), row["agency"], row["what"], ", ".join(row["yes"]), _missing(row))
-            for row in rows
-        ])  # fmt: skip
+        table(
+            (_("proposal"), _("state"), _("by"), _("what"), _("yes"), _("missing")),
+            [
+                (row["short"], _(str(row["state"])), row["agency"], row["what"], ", ".join(row["yes"]), _missing(row))
+                for row in rows
+            ],
+        )
     if nothing:
         say()
         say(_("acts without effect:"))
@@ -170,8 +198,12 @@ def show(session: Session, *, id_: str) -> int:
         print_json({**view, "would_change": losses, "would_return": back})
         return 0
     say(f"{view['short']}  {view['what']}")
-    say("  " + _("proposed by {agency}, {time}; {state}").format(
-        agency=view["agency"], time=when(view["time_ms"]), state=_(str(view["state"]))))  # fmt: skip
+    say(
+        "  "
+        + _("proposed by {agency}, {time}; {state}").format(
+            agency=view["agency"], time=when(view["time_ms"]), state=_(str(view["state"]))
+        )
+    )
     say("  " + _("yes: {names}").format(names=", ".join(view["yes"])))
     if view["state"] == "passed":
         say("  " + _("passed by entry {id}").format(id=view["passed"][:12]))
@@ -198,13 +230,18 @@ def _proposal_view(ledger: Ledger, proposal: Motion) -> dict[str, Any]:
     impossible = why_not(ledger, proposal.change) if proposal.passed is None else None
     entry = ledger.entry(proposal.id)
     return {
-        "id": proposal.id.hex(), "short": short_id(ledger, proposal.id), "agency": proposal.agency,
-        "what": change_sentence(proposal.change), "state": proposal.state, "yes": list(proposal.yes),
+        "id": proposal.id.hex(),
+        "short": short_id(ledger, proposal.id),
+        "agency": proposal.agency,
+        "what": change_sentence(proposal.change),
+        "state": proposal.state,
+        "yes": list(proposal.yes),
         "missing": [name for name in able if name not in yes] if proposal.passed is None else [],
         "more": max(0, authority.council.threshold - len(yes)) if proposal.passed is None else 0,
-        "passed": proposal.passed.hex() if proposal.passed is not None else None, "impossible": impossible,
+        "passed": proposal.passed.hex() if proposal.passed is not None else None,
+        "impossible": impossible,
         "time_ms": entry.time_ms if entry is not None else None,
-    }  # fmt: skip
+    }
 
 
 def why_not(ledger: Ledger, change: Change) -> str | None:
@@ -214,9 +251,12 @@ def why_not(ledger: Ledger, change: Change) -> str | None:
 
 def _nothing_view(ledger: Ledger, entry: Any, act: Any, why: str) -> dict[str, Any]:
     return {
-        "id": entry.id.hex(), "short": short_id(ledger, entry.id), "author": author_view(ledger.authority, entry.key),
-        "what": "" if act is None else act_sentence(entry.body), "why": why,
-    }  # fmt: skip
+        "id": entry.id.hex(),
+        "short": short_id(ledger, entry.id),
+        "author": author_view(ledger.authority, entry.key),
+        "what": "" if act is None else act_sentence(entry.body),
+        "why": why,
+    }
 
 
 # -- what would change --------------------------------------------------------------------------------
@@ -225,9 +265,13 @@ def _nothing_view(ledger: Ledger, entry: Any, act: Any, why: str) -> dict[str, A
 def moved_view(ledger: Ledger, row: Moved) -> dict[str, Any]:
     """The view of a log whose counted part would change."""
     return {
-        **author_view(ledger.authority, row.standing.key), "counts": row.now, "stays": row.then, "void": row.void,
-        "ended": row.cutoff is not None, "certified": row.certified,
-    }  # fmt: skip
+        **author_view(ledger.authority, row.standing.key),
+        "counts": row.now,
+        "stays": row.then,
+        "void": row.void,
+        "ended": row.cutoff is not None,
+        "certified": row.certified,
+    }
 
 
 def returning_view(ledger: Ledger, after: Authority) -> list[dict[str, Any]]:
@@ -241,7 +285,7 @@ def say_returning(people: Sequence[dict[str, Any]]) -> None:
         text = _(
             "This cancels the revocation of {names}: they can read and write again. Revoke them again right "
             "afterwards: hamkor revoke"
-        )  # fmt: skip
+        )
         say(red(text.format(names=", ".join(f"{one['name']} ({one['agency']}, {one['key'][:12]})" for one in people))))
 
 
@@ -251,11 +295,20 @@ def say_moved(losses: Sequence[dict[str, Any]], *, supposed: bool = False) -> No
         say("  " + _("no log is ended by it"))
         return
     falls, ends = (_("would fall"), _("would end")) if supposed else (_("falls"), _("is ended"))
-    table((_("key"), _("rank"), _("who"), _("stays"), _("becomes void"), _("certificate")), [
-        (row["key"][:12], _(row["rank"]), row["name"], row["stays"], row["void"],
-         falls if not row["certified"] else ends if row["ended"] else _("stays"))
-        for row in losses[:_ROWS_SHOWN]
-    ])  # fmt: skip
+    table(
+        (_("key"), _("rank"), _("who"), _("stays"), _("becomes void"), _("certificate")),
+        [
+            (
+                row["key"][:12],
+                _(row["rank"]),
+                row["name"],
+                row["stays"],
+                row["void"],
+                falls if not row["certified"] else ends if row["ended"] else _("stays"),
+            )
+            for row in losses[:_ROWS_SHOWN]
+        ],
+    )
     if len(losses) > _ROWS_SHOWN:
         say(_("and {count} more").format(count=len(losses) - _ROWS_SHOWN))
 
@@ -325,8 +378,11 @@ def _change(ledger: Ledger, *, options: ChangeOptions) -> Change:
         return Remove(options.agency, _cutoffs(ledger, options=options))
     card = read_card(options.card)
     if card.rank != "agency":
-        raise UsageError(_("{file} is the card of {rank} {name}, not of an agency").format(
-            file=options.card, rank=card.rank, name=card.name))  # fmt: skip
+        raise UsageError(
+            _("{file} is the card of {rank} {name}, not of an agency").format(
+                file=options.card, rank=card.rank, name=card.name
+            )
+        )
     if options.what == "admit":
         return Admit(Agency(card.agency, card.name, card.key))
     if card.agency != options.agency:
@@ -366,8 +422,11 @@ def entry_of(ledger: Ledger, key: PublicKey, prefix: str) -> Entry:
     with misuse():
         found = [entry for known in ledger.ids_with(prefix) if (entry := ledger.entry(known)) and entry.key == key]
     if len(found) != 1:
-        raise UsageError(_("{digits} is not an entry of log {key} that is held here (hamkor log --key)").format(
-            digits=prefix, key=key.hex()[:12]))  # fmt: skip
+        raise UsageError(
+            _("{digits} is not an entry of log {key} that is held here (hamkor log --key)").format(
+                digits=prefix, key=key.hex()[:12]
+            )
+        )
     return found[0]
 
 

@@ -156,8 +156,11 @@ def found(session: Session, *, code: list[str], mail: bool, join: bool, plan: Fo
         print_json({"home": str(home.path), "key": own_key(home), "network_id": home.charter().network_id.hex()})
     else:
         say(_("The network is founded, and this node is in it."))
-        say(_("Keep {key} safe from theft, and keep a copy of {charter}.").format(
-            key=key_path, charter=home.charter_path))  # fmt: skip
+        say(
+            _("Keep {key} safe from theft, and keep a copy of {charter}.").format(
+                key=key_path, charter=home.charter_path
+            )
+        )
         say_where_it_listens(home, plan)
         say(_("Run the node:"))
         say_how_to_run(session, plan)
@@ -184,9 +187,12 @@ class _Founder:
         hold_founding(now_ms, now_ms, insisted=self._session.clock_is_right)
         with misuse():
             signed = draft_charter(
-                cards, network=plan.network or "", threshold=plan.threshold or (others + 1) // 2 + 1, founded_ms=now_ms,
+                cards,
+                network=plan.network or "",
+                threshold=plan.threshold or (others + 1) // 2 + 1,
+                founded_ms=now_ms,
                 nonce=system_entropy(NONCE_BYTES),
-            )  # fmt: skip
+            )
         guests.tell(encode_charter_file(signed))
         if others and not self._compare_words(signed):
             return None
@@ -280,9 +286,13 @@ def _last_exchange(home: Home) -> Iterator[None]:
 
 
 def _say_how_to_finish(home: Home) -> None:
-    note(_("The charter is signed and the node in {path} is ready, but the founders may lack one another's "
-           "certificates. Do not found again: each types hamkor invite -o FILE, and the others hamkor join FILE. "
-           "A founder without a node types hamkor setup FILE --key KEY").format(path=home.path))  # fmt: skip
+    note(
+        _(
+            "The charter is signed and the node in {path} is ready, but the founders may lack one another's "
+            "certificates. Do not found again: each types hamkor invite -o FILE, and the others hamkor join FILE. "
+            "A founder without a node types hamkor setup FILE --key KEY"
+        ).format(path=home.path)
+    )
 
 
 # -- over a call --------------------------------------------------------------------------------------------------
@@ -454,8 +464,9 @@ def _ask_agency(*, hosts: bool, plan: FoundingPlan) -> None:
             plan.count = ask_option("count", _("How many agencies found it, yours included?"))
         count = str(plan.count)
         if not (count.isascii() and count.isdigit() and 1 <= int(count[:4]) <= AGENCIES_MAX):
-            raise UsageError("a network is founded by 1 to {most} agencies, not {count}",
-                             most=AGENCIES_MAX, count=count)  # fmt: skip
+            raise UsageError(
+                "a network is founded by 1 to {most} agencies, not {count}", most=AGENCIES_MAX, count=count
+            )
     ask_names(plan=plan)
 
 
@@ -507,8 +518,11 @@ def _root_key(session: Session, *, plan: FoundingPlan) -> tuple[SigningKey, KeyO
     with misuse():
         encode_card_file(card, signer)
     if not session.json:
-        say(_("{path} will be the root key of {agency}: all its certificates rest on it.").format(
-            path=path, agency=plan.agency))  # fmt: skip
+        say(
+            _("{path} will be the root key of {agency}: all its certificates rest on it.").format(
+                path=path, agency=plan.agency
+            )
+        )
     write_key(path, signer, session.passphrase(card.name, new=True), card, card_path(path), COSTS[plan.kdf])
     return signer, KeyOwner(signer.public, "agency", card.name, card.agency, ""), path
 

@@ -165,9 +165,15 @@ def _guest(node: Node, secret: bytes) -> Any:
 
 
 def _settle(
-    session: Session, home: Home, node: Node, secret: bytes, brought: Any,
-    certifier: tuple[SigningKey, KeyOwner] | None, *, key: Path | None,
-) -> int:  # fmt: skip
+    session: Session,
+    home: Home,
+    node: Node,
+    secret: bytes,
+    brought: Any,
+    certifier: tuple[SigningKey, KeyOwner] | None,
+    *,
+    key: Path | None,
+) -> int:
     """Show who came, and certify them where that is wanted and can be done here."""
     card = decode_card_file(brought["file"])
     if not session.json:
@@ -196,8 +202,11 @@ def _settle(
     elif card.rank != "node":
         say(_("{agency} has certified the key of {name}.").format(agency=card.agency, name=act.name))
     else:
-        say(_("{agency} has certified {name}; it is let in as soon as it runs").format(
-            agency=card.agency, name=card.name))  # fmt: skip
+        say(
+            _("{agency} has certified {name}; it is let in as soon as it runs").format(
+                agency=card.agency, name=card.name
+            )
+        )
     return 0
 
 
@@ -243,8 +252,10 @@ def _warn_of_foreign_address(home: Home) -> None:
     for address in announced(home, hosts):
         host = host_and_port(address)[0]
         if hosts and address.startswith("/ip") and host not in hosts:
-            text = _("announce in {path} names {host}, but this machine is at {own}. Unless a router forwards from "
-                     "there, empty announce and restart the node")  # fmt: skip
+            text = _(
+                "announce in {path} names {host}, but this machine is at {own}. Unless a router forwards from "
+                "there, empty announce and restart the node"
+            )
             note(text.format(path=home.settings_path, host=host, own=hosts[0]))
 
 

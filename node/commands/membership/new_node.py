@@ -99,8 +99,10 @@ def say_where_it_listens(home: Home, plan: NodePlan) -> None:
     """Tell whoever did not choose an address that the port will be open to every network of the machine."""
     if not plan.listen:
         places = ", ".join("IPv6" if ":" in host_and_port(one)[0] else "IPv4" for one in home.settings.listen)
-        text = _("The node will listen at port {port} on every network of this machine ({kinds}). To change that, edit "
-                 "listen in {path}")  # fmt: skip
+        text = _(
+            "The node will listen at port {port} on every network of this machine ({kinds}). To change that, edit "
+            "listen in {path}"
+        )
         say(text.format(port=PORT, kinds=places, path=home.settings_path))
 
 

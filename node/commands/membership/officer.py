@@ -15,25 +15,37 @@ def declare(parser: Parser) -> None:
     commands = subcommands(parser)
 
     sub = command(
-        commands, "new", new_officer, _("make an officer's key, and the card to be certified beside it"),
+        commands,
+        "new",
+        new_officer,
+        _("make an officer's key, and the card to be certified beside it"),
         "hamkor officer new --name 'Z. Tosheva' --agency scc --unit imt-4 -o tosheva.key",
-    )  # fmt: skip
+    )
     sub.add_argument("--name", required=not at_terminal(), help=_("without it, it is asked for"))
     sub.add_argument("--agency", required=not at_terminal(), help=_("at a terminal without -o: that of this node"))
     sub.add_argument("--unit", help=_("at a terminal without -o: that of this node"))
     sub.add_argument(
-        "--role", action="append", choices=("coordinator", "auditor", "admin"), default=[],
+        "--role",
+        action="append",
+        choices=("coordinator", "auditor", "admin"),
+        default=[],
         help=_("beside writing records"),
-    )  # fmt: skip
+    )
     sub.add_argument("-o", "--output", type=Path, required=not at_terminal(), metavar="FILE")
     add_passphrase(sub, creates=True)
     add_card(commands, "hamkor officer card tosheva.key")
 
 
 def new_officer(
-    session: Session, *, name: str | None, agency: str | None, unit: str | None, role: list[str], output: Path | None,
+    session: Session,
+    *,
+    name: str | None,
+    agency: str | None,
+    unit: str | None,
+    role: list[str],
+    output: Path | None,
     kdf: str,
-) -> int:  # fmt: skip
+) -> int:
     """`officer new`. Without -o, at a terminal, it goes on to have the key certified."""
     if output is None and name is None and not session.json and (waiting := waiting_key(session)):
         return send_card(session, waiting)

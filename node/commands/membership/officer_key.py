@@ -41,9 +41,15 @@ def new_key_path(name: str) -> Path:
 
 
 def ask_for_key(
-    session: Session, agency: str, unit: str, *, kdf: str, name: str | None = None, roles: tuple[str, ...] = (),
+    session: Session,
+    agency: str,
+    unit: str,
+    *,
+    kdf: str,
+    name: str | None = None,
+    roles: tuple[str, ...] = (),
     in_call: bool = False,
-) -> int:  # fmt: skip
+) -> int:
     """Make the key of whoever types, and have it certified, as `send_card` does."""
     note(_("The key will be of {agency}, unit {unit}.").format(agency=agency, unit=unit or "-"))
     name = text_of([] if name is None else [name], _("Your name?"))
@@ -82,8 +88,11 @@ def send_card(session: Session, key_path: Path, *, in_call: bool = False) -> int
     note(_("Type the address and the five words that they tell you. Enter alone: send a text instead."))
     state = _by_code(session, card_path(key_path).read_bytes())
     if state == "done":
-        say(_("{agency} has certified the key of {name}. Commands in any window of this account find it.").format(
-            agency=card.agency, name=card.name))  # fmt: skip
+        say(
+            _("{agency} has certified the key of {name}. Commands in any window of this account find it.").format(
+                agency=card.agency, name=card.name
+            )
+        )
     elif state == "refused":
         alarm(_("The other side said no: the key is NOT certified. To try again: hamkor officer new"))
     else:

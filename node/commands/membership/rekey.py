@@ -37,9 +37,11 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--key", metavar="FILE", type=Path, help=_("the old key file, where it is not a node's"))
     parser.add_argument("-o", "--output", metavar="FILE", type=Path, help=_("the key file to make"))
     parser.add_argument(
-        "--hand-to", metavar="FILE", type=Path,
+        "--hand-to",
+        metavar="FILE",
+        type=Path,
         help=_("an officer's new, certified key, which gets access to what only the old one opens"),
-    )  # fmt: skip
+    )
     parser.add_argument("--no-passphrase", action="store_true", help=_("for a machine that must start unattended"))
     add_passphrase(parser, creates=True)
 
@@ -151,8 +153,11 @@ def _card_of(card: Path, key_path: Path) -> Card:
 def _put_aside(home: Home, old: PublicKey) -> None:
     """Keep the old key, mark and card under other names, the mark so that it lets nothing be signed."""
     aside = home.path / f"node.key.{old.hex()[:12]}"
-    names = ((home.key_path, aside), (home.mark_path, mark_path(aside)),
-             (home.card_path, home.path / f"node.card.{old.hex()[:12]}"))  # fmt: skip
+    names = (
+        (home.key_path, aside),
+        (home.mark_path, mark_path(aside)),
+        (home.card_path, home.path / f"node.card.{old.hex()[:12]}"),
+    )
     for _path, kept in names:
         if kept.exists():
             raise LocalError(_("{file} exists already; nothing was changed: choose another name").format(file=kept))
@@ -195,8 +200,16 @@ def _tell(session: Session, card: Card, path: Path, card_file: Path, old: Public
             f"hamkor revoke {old.hex()} {end} --reason replaced {signer}",
         ]
     if session.json:
-        print_json({"key": card.key, "key_file": str(path), "card": str(card_file), "old": old, "last": last,
-                    "commands": steps})  # fmt: skip
+        print_json(
+            {
+                "key": card.key,
+                "key_file": str(path),
+                "card": str(card_file),
+                "old": old,
+                "last": last,
+                "commands": steps,
+            }
+        )
         return 0
     say(_("new key of {name}: {file}; the old one signs nothing more").format(name=card.name, file=path))
     who = _("another agency's council") if card.rank == "agency" else card.agency
@@ -218,9 +231,13 @@ def take_over(session: Session, old_path: Path, path: Path) -> int:
         ring.take(held, Ring(old))
         drafts = help_out(held, ring, lacks_now(held, ring), system_entropy)
         ids = write(
-            node, signer, path, "keys", [(one.kind, one.body, ()) for one in drafts],
+            node,
+            signer,
+            path,
+            "keys",
+            [(one.kind, one.body, ()) for one in drafts],
             spaces=[one.space for one in drafts],
-        )  # fmt: skip
+        )
     if session.json:
         print_json({"ids": [known.hex() for known in ids]})
     elif ids:

@@ -59,9 +59,11 @@ def revoke(session: Session, *, name: str, last: str | None, all_: bool, reason:
         endorses = log is not None and log.forked_at is not None and last_id is not None and seq >= log.forked_at
     if not session.json:
         where = _("nothing counts") if last_id is None else _("counts up to entry {seq}").format(seq=seq)
-        say(_("{name} ({rank}, {agency}), key {key}: {where}").format(
-            name=subject.name, rank=subject.rank, agency=subject.agency, key=subject.key.hex()[:12],
-            where=where))  # fmt: skip
+        say(
+            _("{name} ({rank}, {agency}), key {key}: {where}").format(
+                name=subject.name, rank=subject.rank, agency=subject.agency, key=subject.key.hex()[:12], where=where
+            )
+        )
         if endorses:
             say(_("its log is forked: this endorses the branch of that entry, and the other becomes void"))
         say_moved(losses)
@@ -73,17 +75,28 @@ def revoke(session: Session, *, name: str, last: str | None, all_: bool, reason:
     with session.node() as node:
         known = session.memory.written = session.sign(node, signer, key, "act", [("act", body, ())])[0]
     if session.json:
-        print_json({"id": known, "subject": subject.key, "seq": seq, "last": last_id, "endorses": endorses,
-                    "changes": losses, "would_return": back})  # fmt: skip
+        print_json(
+            {
+                "id": known,
+                "subject": subject.key,
+                "seq": seq,
+                "last": last_id,
+                "endorses": endorses,
+                "changes": losses,
+                "would_return": back,
+            }
+        )
         return 0
     say(f"{known.hex()[:12]}  " + _("{name} can no longer write with that key").format(name=subject.name))
     say(_("That key still opens what was sealed for it: hamkor stolen {key}").format(key=subject.key.hex()[:12]))
     if subject.rank == "node":
-        say(_("the node makes a new key (hamkor rekey); then: hamkor certify NEW.card --key {key}").format(
-            key=key))  # fmt: skip
+        say(_("the node makes a new key (hamkor rekey); then: hamkor certify NEW.card --key {key}").format(key=key))
     else:
-        say(_("a new key: hamkor rekey --key OLD.key -o NEW.key; then: hamkor certify NEW.card --key {key}").format(
-            key=key))  # fmt: skip
+        say(
+            _("a new key: hamkor rekey --key OLD.key -o NEW.key; then: hamkor certify NEW.card --key {key}").format(
+                key=key
+            )
+        )
     return 0
 
 
@@ -105,13 +118,18 @@ def _cutoff(ledger: Ledger, subject: Standing, *, last: str | None, all_: bool) 
         return entry.seq, entry.id
     if forked_at is not None:
         below = ledger.ids_at(subject.key, [forked_at - 1])
-        raise UsageError(_(
-            "the log of {name} forks at entry {seq}: say with --last which entry is the last to count: {below} (below"
-            " the fork), or one on the branch that is right, of {branches}"
-        ).format(
-            name=subject.name, seq=forked_at, below=below[0][1].hex()[:12] if below else "-",
-            branches=", ".join(known.hex()[:12] for known in _branches(ledger, subject.key)),
-        ))  # fmt: skip
+        raise UsageError(
+            _(
+                "the log of {name} forks at entry {seq}: say with --last which entry is the last to count: "
+                "{below} (below"
+                " the fork), or one on the branch that is right, of {branches}"
+            ).format(
+                name=subject.name,
+                seq=forked_at,
+                below=below[0][1].hex()[:12] if below else "-",
+                branches=", ".join(known.hex()[:12] for known in _branches(ledger, subject.key)),
+            )
+        )
     return (log.size - 1, log.id) if log is not None and log.size else (0, None)
 
 

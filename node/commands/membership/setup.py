@@ -144,9 +144,13 @@ def announce(own_host: str, *, plan: NodePlan) -> None:
 
 
 def _create_node(
-    session: Session, invitation: Invitation, also: list[str] | None = None, *, plan: NodePlan,
+    session: Session,
+    invitation: Invitation,
+    also: list[str] | None = None,
+    *,
+    plan: NodePlan,
     inviter: PublicKey | None = None,
-) -> tuple[Home, bytes]:  # fmt: skip
+) -> tuple[Home, bytes]:
     """Ask for what is not given and make the node; returns it, and its card or, with --key, its certificate."""
     authority, key_path = authority_in(invitation), session.key_option
     names, host = sorted(authority.council.members), authority.of(inviter) if inviter else None
@@ -171,10 +175,13 @@ def _ask_agency(names: list[str], inviting: str) -> str:
         agency = names[choose(_("Which agency does this machine belong to?"), offered)]
         if agency == inviting or inviting not in names:
             return agency
-        alarm(_(
-            "The code is from {inviting}, and only {agency} can certify a machine of {agency}. If you go on, the code "
-            "is used up, and the machine cannot work until {agency} has certified it."
-        ).format(inviting=inviting, agency=agency))  # fmt: skip
+        alarm(
+            _(
+                "The code is from {inviting}, and only {agency} can certify a machine of {agency}. If you go "
+                "on, the code "
+                "is used up, and the machine cannot work until {agency} has certified it."
+            ).format(inviting=inviting, agency=agency)
+        )
         if agreed("  " + _("Is it really a machine of {agency}?").format(agency=agency), default=False):
             return agency
 
@@ -233,8 +240,11 @@ def ask_option(name: str, question: str, *, may_be_empty: bool = False) -> str:
 
 def _say_what_to_send(session: Session, file: bytes, *, plan: NodePlan) -> None:
     if session.key_option is None:
-        say(_("The node {name} is made. Now send this to {agency}, where they type: {command}").format(
-            name=plan.name, agency=plan.agency, command=f"hamkor certify - --key {plan.agency}.key"))  # fmt: skip
+        say(
+            _("The node {name} is made. Now send this to {agency}, where they type: {command}").format(
+                name=plan.name, agency=plan.agency, command=f"hamkor certify - --key {plan.agency}.key"
+            )
+        )
     else:
         text = _("The node {name} is made and certified. Now send this to whoever invited you, who types: {command}")
         say(text.format(name=plan.name, command="hamkor join -"))

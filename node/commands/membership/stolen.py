@@ -63,9 +63,11 @@ def declare(parser: Parser) -> None:
     one_of.add_argument("--since", metavar="TIME", help=_("since when it may be in other hands: 2026-03-14T22:00, 3d"))
     one_of.add_argument("--last", metavar="ENTRY", help=_("the last entry that is to count"))
     parser.add_argument(
-        "--with", action="append", metavar="NAME",
+        "--with",
+        action="append",
+        metavar="NAME",
         help=_("a key that lay on the machine, or: none (default: the officers of its unit)"),
-    )  # fmt: skip
+    )
     parser.add_argument("--key", metavar="FILE", type=Path, help=_("close the keys with this root key, or an admin's"))
     parser.add_argument("--yes", action="store_true", help=_("do not ask whether to sign"))
     add_signing(parser)
@@ -73,9 +75,14 @@ def declare(parser: Parser) -> None:
 
 
 def stolen(
-    session: Session, *, name: str | None, since: str | None, last: str | None, with_: list[str] | None = None,
+    session: Session,
+    *,
+    name: str | None,
+    since: str | None,
+    last: str | None,
+    with_: list[str] | None = None,
     key: Path | None = None,
-) -> int:  # fmt: skip
+) -> int:
     """`stolen`: without --key it signs nothing. Exit 1 when the person does not agree."""
     since_ms = span("since", since, wall_ms())[0] if since else None
     with open_reader(session.home) as ledger:
@@ -137,9 +144,13 @@ def _subject(ledger: Ledger, name: str) -> Standing:
 
 
 def _close(
-    session: Session, key: Path, keys: Sequence[Standing], exposed: list[dict[str, Any]], since_ms: int | None,
+    session: Session,
+    key: Path,
+    keys: Sequence[Standing],
+    exposed: list[dict[str, Any]],
+    since_ms: int | None,
     last: str | None,
-) -> int:  # fmt: skip
+) -> int:
     """Revoke those of the keys that this one may, and name the others."""
     actor = read_owner(key).public
     with open_reader(session.home) as ledger:
@@ -168,8 +179,17 @@ def _close(
             say(_("All that these keys have signed so far counts. If the thief has written, give --since TIME."))
     ids = close_keys(session, key, acts, keys_text(closing))
     if ids and session.json:
-        print_json({"ids": ids, "closed": [one.key for one in closing], "open": [one.key for one in others],
-                    "could_read": could_read, "sealed": exposed, "void": losses, "would_return": back})  # fmt: skip
+        print_json(
+            {
+                "ids": ids,
+                "closed": [one.key for one in closing],
+                "open": [one.key for one in others],
+                "could_read": could_read,
+                "sealed": exposed,
+                "void": losses,
+                "would_return": back,
+            }
+        )
     elif ids:
         say(_("Closed: {names}").format(names=keys_text(closing)))
         session.memory.written = ids[-1]
@@ -204,11 +224,12 @@ def _report(
         answer |= {
             "key": standing_view(ledger, subject),
             "chain": [standing_view(ledger, step) for step in ledger.authority.chain(subject.key)],
-            "could_read": _could_read(ledger, search), "sealed": exposed,
+            "could_read": _could_read(ledger, search),
+            "sealed": exposed,
             "with": [standing_view(ledger, one) for one in keys[1:]],
             "cutoff": {"seq": seq if last_id is not None else None, "id": last_id},
             "command": _command(subject, last_id),
-        }  # fmt: skip
+        }
         after = _if_ended(ledger, subject, seq, last_id)
         ended = moved(ledger, after)
         answer["void"] = [moved_view(ledger, row) for row in ended]
@@ -216,11 +237,16 @@ def _report(
         lost = [entry for row in ended for entry in entries_of(ledger, row)]
         changes, more = changed_records(ledger, search, lost)
         answer["records"] = [
-            {"id": change.record.hex(), "short": short_id(ledger, change.record), "type": change.type,
-             "gone": change.gone, "steps": change.steps,
-             "fields": {one: {"now": plain(now), "then": plain(then)} for one, (now, then) in change.fields.items()}}
+            {
+                "id": change.record.hex(),
+                "short": short_id(ledger, change.record),
+                "type": change.type,
+                "gone": change.gone,
+                "steps": change.steps,
+                "fields": {one: {"now": plain(now), "then": plain(then)} for one, (now, then) in change.fields.items()},
+            }
             for change in changes
-        ]  # fmt: skip
+        ]
         answer["more_records"] = more
         rows = [row for row in answer["newest"] if row["kind"] in ("record", "step")] + answer["records"]
         marks = record_marks(ledger, search, [bytes(record_id_of(row)) for row in rows])
@@ -288,10 +314,11 @@ def _signed_since(ledger: Ledger, subject: Standing, since_ms: int) -> dict[str,
             newest = [*newest[-_NEWEST + 1 :], entry]
             count += 1
     return {
-        "signed": count, "since_ms": since_ms,
+        "signed": count,
+        "since_ms": since_ms,
         "by_day": [{"day": day, "kind": kind, "count": count} for (day, kind), count in sorted(days.items())],
         "newest": [entry_view(ledger, entry) for entry in reversed(newest)],
-    }  # fmt: skip
+    }
 
 
 def _if_ended(ledger: Ledger, subject: Standing, seq: int, last: EntryId | None) -> Authority:
@@ -313,8 +340,11 @@ def _command(subject: Standing, last: EntryId | None) -> str:
 def _say_stolen(answer: dict[str, Any], keys: Sequence[Standing]) -> None:
     key, is_brief = answer["key"], _is_brief(keys[0])
     digits = key["key"][:12] if is_brief else key["key"]
-    say(_("{name}, {rank} of {agency}, key {key}").format(
-        name=key["name"], rank=_(key["rank"]), agency=key["agency"], key=digits))  # fmt: skip
+    say(
+        _("{name}, {rank} of {agency}, key {key}").format(
+            name=key["name"], rank=_(key["rank"]), agency=key["agency"], key=digits
+        )
+    )
     for step in answer["chain"][1:]:
         say("  " + _("certified by ") + f"{step['name']} ({_(step['rank'])}, {step['key'][:12]})")
     for line in became(key):
@@ -345,8 +375,7 @@ def _say_records(answer: dict[str, Any]) -> None:
     gone = [row for row in answer["records"] if row["gone"]]
     changed = [row for row in answer["records"] if row["fields"]]
     message = _("{gone} records would become void, {changed} would change, {steps} steps would become void")
-    say(message.format(
-        gone=len(gone), changed=len(changed), steps=sum(row["steps"] for row in answer["records"])))  # fmt: skip
+    say(message.format(gone=len(gone), changed=len(changed), steps=sum(row["steps"] for row in answer["records"])))
     for row in [*gone, *changed][:_RECORDS_SHOWN]:
         say_row(f"  {row['short']}  {row['type']}" + (f"  {_('void')}" if row["gone"] else ""))
         for name, values in row["fields"].items():

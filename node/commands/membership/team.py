@@ -53,5 +53,6 @@ def _check(who: People, named: Mapping[str, object]) -> None:
     if unknown:
         raise UsageError(
             _("no member of the council is called {name}; its members are: {names}").format(
-                name=", ".join(unknown), names=", ".join(sorted(who.authority.council.members)))
-        )  # fmt: skip
+                name=", ".join(unknown), names=", ".join(sorted(who.authority.council.members))
+            )
+        )

@@ -45,8 +45,10 @@ def unlock(session: Session, *, duration: str | None) -> int:
     if owner.rank != "officer":
         raise KeyFileError(
             "{path} holds the key of {rank} {name}; only an officer's key is kept open",
-            path=path, rank=told(owner.rank), name=owner.name,
-        )  # fmt: skip
+            path=path,
+            rank=told(owner.rank),
+            name=owner.name,
+        )
     _refuse_shared(session, path, owner)
     close_to_others()  # this process has the key for a moment
     signer, _owner = session.open_key(path, f"{owner.name} ({path})")
@@ -73,9 +75,14 @@ def opened_view(found: OpenedKey | None) -> dict[str, Any]:
         return {}
     owner = found.owner
     return {
-        "name": owner.name, "agency": owner.agency, "unit": owner.unit, "key": owner.public.hex(),
-        "key_file": str(found.path), "until_ms": wall_ms() + round(found.left_s * 1000), "warnings": list(found.why),
-    }  # fmt: skip
+        "name": owner.name,
+        "agency": owner.agency,
+        "unit": owner.unit,
+        "key": owner.public.hex(),
+        "key_file": str(found.path),
+        "until_ms": wall_ms() + round(found.left_s * 1000),
+        "warnings": list(found.why),
+    }
 
 
 def opened_rows(view: Mapping[str, Any]) -> list[tuple[str, str]]:
@@ -103,8 +110,9 @@ def _refuse_shared(session: Session, path: Path, owner: KeyOwner) -> None:
         raise KeyFileError(
             "the key of {other} is on this account, too ({file}). While one of you had a key open, the other "
             "could sign with it: each officer needs an account of their own",
-            other=other[1].name, file=other[0],
-        )  # fmt: skip
+            other=other[1].name,
+            file=other[0],
+        )
 
 
 def other_officer(session: Session, path: Path, owner: KeyOwner) -> tuple[Path, KeyOwner] | None:
@@ -132,9 +140,14 @@ def _start(secret: bytes) -> None:
     """Start the process that keeps the key; it has it when this returns. Raises KeyFileError."""
     command, environment = python("keys.keeper")
     with subprocess.Popen(
-        command, env=environment, cwd="/", stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
+        command,
+        env=environment,
+        cwd="/",
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.DEVNULL,
         start_new_session=True,
-    ) as process:  # fmt: skip
+    ) as process:
         said, _errors = process.communicate(secret)
     answer = json.loads(said or b"{}")
     if "public" not in answer:

@@ -25,13 +25,17 @@ class Visit:
     def __init__(self, words: list[str]) -> None:
         address, *code = words
         if len(words) == SECRET_BYTES // 2 and all(map(str.isalpha, words)):
-            raise UsageError("the address is missing before the five words, as in: 192.0.2.7 {words}",
-                             words="-".join(words))  # fmt: skip
+            raise UsageError(
+                "the address is missing before the five words, as in: 192.0.2.7 {words}", words="-".join(words)
+            )
         self.host, self.port = split_address(address)
         self._secret = from_words(" ".join(code))
         if len(self._secret) != SECRET_BYTES:
-            raise UsageError("a code has {count} words after the address; these are {given}",
-                             count=SECRET_BYTES // 2, given=len(self._secret) // 2)  # fmt: skip
+            raise UsageError(
+                "a code has {count} words after the address; these are {given}",
+                count=SECRET_BYTES // 2,
+                given=len(self._secret) // 2,
+            )
         self._guest = system_entropy(GUEST_BYTES)
         self._node: PublicKey | None = None
         self.own_host = ""  # as the host sees this machine
@@ -44,7 +48,8 @@ class Visit:
         if not visited.answer:
             raise LocalError(
                 "{host} does not know these words. Check them: the code still works, unless it was used before",
-                host=self.host)
+                host=self.host,
+            )
         answer = open_answer(self._secret, visited.answer, question)
         if answer.state == "taken":
             raise UsageError("this code was used by another machine; if it was not yours, tell whoever gave it to you")

@@ -42,10 +42,17 @@ def who(session: Session, *, name: str) -> int:
     for chain in chains if isinstance(chains, list) else []:
         for depth, item in enumerate(_maps(chain)):
             by = "" if depth == 0 else _("certified by ")
-            rows.append((
-                "  " * depth + by + item["name"], _(item["rank"]), item["agency"], item["unit"],
-                ", ".join(map(_, item["roles"])), item["key"][:16], item["counts"],
-            ))  # fmt: skip
+            rows.append(
+                (
+                    "  " * depth + by + item["name"],
+                    _(item["rank"]),
+                    item["agency"],
+                    item["unit"],
+                    ", ".join(map(_, item["roles"])),
+                    item["key"][:16],
+                    item["counts"],
+                )
+            )
             if depth == 0:
                 told += became(item)
     told += team_lines(teams)
@@ -67,17 +74,24 @@ def became(item: dict[str, Any]) -> list[str]:
         reason = f": {item['ended']['reason']}" if item["ended"]["reason"] else ""
         lines.append(red(_("{who}: ended, {how}").format(who=name, how=ended_words(item["ended"])) + reason))
     if item.get("claims"):
-        lines.append(red(_("{who}: certified for {unit}, which is another agency's, and does not speak for it").format(
-            who=name, unit=item["claims"])))  # fmt: skip
+        lines.append(
+            red(
+                _("{who}: certified for {unit}, which is another agency's, and does not speak for it").format(
+                    who=name, unit=item["claims"]
+                )
+            )
+        )
     if item["rank"] == "uncertified":
         lines.append(red(_("{who}: none of its certificates is valid any longer").format(who=name)))
     if item["forked_at"] is not None:
-        lines.append(red(_("{who}: signed two entries at place {seq} (hamkor forks)").format(
-            who=name, seq=item["forked_at"])))  # fmt: skip
+        lines.append(
+            red(_("{who}: signed two entries at place {seq} (hamkor forks)").format(who=name, seq=item["forked_at"]))
+        )
     return lines + [
         red(_("{who}: {count} entries are {state}").format(who=name, count=item[word], state=_(word)))
-        for word in ("void", "disputed", "uncertified") if item[word]
-    ]  # fmt: skip
+        for word in ("void", "disputed", "uncertified")
+        if item[word]
+    ]
 
 
 def _maps(value: Value) -> list[dict[str, Any]]:

@@ -38,9 +38,13 @@ def declare(parser: Parser) -> None:
     nargs = "?" if at_terminal() else None
     parser.add_argument("type", nargs=nargs, help=_("such as seizure, intel, alert, rfi; see: hamkor types"))
     list_of(
-        parser, "fields", str, "FIELD=VALUE", nargs="*",
+        parser,
+        "fields",
+        str,
+        "FIELD=VALUE",
+        nargs="*",
         text=_("name=text, a.b=text, a[0]=text, a[]=text (one more item), a:=JSON; - reads JSON"),
-    )  # fmt: skip
+    )
     add_readers(parser)
     add_hit(parser)
     parser.add_argument("--yes", action="store_true", help=_("do not ask whether these are the right readers"))

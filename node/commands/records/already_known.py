@@ -15,8 +15,13 @@ from node.values import type_label
 from protocol.codec import Value
 
 _NAMED: Final = {
-    "plate": "plate", "vehicles": "plate", "msisdn": "phone", "phones": "phone", "suspects": "name", "names": "name",
-}  # fmt: skip
+    "plate": "plate",
+    "vehicles": "plate",
+    "msisdn": "phone",
+    "phones": "phone",
+    "suspects": "name",
+    "names": "name",
+}
 _TELLING: Final = ("alert", "seizure")  # the types that are listed first
 _HITS_MAX: Final = 50
 _GROUPS_MAX: Final = 3  # of records that fit the same words, in a line

@@ -48,10 +48,13 @@ def attach_file(session: Session, prefix: str, path: Path, name: str) -> list[En
     with open_chunks(session.home) as store:
         list_hash, size, whole = store.add_file(path, key)
     fields: dict[str, Value] = {
-        "name": name, "size": size, "sha256": whole.hex(), "chunks": list_hash.hex(),
+        "name": name,
+        "size": size,
+        "sha256": whole.hex(),
+        "chunks": list_hash.hex(),
         "media": mimetypes.guess_type(name)[0] or "application/octet-stream",
         **({"key": key.hex()} if key is not None else {}),
-    }  # fmt: skip
+    }
     ids = write_steps(session, target, [step_draft(target, "attach", fields)])
     if key is not None:
         try:

@@ -58,8 +58,12 @@ def conflicts(session: Session, *, id_: str | None, take: list[str] | None) -> i
                 value = _("removed") if said.get("removed") else value_shown(name, said.get("value"))
                 say_row(f"    {name}={number}: {value}  ({who_of(said)}, {when(said['time_ms'])})")
         for proposal in row["proposals"]:
-            say("    " + _("proposal {id} by {who}, {time}").format(
-                id=proposal["short"], who=who_of(proposal), time=when(proposal["time_ms"])))  # fmt: skip
+            say(
+                "    "
+                + _("proposal {id} by {who}, {time}").format(
+                    id=proposal["short"], who=who_of(proposal), time=when(proposal["time_ms"])
+                )
+            )
             for name, value in proposed_values(proposal).items():
                 after = _("removed") if value is None else value_shown(name, value)
                 say_row(f"        {field_shown(name)}: {after}")

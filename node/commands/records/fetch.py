@@ -118,9 +118,7 @@ def attached_files(record: Mapping[str, Value]) -> list[AttachedFile]:
     rows = [row for row in answer_rows(record.get("files", [])) if _is_described(row)]
     rows.sort(key=lambda row: (row["time_ms"], row["sha256"]))
     agency = answer_map(record.get("author", {})).get("agency")
-    named = [
-        Named(row["name"], row["sha256"].lower(), row["by"]["agency"] == agency, row["time_ms"]) for row in rows
-    ]  # fmt: skip
+    named = [Named(row["name"], row["sha256"].lower(), row["by"]["agency"] == agency, row["time_ms"]) for row in rows]
     files: dict[str, AttachedFile] = {}
     for row, here in zip(rows, names_here(named), strict=True):
         chunks, whole = bytes.fromhex(row["chunks"]), bytes.fromhex(row["sha256"])
@@ -191,11 +189,16 @@ def _write_out(store: FileStore, file: AttachedFile, folder: Path, mode: int) ->
 def _print_files(files: Sequence[AttachedFile], there: Sequence[AttachedFile]) -> None:
     rows = [
         {
-            "name": file.name, "here": file.here, "agency": file.agency, "sha256": file.whole, "missing": file.missing,
-            "path": str(file.path) if file.path else None, "problem": str(file.problem) if file.problem else None,
+            "name": file.name,
+            "here": file.here,
+            "agency": file.agency,
+            "sha256": file.whole,
+            "missing": file.missing,
+            "path": str(file.path) if file.path else None,
+            "problem": str(file.problem) if file.problem else None,
         }
         for file in files
-    ]  # fmt: skip
+    ]
     print_json({"files": rows, "written": [str(file.path) for file in files if file.path and file not in there]})
 
 
@@ -205,19 +208,28 @@ def _tell_files(files: Sequence[AttachedFile], there: Sequence[AttachedFile], na
         note(_("{count} files are called {name}").format(count=len(files), name=_line(name)))
     for file in files:
         if file.here != file.name and safe_name(file.name) == file.here:
-            note(_("{name} is not a safe file name; here it is called {here}").format(
-                name=_line(file.name), here=file.here))  # fmt: skip
+            note(
+                _("{name} is not a safe file name; here it is called {here}").format(
+                    name=_line(file.name), here=file.here
+                )
+            )
         elif file.here != file.name:
-            note(_("several files are called {name}; this one, of {agency}, is called {here}").format(
-                name=_line(file.name), agency=file.agency, here=file.here))  # fmt: skip
+            note(
+                _("several files are called {name}; this one, of {agency}, is called {here}").format(
+                    name=_line(file.name), agency=file.agency, here=file.here
+                )
+            )
         if file.problem is not None:
             note(f"{file.here}: {spoken(file.problem.told)}")
         elif file.missing and file.rate:
             wait = duration_text(file.size * file.missing // file.chunks // file.rate)
             note(_("{name} is on its way; ask again in about {time}").format(name=file.here, time=wait))
         elif file.missing:
-            note(_("{name}: {count} parts are not available now; ask again later").format(
-                name=file.here, count=file.missing))  # fmt: skip
+            note(
+                _("{name}: {count} parts are not available now; ask again later").format(
+                    name=file.here, count=file.missing
+                )
+            )
         else:
             say(file.here)
         if file in there:

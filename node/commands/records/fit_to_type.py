@@ -51,8 +51,10 @@ _PARTS: Final = re.compile(r"[,;\n]")
 _BY_NAME: Final[Mapping[str, Callable[[str], str | None]]] = {
     "region": lambda name: region_of(name) or name.upper(),
     "country": lambda name: country_of(name) or name.upper(),
-    "phone": phone_written, "unit": str.casefold, "agency": str.casefold,
-}  # fmt: skip
+    "phone": phone_written,
+    "unit": str.casefold,
+    "agency": str.casefold,
+}
 _READ: Final = frozenset({*_BY_NAME, "plate", "date"})  # kinds of text that are brought to one form
 _SHAPED: Final = frozenset({"format", "words", "enum", "pattern"})  # without these a text of another kind stays
 _LINES: Final = re.compile(r"[;\n]")
@@ -62,9 +64,14 @@ _YES: Final = {"yes": True, "true": True, "no": False, "false": False}
 
 
 def fill_record(
-    type_name: str, fields: Mapping[str, Value], owner: KeyOwner, now_ms: int, choose: Choose = choose, *,
+    type_name: str,
+    fields: Mapping[str, Value],
+    owner: KeyOwner,
+    now_ms: int,
+    choose: Choose = choose,
+    *,
     typed: bool = True,
-) -> dict[str, Value]:  # fmt: skip
+) -> dict[str, Value]:
     """The fields of a new record, fitted and completed. Raises UsageError on an unknown type, and as `fit` does."""
     return record_filler(type_name, owner, now_ms, choose, typed=typed)(fields)
 
@@ -114,9 +121,14 @@ def fill_step(type_name: str, step: str, fields: Mapping[str, Value], now_ms: in
 
 
 def fit(
-    schema: Schema, fields: Mapping[str, Value], now_ms: int, choose: Choose = choose, *, typed: bool = True,
+    schema: Schema,
+    fields: Mapping[str, Value],
+    now_ms: int,
+    choose: Choose = choose,
+    *,
+    typed: bool = True,
     within: str = "",
-) -> dict[str, Value]:  # fmt: skip
+) -> dict[str, Value]:
     """The fields of an object in the forms that its schema asks for, and beside each code the word that was given.
 
     choose: asks which of two readings is meant. Raises UsageError where nobody can be asked.
@@ -194,7 +206,7 @@ def keep_words(before: Mapping[str, Value], changed: dict[str, Value]) -> dict[s
             each: list[Value] = [
                 _kept(old, one, word) | (added if isinstance(added, dict) else {})
                 for old, one, word, added in zip_longest(was[: len(now)], now, words[: len(now)], more)
-            ]  # fmt: skip
+            ]
             new = each if any(each) else None
         elif now == was:
             new = words

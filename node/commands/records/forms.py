@@ -24,10 +24,19 @@ from node.values import amount_text, code_label, item_told, value_text
 from protocol.codec import Value
 from protocol.schema import resolve, step_schemas, type_schema
 
-_NEVER_ASKED: Final = frozenset({
-    "handling", "links", "tags", "import_id", "import_file", "position", "counting_agency", "participating_agencies",
-    "counts",
-})  # fmt: skip
+_NEVER_ASKED: Final = frozenset(
+    {
+        "handling",
+        "links",
+        "tags",
+        "import_id",
+        "import_file",
+        "position",
+        "counting_agency",
+        "participating_agencies",
+        "counts",
+    }
+)
 _FIRST: Final = {  # what is asked at once, in this order, before the other required fields; the rest is offered
     "intel": ("narrative", "source_grade", "info_grade"),
     "evidence": ("record", "object", "exhibit_no", "seal_no", "net_mass_g", "place"),
@@ -123,7 +132,7 @@ def questions_of(type_name: str, now_ms: int) -> list[Question]:
             Question("narrative", noted("Circumstances? (where hidden, who found)"), str),
             _question(type_name, type_schema(type_name), "phones", "", now_ms, needed=False),
             Question("photos", noted("Photos?"), photo_of, many=True),
-        ]  # fmt: skip
+        ]
     schema = type_schema(type_name)
     photos = Question("photos", noted("Photos?"), photo_of, many=True)
     return [*_from_schema(type_name, schema, "", now_ms, needed=True), photos]
@@ -182,9 +191,16 @@ def _question(
         return found if re.search(resolve(one).get("pattern", ""), str(found)) else _otherwise(kind, text, found)
 
     return Question(
-        prefix + name, question_for(type_name, prefix + name), read, str if codes else partial(_shown, kind),
-        many=many, about=about, needed=needed, allowed=" ".join(codes), example=example_of(kind),
-    )  # fmt: skip
+        prefix + name,
+        question_for(type_name, prefix + name),
+        read,
+        str if codes else partial(_shown, kind),
+        many=many,
+        about=about,
+        needed=needed,
+        allowed=" ".join(codes),
+        example=example_of(kind),
+    )
 
 
 def _code_of(name: str, codes: Sequence[str], text: str) -> str:

@@ -18,9 +18,12 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--key", metavar="KEY", help=_("one log only: a key's first digits, or a name"))
     parser.add_argument("--limit", type=int, default=20)
     parser.add_argument(
-        "--since", "--since-cursor", type=int, metavar="CURSOR",
+        "--since",
+        "--since-cursor",
+        type=int,
+        metavar="CURSOR",
         help=_("from this arrival on (with --key: from this seq)"),
-    )  # fmt: skip
+    )
     parser.add_argument("--follow", action="store_true", help=_("go on as new ones come"))
     add_why(parser)
     add_passphrase(parser)

@@ -191,9 +191,14 @@ def _finish(
 
 
 def _send(
-    session: Session, type_name: str, fields: Mapping[str, Value], photos: Sequence[Path],
-    sent: Callable[[], None] = lambda: None, *, readers: Readers = None,
-) -> int:  # fmt: skip
+    session: Session,
+    type_name: str,
+    fields: Mapping[str, Value],
+    photos: Sequence[Path],
+    sent: Callable[[], None] = lambda: None,
+    *,
+    readers: Readers = None,
+) -> int:
     """Write the record, then attach the files; a file that cannot be attached is named with the command to do so."""
     check(record_problems(type_name, fields), type_name)
     with misuse():

@@ -33,9 +33,23 @@ from node.values import amount_text, unit_text, value_text
 from protocol.codec import Value
 
 UNITS: Final = ("g", "kg", "mg", "l", "ml", "tablet", "plant", "package")
-_PIECES: Final = frozenset(fold(word) for word in (
-    "dona", "дона", "ta", "та", "шт", "штук", "штука", "штуки", "piece", "pieces", "pcs", "pc",
-))  # fmt: skip  # pieces of what? the words for units take them all for tablets
+_PIECES: Final = frozenset(
+    fold(word)
+    for word in (
+        "dona",
+        "дона",
+        "ta",
+        "та",
+        "шт",
+        "штук",
+        "штука",
+        "штуки",
+        "piece",
+        "pieces",
+        "pcs",
+        "pc",
+    )
+)  # pieces of what? the words for units take them all for tablets
 _FORMS: Final = {
     "powder": "powder kukun kukuni кукун порошок порошка",
     "tablet": "tablet tablets tabletka tabletkasi tabletkalari tabl таблеткаси таблетка таблетки таблеток табл таб "
@@ -52,10 +66,21 @@ _FORM_NAMES: Final = (noted("powder"), noted("crystal"), noted("liquid"), noted(
 _UNIT_NAMES: Final = (noted("kg"), noted("g"), noted("mg"))  # the others are forms, or words of the report
 _FORM_OF_UNIT: Final = {"tablet": "tablet", "plant": "plant", "l": "liquid", "ml": "liquid"}
 _USUAL: Final = {  # offered first where no form was said
-    "cannabis": "plant", "poppy": "plant", "poppy_straw": "plant", "khat": "plant",
-    "ephedra": "plant", "methamphetamine": "crystal", "alpha_pvp": "crystal", "lsd": "blotter", "mdma": "tablet",
-    "heroin": "powder", "cocaine": "powder", "amphetamine": "powder", "mephedrone": "powder", "tramadol": "tablet",
-}  # fmt: skip
+    "cannabis": "plant",
+    "poppy": "plant",
+    "poppy_straw": "plant",
+    "khat": "plant",
+    "ephedra": "plant",
+    "methamphetamine": "crystal",
+    "alpha_pvp": "crystal",
+    "lsd": "blotter",
+    "mdma": "tablet",
+    "heroin": "powder",
+    "cocaine": "powder",
+    "amphetamine": "powder",
+    "mephedrone": "powder",
+    "tramadol": "tablet",
+}
 _LESS: Final = re.compile(
     r"(?:(?P<month>\d{1,2})[./-])?(?P<year>\d{4})(?: ?(?:yil|йил|года?|г|y|й)\b\.?)?(?: ?(?:р|т|t)\.?)?"
 )

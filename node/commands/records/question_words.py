@@ -26,8 +26,10 @@ _QUESTIONS: Final[Mapping[str, str]] = {  # by "type field", else by field; for 
     "synopsis": noted("What happened?"), "alert status": noted("Is it real, or an exercise?"),
 }  # fmt: skip
 _EXAMPLES: Final[Mapping[str, str]] = {  # by the kind of a value, as protocol/types/common.json names it
-    "time": noted("22:40, or 14.03 22:40"), "date": noted("17.05.1990, or 1990"), "country": noted("Tajikistan"),
-}  # fmt: skip
+    "time": noted("22:40, or 14.03 22:40"),
+    "date": noted("17.05.1990, or 1990"),
+    "country": noted("Tajikistan"),
+}
 _MEANINGS: Final[Mapping[str, str]] = {  # by "field code"; the grades are Europol's 4x4
     "source_grade A": noted("beyond doubt, or always reliable so far"),
     "source_grade B": noted("reliable in most cases"),
@@ -37,16 +39,24 @@ _MEANINGS: Final[Mapping[str, str]] = {  # by "field code"; the grades are Europ
     "info_grade 2": noted("the source knows it at first hand, you do not"),
     "info_grade 3": noted("hearsay, confirmed by other information"),
     "info_grade 4": noted("hearsay, not confirmed"),
-    "precedence routine": noted("in the usual order"), "precedence priority": noted("urgent: before routine work"),
-    "precedence immediate": noted("act as soon as it is read"), "precedence flash": noted("drop all else"),
-    "urgency urgent": noted("an answer within 8 hours"), "urgency normal": noted("an answer within 3 days"),
+    "precedence routine": noted("in the usual order"),
+    "precedence priority": noted("urgent: before routine work"),
+    "precedence immediate": noted("act as soon as it is read"),
+    "precedence flash": noted("drop all else"),
+    "urgency urgent": noted("an answer within 8 hours"),
+    "urgency normal": noted("an answer within 3 days"),
     "urgency routine": noted("an answer within 7 days"),
-}  # fmt: skip
+}
 _ROWS: Final[Mapping[str, str]] = {  # where a field's label alone would mislead
-    "record": noted("seizure"), "report_no": noted("number of the report"), "narrative": noted("text"),
-    "window.from": noted("beginning"), "window.to": noted("end"), "period.from": noted("beginning"),
-    "period.to": noted("end"), "photos": noted("photos"),
-}  # fmt: skip
+    "record": noted("seizure"),
+    "report_no": noted("number of the report"),
+    "narrative": noted("text"),
+    "window.from": noted("beginning"),
+    "window.to": noted("end"),
+    "period.from": noted("beginning"),
+    "period.to": noted("end"),
+    "photos": noted("photos"),
+}
 
 
 def question_for(type_name: str, field: str) -> str:

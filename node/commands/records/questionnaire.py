@@ -38,9 +38,13 @@ _DAY: Final = re.compile(r"\d{4}-\d{2}-\d{2}")
 _TITLE: Final = 16  # letters
 _ANSWER_CHARS_MIN: Final = 24  # with less room after a question, the answer gets a line of its own
 _ANOTHER: Final = {
-    "plate": noted("Another vehicle's plate?"), "name": noted("Another person?"), "phone": noted("Another phone?"),
-    "names": noted("Another spelling of the name?"), "items": noted("Another drug?"), "photos": noted("Another file?"),
-}  # fmt: skip
+    "plate": noted("Another vehicle's plate?"),
+    "name": noted("Another person?"),
+    "phone": noted("Another phone?"),
+    "names": noted("Another spelling of the name?"),
+    "items": noted("Another drug?"),
+    "photos": noted("Another file?"),
+}
 
 
 def ask_all(
@@ -102,9 +106,14 @@ def _take_implied(session: Session, questions: Sequence[Question], answers: Answ
 
 
 def review(
-    session: Session, questions: Sequence[Question], answers: Answers, below: Callable[[], None], *,
-    is_new: bool = True, readers: Readers = None,
-) -> None:  # fmt: skip
+    session: Session,
+    questions: Sequence[Question],
+    answers: Answers,
+    below: Callable[[], None],
+    *,
+    is_new: bool = True,
+    readers: Readers = None,
+) -> None:
     """Show the summary and let the officer change its lines, until they want to sign. below: prints what follows it."""
     while True:
         places = show_summary(questions, answers, with_given=is_new)
@@ -304,9 +313,14 @@ def drafts_of(session: Session, type_name: str) -> Iterator[Answers]:
     for began, draft in sorted(drafts.items(), reverse=True):
         if isinstance(draft, dict) and draft.get("type") == type_name:
             yield Answers(
-                type_name, draft["lines"], draft["values"], draft["given"], int(began),
-                unfinished=str(draft.get("unfinished") or ""), typed=str(draft.get("typed") or ""),
-            )  # fmt: skip
+                type_name,
+                draft["lines"],
+                draft["values"],
+                draft["given"],
+                int(began),
+                unfinished=str(draft.get("unfinished") or ""),
+                typed=str(draft.get("typed") or ""),
+            )
 
 
 def keep(session: Session, answers: Answers, *, readers: Readers = None) -> None:

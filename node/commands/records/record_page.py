@@ -39,9 +39,10 @@ def record_page(record: Mapping[str, Any], now_ms: int) -> None:
     entry_head(record)
     brief = sys.stdout.isatty()
     fields = {
-        name: value for name, value in record["fields"].items()
+        name: value
+        for name, value in record["fields"].items()
         if not (brief and is_bookkeeping(name)) and (name, value) != ("counting_agency", record["author"].get("agency"))
-    }  # fmt: skip
+    }
     width = min(_NAME_CHARS, max((len(field_shown(name)) for name in fields), default=0))
     for name in sorted(fields, key=lambda name: brief and name not in GIST):
         values = fields[name] if name == "items" and isinstance(fields[name], list) else [fields[name]]

@@ -10,11 +10,15 @@ from node.i18n import _, language
 from node.session.prompt import Choose, Unranked
 
 _CODE: Final = re.compile(r"[A-Z]{2}-[A-Z0-9]{1,3}")  # of any country's region
-_ELSEWHERE: Final = frozenset(fold(  # beside these words a name is not where it happened
-    "ул улица улице пр проспект проспекте шоссе трасса трассе трассы дорога дороге автодорога автодороге рынок рынке "
-    "поезд поезде рейс из ko‘cha ko‘chasi ko‘chasida yo‘l yo‘li yo‘lida bozor bozori bozorida poyezdi poyezdida reysi "
-    "street st avenue road highway market train flight from"
-).split())  # fmt: skip
+_ELSEWHERE: Final = frozenset(
+    fold(  # beside these words a name is not where it happened
+        "ул улица улице пр проспект проспекте шоссе трасса трассе трассы дорога дороге автодорога "
+        "автодороге рынок рынке "
+        "поезд поезде рейс из ko‘cha ko‘chasi ko‘chasida yo‘l yo‘li yo‘lida bozor bozori bozorida "
+        "poyezdi poyezdida reysi "
+        "street st avenue road highway market train flight from"
+    ).split()
+)
 
 
 def regions_named(place: str) -> list[str]:

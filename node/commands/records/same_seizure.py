@@ -117,10 +117,12 @@ class TwinCheck:
     def _twins(self, records: Sequence[Mapping[str, Value]]) -> dict[int, dict[str, Any]]:
         """The twin of each record that has one, by its place in `records`."""
         days = {
-            at: day_number(time_ms(happened(fields)) or 0) for at, fields in enumerate(records)
-            if "seized_at" in fields and len(_links(fields)) < _LINKS_MAX
+            at: day_number(time_ms(happened(fields)) or 0)
+            for at, fields in enumerate(records)
+            if "seized_at" in fields
+            and len(_links(fields)) < _LINKS_MAX
             and not is_sealed(fields, readers=self._readers)  # even its day is no business of this node
-        }  # fmt: skip
+        }
         self._fetch({day + step for day in set(days.values()) for step in (-1, 0, 1)})
         ids: dict[int, Value] = {}
         for at in days if self._held else ():

@@ -15,10 +15,28 @@ _BETWEEN: Final = re.compile(  # a comma between digits is a decimal one
 )
 _WORD: Final = re.compile(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`-])+")
 _SURNAME: Final = re.compile(r"..(?:[oe]va?|zoda|enko|skiy|skaya)$")
-_OF_BIRTH: Final = frozenset(map(fold, (
-    "born", "dob", "in", "on", "гр", "год", "года", "рождения", "род", "yil", "yilda", "tug‘ilgan", "йил", "йилда",
-    "туғилган",
-)))  # fmt: skip
+_OF_BIRTH: Final = frozenset(
+    map(
+        fold,
+        (
+            "born",
+            "dob",
+            "in",
+            "on",
+            "гр",
+            "год",
+            "года",
+            "рождения",
+            "род",
+            "yil",
+            "yilda",
+            "tug‘ilgan",
+            "йил",
+            "йилда",
+            "туғилган",
+        ),
+    )
+)
 _PLATE_WORDS_MAX: Final = 5
 _CHARS_MAX: Final = 1000  # a longer line is left whole
 

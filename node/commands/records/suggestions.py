@@ -16,9 +16,23 @@ from protocol.schema import type_names
 _SELECTOR: Final = re.compile(r'(?<!\S)([^\W\d_]{2,}):("[^"]*"|[^\s"]+)')
 _WORDS: Final = ("name", "place", "text")  # what may stand before words
 _STATUSES: Final = (
-    "open", "suspended", "closed", "undelivered", "acknowledged", "delayed", "replied", "refused", "overdue",
-    "answered", "unanswered", "unacknowledged", "pending", "disputed", "uncertified", "void",
-)  # fmt: skip
+    "open",
+    "suspended",
+    "closed",
+    "undelivered",
+    "acknowledged",
+    "delayed",
+    "replied",
+    "refused",
+    "overdue",
+    "answered",
+    "unanswered",
+    "unacknowledged",
+    "pending",
+    "disputed",
+    "uncertified",
+    "void",
+)
 _ALIKE: Final = 0.6  # of letters, so that a web address is no selector
 _IDS_MAX: Final = 1000  # of the newest records
 

@@ -25,9 +25,10 @@ def types(session: Session, *, type_: str | None) -> int:
         if session.json:
             print_json({name: {"title": s["title"], "description": s["description"]} for name, s in schemas.items()})
         else:
-            table((_("type"), _("what it is"), _("fields that it needs")), [
-                (name, _(s["description"]), ", ".join(s["required"])) for name, s in schemas.items()
-            ])  # fmt: skip
+            table(
+                (_("type"), _("what it is"), _("fields that it needs")),
+                [(name, _(s["description"]), ", ".join(s["required"])) for name, s in schemas.items()],
+            )
         return 0
     schema = type_schema(type_)
     if session.json:

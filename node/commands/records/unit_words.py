@@ -40,9 +40,10 @@ def units_called(phrase: str, units: Mapping[str, str], agencies: Mapping[str, s
     if same := [unit for unit in units if "".join(_words(unit)) == "".join(_words(phrase))]:
         return same
     return [
-        unit for unit, title in units.items()
+        unit
+        for unit, title in units.items()
         if _fits(phrase, f"{unit} {title} {agencies.get(owner_of(unit, agencies) or '', '')}")
-    ]  # fmt: skip
+    ]
 
 
 def _words(text: str) -> list[str]:

@@ -90,11 +90,19 @@ def _untold(inbox: Gathered, told: set[str]) -> Gathered:
         return found
 
     return replace(
-        inbox, happens=fresh(inbox.happens), alerts=fresh(inbox.alerts), answers=fresh(inbox.answers),
-        questions=fresh(inbox.questions), exhibits=fresh(inbox.exhibits), mine=fresh(inbox.mine),
-        others=fresh(inbox.others), watched=[(name, row) for name, row in inbox.watched if fresh([row])],
-        awaited=[], same=[], lost=[],
-    )  # fmt: skip
+        inbox,
+        happens=fresh(inbox.happens),
+        alerts=fresh(inbox.alerts),
+        answers=fresh(inbox.answers),
+        questions=fresh(inbox.questions),
+        exhibits=fresh(inbox.exhibits),
+        mine=fresh(inbox.mine),
+        others=fresh(inbox.others),
+        watched=[(name, row) for name, row in inbox.watched if fresh([row])],
+        awaited=[],
+        same=[],
+        lost=[],
+    )
 
 
 def _say_new(session: Session, node: Node, hit: dict[str, Any]) -> None:

@@ -261,14 +261,19 @@ def _target(found: Value, prefix: str) -> Target:
     if not isinstance(found, dict):
         raise LocalError(_("no entry here begins with {id}; look for it with: hamkor find WORDS").format(id=prefix))
     return Target(
-        EntryId(cast("bytes", found["record"])), str(found["type"]), str(found["agency"]), str(found["marked"]),
+        EntryId(cast("bytes", found["record"])),
+        str(found["type"]),
+        str(found["agency"]),
+        str(found["marked"]),
         str(found["named"]),
-        cast("dict[str, list[str]]", found["live"]), cast("dict[str, Value]", found["values"]),
+        cast("dict[str, list[str]]", found["live"]),
+        cast("dict[str, Value]", found["values"]),
         cast("dict[str, list[list[Value]]]", found["conflicting"]),
         cast("dict[str, dict[str, Value]]", found["proposals"]),
-        unit=str(answer_map(found.get("author") or {}).get("unit", "")), to=names(found.get("to")),
+        unit=str(answer_map(found.get("author") or {}).get("unit", "")),
+        to=names(found.get("to")),
         state=state_word(found),
-    )  # fmt: skip
+    )
 
 
 def editor_hints(type_name: str) -> list[str]:

@@ -6,12 +6,21 @@ from ledger.search.folding import fold, other_keyboard
 from node.cli.table import COMMANDS
 
 _NAMES: Final = {
-    "news": "новости новое yangiliklar yangilik", "find": "найти поиск qidirish qidiruv topish",
-    "seizure": "изъятие musodara", "ask": "спросить вопрос so‘rash savol", "reply": "ответить ответ javob",
-    "alert": "оповещение тревога ogohlantirish", "fix": "исправить tuzatish", "handover": "смена navbatchilik",
-    "help": "помощь справка yordam", "report": "отчёт отчет hisobot", "stats": "статистика", "import": "импорт",
-    "status": "статус состояние holat", "stolen": "украли украден o‘g‘irlandi",
-}  # fmt: skip
+    "news": "новости новое yangiliklar yangilik",
+    "find": "найти поиск qidirish qidiruv topish",
+    "seizure": "изъятие musodara",
+    "ask": "спросить вопрос so‘rash savol",
+    "reply": "ответить ответ javob",
+    "alert": "оповещение тревога ogohlantirish",
+    "fix": "исправить tuzatish",
+    "handover": "смена navbatchilik",
+    "help": "помощь справка yordam",
+    "report": "отчёт отчет hisobot",
+    "stats": "статистика",
+    "import": "импорт",
+    "status": "статус состояние holat",
+    "stolen": "украли украден o‘g‘irlandi",
+}
 
 
 def commands_called(word: str) -> list[str]:

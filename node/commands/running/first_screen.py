@@ -116,7 +116,7 @@ def _commands(count: int) -> list[str]:
         (_("import FILE"), _("enter a table from Excel")),
         ("stolen", _("a laptop is stolen or lost")),
         ("help", _("all commands")),
-    )  # fmt: skip
+    )
     lines = [f"hamkor {command:<23} {what}" for command, what in commands]
     if count >= len(lines):
         return lines

@@ -57,10 +57,18 @@ def _fleet_table(listed: Sequence[Row]) -> None:
     now_ms, rows = wall_ms(), []
     for peer in listed:
         lacks = peer.get("lacks") or {}
-        rows.append((
-            peer["name"], peer["unit"], _program(peer), _link_word(peer), moment(peer["heard_ms"], now_ms),
-            lacks.get("entries"), moment(lacks["since_ms"], now_ms) if lacks.get("entries") else "", _state_word(peer),
-        ))  # fmt: skip
+        rows.append(
+            (
+                peer["name"],
+                peer["unit"],
+                _program(peer),
+                _link_word(peer),
+                moment(peer["heard_ms"], now_ms),
+                lacks.get("entries"),
+                moment(lacks["since_ms"], now_ms) if lacks.get("entries") else "",
+                _state_word(peer),
+            )
+        )
     table((_("node"), _("unit"), _("program"), _("link"), _("heard"), _("lacks"), _("since"), _("state")), rows)
 
 

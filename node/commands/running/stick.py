@@ -76,20 +76,30 @@ def _pressing(session: Session, report: StopReport) -> dict[str, int]:
 def _answer(report: StopReport, pressing: Mapping[str, int]) -> dict[str, object]:
     load = report.load
     left = {
-        "file": str(report.path), "bytes": report.size_bytes, "entries": load.entries, "files": load.files,
-        "for": report.lacking, "no_room": {"entries": load.entries_over, "files": load.files_over},
+        "file": str(report.path),
+        "bytes": report.size_bytes,
+        "entries": load.entries,
+        "files": load.files,
+        "for": report.lacking,
+        "no_room": {"entries": load.entries_over, "files": load.files_over},
         "files_elsewhere": load.files_elsewhere,
-    }  # fmt: skip
+    }
     stays = {
-        **dict.fromkeys(report.closed, "closed"), **dict.fromkeys(report.damaged, "damaged"),
-        **dict.fromkeys(report.kept, "kept"), **dict.fromkeys(report.stuck, "stuck"),
-    }  # fmt: skip
+        **dict.fromkeys(report.closed, "closed"),
+        **dict.fromkeys(report.damaged, "damaged"),
+        **dict.fromkeys(report.kept, "kept"),
+        **dict.fromkeys(report.stuck, "stuck"),
+    }
     return {
         "took": {"entries": report.entries, "files": report.files, "heard_ms": report.heard, **pressing},
-        "left": None if report.path is None else left, "stays": {str(path): why for path, why in stays.items()},
-        "older": report.older, "unheard": report.unheard, "behind": report.is_behind,
-        "no_receipts": report.no_receipts, "damage": report.store_damage,
-    }  # fmt: skip
+        "left": None if report.path is None else left,
+        "stays": {str(path): why for path, why in stays.items()},
+        "older": report.older,
+        "unheard": report.unheard,
+        "behind": report.is_behind,
+        "no_receipts": report.no_receipts,
+        "damage": report.store_damage,
+    }
 
 
 def _say_rows(rows: Sequence[tuple[str, str]], troubles: Sequence[str]) -> None:

@@ -50,9 +50,12 @@ def declare(parser: Parser) -> None:
         parser.set_defaults(run=Adapter(alert_asked), typed="alert send")
 
     sub = command(
-        commands, "send", alert_send, _("alert units"),
+        commands,
+        "send",
+        alert_send,
+        _("alert units"),
         "hamkor alert send --to imt-1 --to imt-3 --target 01B204CA 'Stop and search; fuel tanks.'",
-    )  # fmt: skip
+    )
     add_text(sub, "instruction")
     sub.add_argument("--to", action=Each, default=[], metavar="UNIT,...")
     sub.add_argument("--headline")
@@ -81,17 +84,32 @@ def declare(parser: Parser) -> None:
 
 
 def alert_send(
-    session: Session, *, instruction: list[str], to: list[str], headline: str | None, status: str | None,
-    target: list[str], until: str | None, update: str | None, cancel: str | None, sealed: bool, fields: list[str],
-) -> int:  # fmt: skip
+    session: Session,
+    *,
+    instruction: list[str],
+    to: list[str],
+    headline: str | None,
+    status: str | None,
+    target: list[str],
+    until: str | None,
+    update: str | None,
+    cancel: str | None,
+    sealed: bool,
+    fields: list[str],
+) -> int:
     """`alert send`: to units; with --update or --cancel, about an earlier one."""
     status = status or ("exercise" if session.home.exercise else "actual")
     if to or not (update or cancel):
         to = units_meant(session, to)
     values = given_values(
-        fields, to=list(to), headline=headline, status=status,
-        valid_until=until, targets=list(target), kind="alert",
-    )  # fmt: skip
+        fields,
+        to=list(to),
+        headline=headline,
+        status=status,
+        valid_until=until,
+        targets=list(target),
+        kind="alert",
+    )
     readers: Readers = None
     earlier, secret = update or cancel, sealed
     if earlier:
@@ -142,9 +160,18 @@ def alert_cancel(session: Session, *, id_: str | None, reason: list[str], sealed
 
 def _send(session: Session, words: list[str], cancel: str | None, *, sealed: bool) -> int:
     return alert_send(
-        session, instruction=words, to=[], headline=None, status=None, target=[], until=None, update=None,
-        cancel=cancel, sealed=sealed, fields=[],
-    )  # fmt: skip
+        session,
+        instruction=words,
+        to=[],
+        headline=None,
+        status=None,
+        target=[],
+        until=None,
+        update=None,
+        cancel=cancel,
+        sealed=sealed,
+        fields=[],
+    )
 
 
 def _tell_earlier(session: Session, before: Target, to: list[str]) -> None:
@@ -154,8 +181,11 @@ def _tell_earlier(session: Session, before: Target, to: list[str]) -> None:
     if not before.marked:
         note(_("it had said: {text}").format(text=message_of("alert", before.values).replace("\n", " ")))
     if session.key[1].agency != before.agency:
-        note(_("the alert is {agency}'s, and only they can end it; your word will stand above it").format(
-            agency=before.agency))  # fmt: skip
+        note(
+            _("the alert is {agency}'s, and only they can end it; your word will stand above it").format(
+                agency=before.agency
+            )
+        )
     if to and (rest := [unit for unit in before.to if unit not in to]):
         note(_("the alert also went to {units}, who are not in --to").format(units=", ".join(rest)))
 
@@ -181,9 +211,10 @@ def alert_list(session: Session) -> int:
             (unit["unit"], *(_moment(unit[name]) for name in ("delivered_ms", "read_ms", "acknowledged_ms")))
             for unit in row["units"]
         ]
-        table(("    " + _("unit"), _("delivered"), _("read"), _("acknowledged")), [
-            ("    " + name, *rest) for name, *rest in units
-        ])  # fmt: skip
+        table(
+            ("    " + _("unit"), _("delivered"), _("read"), _("acknowledged")),
+            [("    " + name, *rest) for name, *rest in units],
+        )
         tell_others(row)
     tell_missing(answer.get("not_heard") if rows else None)
     return 0 if rows else 1

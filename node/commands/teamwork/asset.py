@@ -27,9 +27,12 @@ def declare(parser: Parser) -> None:
     add_key(sub)
 
     sub = command(
-        commands, "service", asset_service, _("say that it was serviced or checked"),
+        commands,
+        "service",
+        asset_service,
+        _("say that it was serviced or checked"),
         "hamkor asset service 3fa9c1d --condition good --next 2026-09-01",
-    )  # fmt: skip
+    )
     add_id(sub)
     sub.add_argument("--condition", required=True, choices=("good", "worn", "broken", "lost"))
     sub.add_argument("--next", metavar="DAY")

@@ -62,9 +62,18 @@ def tell_others(row: dict[str, Any]) -> None:
     for unit in row["units"]:
         for said in unit["others"]:
             message = _("{id}  {step} on {record} does not speak for {unit}: it is by {who}")
-            say_row("    " + red(message.format(
-                id=said["short"], step=step_label(said["step"]), record=row["short"], unit=unit["unit"],
-                who=f"{said['author']['name']}, {said['author']['agency']}")))  # fmt: skip
+            say_row(
+                "    "
+                + red(
+                    message.format(
+                        id=said["short"],
+                        step=step_label(said["step"]),
+                        record=row["short"],
+                        unit=unit["unit"],
+                        who=f"{said['author']['name']}, {said['author']['agency']}",
+                    )
+                )
+            )
 
 
 def listing(session: Session, *, type_: str, columns: Sequence[str]) -> int:

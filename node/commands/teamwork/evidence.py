@@ -41,17 +41,23 @@ def declare(parser: Parser) -> None:
         parser.add_argument("--key", metavar="FILE", type=Path, help=_("your key file (default: HAMKOR_KEY)"))
 
     sub = command(
-        commands, "give", evidence_give, _("hand an exhibit over; pending until it is taken"),
+        commands,
+        "give",
+        evidence_give,
+        _("hand an exhibit over; pending until it is taken"),
         "hamkor evidence give 3fa9c1d --to lab --seal 'A 004411' --mass 24350",
-    )  # fmt: skip
+    )
     sub.add_argument("--to", required=not at_terminal(), help=_("the unit or officer that takes it"))
     sub.add_argument("--reason")
     _add_side(sub)
 
     sub = command(
-        commands, "take", evidence_take, _("take over what was given"),
+        commands,
+        "take",
+        evidence_take,
+        _("take over what was given"),
         "hamkor evidence take 3fa9c1d --seal 'A 004411' --mass 24348",
-    )  # fmt: skip
+    )
     sub.add_argument("--remark")
     _add_side(sub)
 
@@ -87,9 +93,15 @@ def evidence_menu(session: Session) -> int:
 
 
 def evidence_give(
-    session: Session, *, id_: str | None, to: str | None, reason: str | None, seal: str | None, mass: str | None,
+    session: Session,
+    *,
+    id_: str | None,
+    to: str | None,
+    reason: str | None,
+    seal: str | None,
+    mass: str | None,
     fields: list[str],
-) -> int:  # fmt: skip
+) -> int:
     """`evidence give`: pending until the other side takes it."""
     id_, seal, mass = split_id(session, id_, seal, mass)
     is_whole = None not in (id_, to, seal, mass)

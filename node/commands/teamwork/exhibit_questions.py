@@ -53,8 +53,11 @@ def chosen_exhibit(session: Session, id_: str | None, *, giving: bool) -> str:
     rows = [row for row in rows if _is_ours(session, row)] if giving else _waiting_for_us(session, rows)
     options = [fit(_exhibit_text(row), room() - 12) for row in rows[:_SHOWN_MAX]]
     if rows[_SHOWN_MAX:]:
-        note(_("The last {count} of {total}. For another, give its id: hamkor evidence list").format(
-            count=_SHOWN_MAX, total=len(rows)))  # fmt: skip
+        note(
+            _("The last {count} of {total}. For another, give its id: hamkor evidence list").format(
+                count=_SHOWN_MAX, total=len(rows)
+            )
+        )
     if not giving and not rows:
         raise UsageError(_("no exhibit waits for your unit here; all of them: hamkor evidence list"))
     if rows:

@@ -71,12 +71,18 @@ def shift_summary(session: Session, node: Node, status: Mapping[str, Value], sin
         cut_sentence(len(answer_rows(one["rows"])), one.get("total"), counted=True) for one in (waiting, operations)
     )
     return ShiftSummary(
-        unit, alerts, questions, answer_rows(operations["rows"]),
+        unit,
+        alerts,
+        questions,
+        answer_rows(operations["rows"]),
         [row for row in rows if row["type"] == "evidence" and holder(row) == unit],
         [row for row in answer_rows(changed["rows"]) if row["ours"] or row["for_us"] or row["new"]],
-        now_ms, start_of(since, now_ms), unlisted(changed), [*filter(None, cuts)],
+        now_ms,
+        start_of(since, now_ms),
+        unlisted(changed),
+        [*filter(None, cuts)],
         [row | {"gives": gives} for row in rows if (gives := given_to(row, takers)) and holder(row) != unit],
-    )  # fmt: skip
+    )
 
 
 def handover(session: Session, *, since: str) -> int:
@@ -89,10 +95,18 @@ def handover(session: Session, *, since: str) -> int:
         in_force = _in_force(node, summary.unit) if sys.stdout.isatty() and not session.json else []
     unit, alerts, questions, operations, held, changes, now_ms, *_rest = summary
     if session.json:
-        print_json({
-            "unit": unit, "alerts": alerts, "questions": questions, "operations": operations, "exhibits": held,
-            "changed": changes, "now_ms": now_ms, "not_heard": status.get("not_heard"),
-        })  # fmt: skip
+        print_json(
+            {
+                "unit": unit,
+                "alerts": alerts,
+                "questions": questions,
+                "operations": operations,
+                "exhibits": held,
+                "changed": changes,
+                "now_ms": now_ms,
+                "not_heard": status.get("not_heard"),
+            }
+        )
         return 0
     officer = officer_of(session)
     name = f", {officer[1].name}" if officer else ""
@@ -112,16 +126,19 @@ def handover(session: Session, *, since: str) -> int:
         shown = [*shown, ["  " + _("and {count} more: {command}").format(count=rest, command=more)]]
     to_take = [exhibit_lines(row, now_ms) for row in summary.to_take]
     last = [line for text in (warning, unsent) if text for line in hanging("", text, 2)]
-    fits = say_sections([
-        (_("open alerts"), [_open_lines(row, unit, now_ms) for row in alerts]),
-        *([(_("alerts acknowledged and still in force"), standing)] if standing else []),
-        *([(_("cancellations not acknowledged"), called_off)] if called_off else []),
-        (_("open questions"), [_open_lines(row, unit, now_ms) for row in questions]),
-        *([(_("exhibits to take"), to_take)] if to_take else []),
-        (_("operations now"), [operation_lines(row, 2) for row in operations]),
-        (_("exhibits in hand"), [exhibit_lines(row, now_ms) for row in held]),
-        (_("what changed since {time}").format(time=when(summary.since_ms)), shown),
-    ], height() - _FRAME_LINES - len(last))  # fmt: skip
+    fits = say_sections(
+        [
+            (_("open alerts"), [_open_lines(row, unit, now_ms) for row in alerts]),
+            *([(_("alerts acknowledged and still in force"), standing)] if standing else []),
+            *([(_("cancellations not acknowledged"), called_off)] if called_off else []),
+            (_("open questions"), [_open_lines(row, unit, now_ms) for row in questions]),
+            *([(_("exhibits to take"), to_take)] if to_take else []),
+            (_("operations now"), [operation_lines(row, 2) for row in operations]),
+            (_("exhibits in hand"), [exhibit_lines(row, now_ms) for row in held]),
+            (_("what changed since {time}").format(time=when(summary.since_ms)), shown),
+        ],
+        height() - _FRAME_LINES - len(last),
+    )
     for sentence in summary.cuts:
         note(sentence)
     tell_masked([*alerts, *cancellations, *questions, *held, *changes])
@@ -142,10 +159,14 @@ def handover(session: Session, *, since: str) -> int:
 def _in_force(node: Node, unit: str) -> list[NewsRow]:
     """Alerts to or from the unit that all have acknowledged, and that still hold; of a marked one that is not known."""
     return [
-        row for row in answer_rows(answer_map(node.ask("alerts"))["rows"])
-        if not row["marked"] and unit in (*row["to"], row["author"]["unit"])
-        and row["kind"] != "cancel" and not has_ended(row) and not units_owing(row)
-    ]  # fmt: skip
+        row
+        for row in answer_rows(answer_map(node.ask("alerts"))["rows"])
+        if not row["marked"]
+        and unit in (*row["to"], row["author"]["unit"])
+        and row["kind"] != "cancel"
+        and not has_ended(row)
+        and not units_owing(row)
+    ]
 
 
 def _offer_lock(session: Session) -> None:

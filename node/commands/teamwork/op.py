@@ -25,9 +25,12 @@ def declare(parser: Parser) -> None:
     commands = subcommands(parser)
 
     sub = command(
-        commands, "add", op_add, _("announce an operation; says at once whether another overlaps it"),
+        commands,
+        "add",
+        op_add,
+        _("announce an operation; says at once whether another overlaps it"),
         "hamkor op add --kind search --from '2026-03-14 22:00' --to '2026-03-15 06:00' --at 38.41,67.96 --radius 2000",
-    )  # fmt: skip
+    )
     sub.add_argument("--kind", required=True, choices=("controlled_delivery", "surveillance", "search", "checkpoint"))
     sub.add_argument("--from", dest="from_time", required=True, metavar="TIME")
     sub.add_argument("--to", dest="to_time", required=True, metavar="TIME")
@@ -45,18 +48,29 @@ def declare(parser: Parser) -> None:
 
 
 def op_add(
-    session: Session, *, kind: str, from_time: str, to_time: str, at: str, radius: int, unit: str | None,
-    participant: list[str], fields: list[str],
-) -> int:  # fmt: skip
+    session: Session,
+    *,
+    kind: str,
+    from_time: str,
+    to_time: str,
+    at: str,
+    radius: int,
+    unit: str | None,
+    participant: list[str],
+    fields: list[str],
+) -> int:
     """`op add`: then say at once whether another unit's operation meets it."""
     latitude, comma, longitude = at.partition(",")
     if not comma:
         raise UsageError(_("--at takes LATITUDE,LONGITUDE, such as 38.4147,67.9589"))
     values = given_values(
-        fields, kind=kind, window={"from": from_time, "to": to_time}, lead_unit=unit,
+        fields,
+        kind=kind,
+        window={"from": from_time, "to": to_time},
+        lead_unit=unit,
         area={"point": {"latitude": latitude.strip(), "longitude": longitude.strip()}, "radius_m": radius},
         participants=list(participant),
-    )  # fmt: skip
+    )
     check_window(from_time, to_time)
     status = write_record(session, "operation", values)
     if not session.json:
@@ -69,8 +83,7 @@ def check_window(from_time: str, to_time: str) -> None:
     now_ms = wall_ms()
     begin, end = time_ms(local_time(from_time, now_ms)), time_ms(local_time(to_time, now_ms, tense="future"))
     if begin is not None and end is not None and end < begin:
-        raise UsageError(_("the operation ends before it begins: {begin} – {end}").format(
-            begin=from_time, end=to_time))  # fmt: skip
+        raise UsageError(_("the operation ends before it begins: {begin} – {end}").format(begin=from_time, end=to_time))
 
 
 def op_list(session: Session, *, all_: bool) -> int:
@@ -92,7 +105,7 @@ def verdict_sentence(answer: Mapping[str, Any]) -> str:
         "conflict": _("operations overlap: talk to the other unit before you move"),
         "unknown": _("UNKNOWN whether others overlap these: not heard from"),
         "none": _("no operation known here overlaps another; every node is heard"),
-    }  # fmt: skip
+    }
     is_whole = not is_partial() and (answer["answer"] != "unknown" or answer["not_heard"])
     partly = _("UNKNOWN whether others meet these: not all could be compared")
     return verdict[str(answer["answer"])] if is_whole or answer["answer"] == "conflict" else partly

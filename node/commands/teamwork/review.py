@@ -42,27 +42,36 @@ def declare(parser: Parser) -> None:
     add_own_key(sub)
 
     sub = command(
-        commands, "keep", keep, _("keep records until they are due again"),
+        commands,
+        "keep",
+        keep,
+        _("keep records until they are due again"),
         "hamkor review keep 3fa9c1d --reason 'the case is open'",
-    )  # fmt: skip
+    )
     sub.add_argument("--until", metavar="DAY", help=_("such as 2031-05 (default: as the type has it)"))
     list_of(sub, "ids", str, "ID")
     sub.add_argument("--reason", required=True, metavar="TEXT", help=_("why"))
     add_key(sub)
 
     sub = command(
-        commands, "erase", erase, _("erase records, as hamkor erase does; a second key of the agency confirms"),
+        commands,
+        "erase",
+        erase,
+        _("erase records, as hamkor erase does; a second key of the agency confirms"),
         "hamkor review erase 3fa9c1d --reason 'no ground is left'",
-    )  # fmt: skip
+    )
     sub.add_argument("--yes", action="store_true", help=_("do not ask"))
     list_of(sub, "ids", str, "ID")
     sub.add_argument("--reason", required=True, metavar="TEXT", help=_("why"))
     add_key(sub)
 
     sub = command(
-        commands, "terms", terms, _("show when records of each type are due, or set that for your agency"),
+        commands,
+        "terms",
+        terms,
+        _("show when records of each type are due, or set that for your agency"),
         "hamkor review terms person --months 36 --reason 'order 114'",
-    )  # fmt: skip
+    )
     sub.add_argument("type", nargs="?", help=_("such as person; see: hamkor types"))
     sub.add_argument("--months", type=int, metavar="N", help=_("the time until a record must be reviewed"))
     sub.add_argument(
@@ -88,11 +97,19 @@ def due(session: Session, *, all_: bool, limit: int) -> int:
         note(_("no record is to be reviewed now"))
         return 1
     shown = rows[:limit]
-    table((_("id"), _("due since"), _("type"), _("who"), _("what")), [
-        (row["short"], when(row["due_ms"])[:10] + (f" [{_('closed')}]" if row["closed"] else ""), type_shown(row),
-         who_of(row), f"{state_word(row)} {masked_text(row) or in_words(row['summary'])}".strip())
-        for row in shown
-    ])  # fmt: skip
+    table(
+        (_("id"), _("due since"), _("type"), _("who"), _("what")),
+        [
+            (
+                row["short"],
+                when(row["due_ms"])[:10] + (f" [{_('closed')}]" if row["closed"] else ""),
+                type_shown(row),
+                who_of(row),
+                f"{state_word(row)} {masked_text(row) or in_words(row['summary'])}".strip(),
+            )
+            for row in shown
+        ],
+    )
     tell_masked(shown)
     tell_cut(len(shown), answer["count"], counted=True)
     note(_("keep one: {command}").format(command="hamkor review keep ID --reason TEXT"))
@@ -109,8 +126,9 @@ def keep(session: Session, *, until: str | None, ids: list[str], reason: str) ->
     targets = [target_of(session, known) for known in ids]
     for known, target in zip(ids, targets, strict=True):
         if target.agency != agency:
-            raise UsageError(_("{id} is reviewed by {agency}, whose record it is").format(
-                id=known, agency=target.agency or "–"))  # fmt: skip
+            raise UsageError(
+                _("{id} is reviewed by {agency}, whose record it is").format(id=known, agency=target.agency or "–")
+            )
     plain: list[Draft] = []
     days = set()
     written: list[EntryId] = []

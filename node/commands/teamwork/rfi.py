@@ -44,9 +44,12 @@ def declare(parser: Parser) -> None:
     commands = subcommands(parser)
 
     sub = command(
-        commands, "new", rfi_new, _("ask units"),
+        commands,
+        "new",
+        rfi_new,
+        _("ask units"),
         "hamkor rfi new --to imt-1 --urgency urgent 'Owner and crossings of 01B204CA since January?'",
-    )  # fmt: skip
+    )
     add_text(sub, "question")
     sub.add_argument("--to", action=Each, required=True, metavar="UNIT,...")
     sub.add_argument("--urgency", choices=("urgent", "normal", "routine"), default="normal")
@@ -75,9 +78,12 @@ def declare(parser: Parser) -> None:
     add_key(sub)
 
     sub = command(
-        commands, "delay", rfi_delay, _("say when the answer will come, and why it is delayed"),
+        commands,
+        "delay",
+        rfi_delay,
+        _("say when the answer will come, and why it is delayed"),
         "hamkor rfi delay 3fa9c1d --until +2d 'the register is closed'",
-    )  # fmt: skip
+    )
     add_id(sub)
     add_text(sub, "reason")
     sub.add_argument("--until", required=True, metavar="TIME", help=_("a time, or +2d, +8h from now"))
@@ -94,9 +100,16 @@ def declare(parser: Parser) -> None:
 
 
 def rfi_new(
-    session: Session, *, question: list[str], to: list[str], urgency: str, purpose: str | None, due: str | None,
-    sealed: bool, fields: list[str],
-) -> int:  # fmt: skip
+    session: Session,
+    *,
+    question: list[str],
+    to: list[str],
+    urgency: str,
+    purpose: str | None,
+    due: str | None,
+    sealed: bool,
+    fields: list[str],
+) -> int:
     """`rfi new`."""
     to = units_meant(session, to)
     if not question:

@@ -14,9 +14,12 @@ def declare(parser: Parser) -> None:
     commands = subcommands(parser)
 
     sub = command(
-        commands, "publish", sop_publish, _("publish a procedure"),
+        commands,
+        "publish",
+        sop_publish,
+        _("publish a procedure"),
         "hamkor sop publish --title 'Sealing of exhibits' --version-of 2.1 --from 2026-04-01 narrative='Two seals.'",
-    )  # fmt: skip
+    )
     sub.add_argument("--title", required=True)
     sub.add_argument("--version-of", required=True, metavar="VERSION")
     sub.add_argument("--from", dest="from_day", metavar="DAY")
@@ -51,8 +54,7 @@ def sop_list(session: Session) -> int:
         return 0 if answer["rows"] else 1
     for row in rows:
         title = masked_text(row) or f"{row['title']} {row['version']}"
-        say_row(f"{row['short']}  {title}  " + _("in force from {day}").format(
-            day=row["in_force_from"] or "-"))  # fmt: skip
+        say_row(f"{row['short']}  {title}  " + _("in force from {day}").format(day=row["in_force_from"] or "-"))
         missing = ", ".join(item["name"] for item in row["missing"]) or "-"
         message = _("acknowledged: {count}; missing: {names}")
         say_row("    " + message.format(count=len(row["acknowledged"]), names=missing))

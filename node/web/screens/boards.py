@@ -27,9 +27,13 @@ def board(call: PageCall) -> Response:
     for row in (*lists[0]["rows"], *lists[1]["rows"]):
         tell_others(row)
     return call.screen(
-        "board", questions=lists[0], alerts=lists[1], operations=_shown(call, operations, operations["rows"]),
-        verdict=verdict_sentence(operations), is_clear=operations["answer"] == "none",
-    )  # fmt: skip
+        "board",
+        questions=lists[0],
+        alerts=lists[1],
+        operations=_shown(call, operations, operations["rows"]),
+        verdict=verdict_sentence(operations),
+        is_clear=operations["answer"] == "none",
+    )
 
 
 def custody(call: PageCall) -> Response:

@@ -36,15 +36,21 @@ def chart(call: PageCall) -> Response:
         complete.add(entity)
     graph.tie_records()
     points = [
-        _entity_point(point, followed=point in complete) if isinstance(point, Entity)
+        _entity_point(point, followed=point in complete)
+        if isinstance(point, Entity)
         else _record_point(graph.records[point])
         for point in graph.points
-    ]  # fmt: skip
+    ]
     further = [one for one in graph.points if isinstance(one, Entity) and one not in complete]
     return call.screen(
-        "chart", renews=False, start=followed[0], graph=graph, points=points, token=call.part("token"),
+        "chart",
+        renews=False,
+        start=followed[0],
+        graph=graph,
+        points=points,
+        token=call.part("token"),
         further=[one for one in further if one.kind != "Location"],  # a border post is in hundreds of records
-    )  # fmt: skip
+    )
 
 
 def _entity_point(entity: Entity, *, followed: bool) -> dict[str, Any]:

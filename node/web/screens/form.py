@@ -33,9 +33,10 @@ from protocol.codec import Value
 from protocol.schema import resolve, type_schema
 
 _FIRST: Final = {  # of long forms, what is asked at once; the rest is folded
-    "alert": ("to", "instruction", "targets", "valid_until"), "rfi": ("to", "question", "urgency"),
+    "alert": ("to", "instruction", "targets", "valid_until"),
+    "rfi": ("to", "question", "urgency"),
     "intel": ("narrative", "report_no", "source_grade", "info_grade", "vehicles", "phones", "persons"),
-}  # fmt: skip
+}
 _Lines = Mapping[str, Sequence[FormLine]]
 
 
@@ -52,10 +53,13 @@ def new(call: PageCall) -> Response:
         given = current_answers(type_name, draft.given, questions).lines  # on a command line
         texts = {question.name: texts_of(draft, question) or given[question.name] for question in questions}
     return _form(
-        call, type_name, texts, draft=draft,
+        call,
+        type_name,
+        texts,
+        draft=draft,
         drafts=[(other.began_ms, told(other, questions) or other.typed) for other in drafts.values()],
         marks=resolve(type_schema(type_name)["properties"]["handling"])["properties"]["tlp"]["enum"],
-    )  # fmt: skip
+    )
 
 
 def read_line(call: PageCall) -> Response:
@@ -118,9 +122,12 @@ def correction(call: PageCall) -> Response:
     if target.marked and not call.session.why:
         return call.go(f"/r/{id_}")
     return _form(
-        call, target.type, current_answers(target.type, target.values, _questions(target.type)).lines,
-        target=target, token=call.shift.corrections.add(replace(target, mine=None)),
-    )  # fmt: skip
+        call,
+        target.type,
+        current_answers(target.type, target.values, _questions(target.type)).lines,
+        target=target,
+        token=call.shift.corrections.add(replace(target, mine=None)),
+    )
 
 
 def correct(call: PageCall) -> Response:
@@ -149,9 +156,15 @@ def _form(call: PageCall, type_name: str, texts: Mapping[str, Sequence[str]], **
     rows = call.ask("units") if type_name in ADDRESSED else []
     units = {row["unit"]: row["title"] for row in sorted(rows, key=lambda row: row["unit"] == call.shift.owner.unit)}
     return call.screen(
-        "form", renews=False, type=type_name, first=first, folded=[*questions.values()], texts=texts,
-        units=units and dict.fromkeys(texts.get("to", ()), "") | units, **values,
-    )  # fmt: skip
+        "form",
+        renews=False,
+        type=type_name,
+        first=first,
+        folded=[*questions.values()],
+        texts=texts,
+        units=units and dict.fromkeys(texts.get("to", ()), "") | units,
+        **values,
+    )
 
 
 def _questions(type_name: str) -> list[Question]:
@@ -161,9 +174,10 @@ def _questions(type_name: str) -> list[Question]:
 def _usual(call: PageCall, type_name: str) -> dict[str, list[str]]:
     """The answers that an empty form begins with."""
     usual = {
-        "seizure": {"seized_at": _("now")}, "rfi": {"urgency": "normal"},
+        "seizure": {"seized_at": _("now")},
+        "rfi": {"urgency": "normal"},
         "alert": {"kind": "alert", "status": "exercise" if call.workplace.home.exercise else "actual"},
-    }.get(type_name, {})  # fmt: skip
+    }.get(type_name, {})
     return {name: [str(text)] for name, text in {**fill_record(type_name, {}, call.shift.owner, 0), **usual}.items()}
 
 

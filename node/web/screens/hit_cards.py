@@ -34,9 +34,7 @@ def hit_cards(call: PageCall, node: Node, now_ms: int) -> HitCards:
     """What this officer has not seen; calls and askers first. A look marks nothing, since the screen renews itself."""
     rows = sorted(_news(call, node), key=lambda row: not (row["askers"] or any(one["calls"] for one in row["answers"])))
     shown = rows if call.part("all") else [*map(_shortened, rows[:_TARGETS])]
-    cards = [
-        HitCard(row["id"][:7], news_mark(row), target_text(row, now_ms), _answers(row, now_ms)) for row in shown
-    ]  # fmt: skip
+    cards = [HitCard(row["id"][:7], news_mark(row), target_text(row, now_ms), _answers(row, now_ms)) for row in shown]
     askers = sum(len(row["askers"]) - len(short["askers"]) for row, short in zip(rows, shown, strict=False))
     return HitCards(cards, len(rows) - len(shown) + askers, [*call.session.memory.last_words])
 

@@ -29,13 +29,20 @@ def now(call: PageCall) -> Response:
     settled = [row for row in inbox.alerts if not row.get("waits")]
     call.shift.waiting = [row["short"] for row in (*inbox.happens, *alerts, *inbox.questions)]
     return call.screen(
-        "now", inbox=inbox, alerts=alerts, seized=seized, hits=hits, review_due=call.status.get("review_due"),
+        "now",
+        inbox=inbox,
+        alerts=alerts,
+        seized=seized,
+        hits=hits,
+        review_due=call.status.get("review_due"),
         answers=[*(row for row in settled if row["steps"]), *inbox.answers, *inbox.mine],
         others=[
-            *(row for row in inbox.exhibits if "steps" in row), *(row for row in settled if not row["steps"]),
-            *(row for _search, row in inbox.watched), *inbox.others,
+            *(row for row in inbox.exhibits if "steps" in row),
+            *(row for row in settled if not row["steps"]),
+            *(row for _search, row in inbox.watched),
+            *inbox.others,
         ],
-    )  # fmt: skip
+    )
 
 
 def frame(call: PageCall) -> Response:

@@ -53,13 +53,16 @@ def picture(call: PageCall) -> Response:
     }
     months = answers["month"]["rows"]
     return call.screen(
-        "picture", since=since, periods=_PERIODS, operations=operations,
+        "picture",
+        since=since,
+        periods=_PERIODS,
+        operations=operations,
         doubles=double_count_lines(answers["region"]),
         map=Markup(region_map(regions, _mass, _, fills=_FILLS, pins=pins)),  # noqa: S704  # it escapes its texts
         figures={by: figures(answer, by) for by, answer in answers.items()},
         count=sum(row["count"] for row in months),
         mass=_mass(sum((Decimal(row["mass_g"]) for row in months), Decimal())),
-    )  # fmt: skip
+    )
 
 
 def report(call: PageCall) -> Response:
@@ -74,11 +77,14 @@ def figures(answer: Any, by: str) -> list[FigureRow]:
     name = {"region": region_name, "substance": substance_name}.get(by)
     return [
         FigureRow(
-            row["key"], (name(row["key"], language()) if name else row["key"]) or "?", row["count"], _amount(row),
+            row["key"],
+            (name(row["key"], language()) if name else row["key"]) or "?",
+            row["count"],
+            _amount(row),
             round(100 * Decimal(row["mass_g"]) / most),
         )
         for row in answer["rows"]
-    ]  # fmt: skip
+    ]
 
 
 def _amount(row: Mapping[str, Any]) -> str:

@@ -36,12 +36,17 @@ def record(call: PageCall) -> Response:
     entry_faults(view)
     is_ours = view["author"]["agency"] == call.shift.owner.agency
     return call.screen(
-        "record", view=view, fields=_in_order(view), is_ours=is_ours,
-        history=[row for row in view["history"] if row["step"] not in BY_NODES], files=listed_files(call, view),
-        steps=offered_steps(call, view), twin=_twin(call, view) if is_ours else None,
+        "record",
+        view=view,
+        fields=_in_order(view),
+        is_ours=is_ours,
+        history=[row for row in view["history"] if row["step"] not in BY_NODES],
+        files=listed_files(call, view),
+        steps=offered_steps(call, view),
+        twin=_twin(call, view) if is_ours else None,
         progress=call.ask("progress", records=[bytes.fromhex(view["id"])])["rows"] if view["type"] == "alert" else [],
         has_form=view["type"] in type_names(),
-    )  # fmt: skip
+    )
 
 
 def give_purpose(call: PageCall) -> Response:
@@ -55,10 +60,12 @@ def _in_order(view: Mapping[str, Any]) -> dict[str, Any]:
     """The fields that an officer needs, in the order of their type."""
     fields, order = view["fields"], type_schema(view["type"])["properties"] if view["type"] in type_names() else ()
     return {
-        name: fields[name] for name in (*order, *fields)
-        if name in fields and not is_bookkeeping(name)
+        name: fields[name]
+        for name in (*order, *fields)
+        if name in fields
+        and not is_bookkeeping(name)
         and (name, fields[name]) != ("counting_agency", view["author"]["agency"])
-    }  # fmt: skip
+    }
 
 
 def _twin(call: PageCall, view: Mapping[str, Any]) -> Mapping[str, Any] | None:

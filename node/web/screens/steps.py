@@ -29,12 +29,21 @@ from node.web.screens.files import attach_uploads
 _OF_ADDRESSEES: Final = {"alert": ("ack",), "sop": ("ack",), "rfi": ("reply", "delay", "refuse")}
 _OF_ANYBODY: Final = {"evidence": ("give", "take"), "asset": ("move", "service"), "intel": ("grade",)}
 _TITLES: Final = {
-    "ack": noted("Acknowledge"), "reply": noted("Answer"), "delay": noted("Answer later"),
-    "refuse": noted("Refuse to answer"), "give": noted("Hand over"), "take": noted("Take over"),
-    "move": noted("Hand over"), "service": noted("Report its condition"), "grade": noted("Grade it again"),
-    "update": noted("Replace the alert"), "cancel": noted("Cancel the alert"), "retract": noted("Retract the record"),
-    "restore": noted("Restore the record"), "tell": noted("Let others read it"),
-}  # fmt: skip
+    "ack": noted("Acknowledge"),
+    "reply": noted("Answer"),
+    "delay": noted("Answer later"),
+    "refuse": noted("Refuse to answer"),
+    "give": noted("Hand over"),
+    "take": noted("Take over"),
+    "move": noted("Hand over"),
+    "service": noted("Report its condition"),
+    "grade": noted("Grade it again"),
+    "update": noted("Replace the alert"),
+    "cancel": noted("Cancel the alert"),
+    "retract": noted("Retract the record"),
+    "restore": noted("Restore the record"),
+    "tell": noted("Let others read it"),
+}
 _NOT_TYPED: Final = ("give", "records")  # ids of other entries
 
 
@@ -89,9 +98,18 @@ def _typed_step(call: PageCall, id_: str) -> int:
 
 def _follow_alert(call: PageCall, text: str, *, update: str | None = None, cancel: str | None = None) -> int:
     return alert_send(
-        call.session, instruction=[text], update=update, cancel=cancel, to=[], headline=None, status=None, target=[],
-        until=None, sealed=False, fields=[],
-    )  # fmt: skip
+        call.session,
+        instruction=[text],
+        update=update,
+        cancel=cancel,
+        to=[],
+        headline=None,
+        status=None,
+        target=[],
+        until=None,
+        sealed=False,
+        fields=[],
+    )
 
 
 def _settle(call: PageCall, id_: str) -> int:
@@ -110,20 +128,34 @@ def _review(call: PageCall, id_: str) -> int:
 
 
 _COMMANDS: Final[Mapping[str, Callable[[PageCall, str], object]]] = {
-    "attach": attach_uploads, "settle": _settle, "review": _review,
+    "attach": attach_uploads,
+    "settle": _settle,
+    "review": _review,
     "comment": lambda call, id_: comment(call.session, id_=id_, text=[_needed(call, "text")], edit=False),
     "retract": lambda call, id_: retract(call.session, id_=id_, reason=[_needed(call, "reason")], undo=False),
     "restore": lambda call, id_: retract(call.session, id_=id_, reason=[], undo=True),
     "accept": lambda call, id_: accept(call.session, id_=id_, decline="" if call.field("no") else None),
     "same": lambda call, id_: same(
-        call.session, id_=id_, other=_needed(call, "other"), remove=False, no=bool(call.field("no"))),
+        call.session, id_=id_, other=_needed(call, "other"), remove=False, no=bool(call.field("no"))
+    ),
     "tell": lambda call, id_: tell(call.session, ids=[id_], to=[_needed(call, "recipients")]),
     "update": lambda call, id_: _follow_alert(call, _needed(call, "instruction"), update=id_),
     "cancel": lambda call, id_: _follow_alert(call, _needed(call, "reason"), cancel=id_),
     "give": lambda call, id_: evidence_give(
-        call.session, id_=id_, to=_needed(call, "to"), seal=_needed(call, "seal_no"), mass=_needed(call, "net_mass_g"),
-        reason=call.field("reason"), fields=[]),
+        call.session,
+        id_=id_,
+        to=_needed(call, "to"),
+        seal=_needed(call, "seal_no"),
+        mass=_needed(call, "net_mass_g"),
+        reason=call.field("reason"),
+        fields=[],
+    ),
     "take": lambda call, id_: evidence_take(
-        call.session, id_=id_, seal=_needed(call, "seal_no"), mass=_needed(call, "net_mass_g"),
-        remark=call.field("remark"), fields=[]),
-}  # fmt: skip
+        call.session,
+        id_=id_,
+        seal=_needed(call, "seal_no"),
+        mass=_needed(call, "net_mass_g"),
+        remark=call.field("remark"),
+        fields=[],
+    ),
+}
