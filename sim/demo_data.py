@@ -17,16 +17,18 @@ class DemoError(LocalError):
 
 
 def seizures(path: Path | None) -> tuple[str, list[tuple[str, dict[str, object]]]]:
-    """Where the reports come from, and (unit or "", fields) of each."""
-    chosen = path or Path(__file__).resolve().parents[2] / "shared" / "data" / "seizures-colombia-2018.json"
-    if path is None and not chosen.is_file():
+    """Return where the reports come from, and the unit (or "") and fields of each.
+
+    path: a file of Colombian open data; None for the invented seizures that come with the program.
+    """
+    if path is None:
         lines = [json.loads(line) for line in scenario_text("seizures.jsonl").splitlines()]
         return "a shipped scenario", [(line["unit"], line["fields"]) for line in lines]
     try:
-        rows = json.loads(chosen.read_text(encoding="utf-8"))
+        rows = json.loads(path.read_text(encoding="utf-8"))
         return "Colombian open data, 2018", [("", _from_colombia(row)) for row in rows]
     except (OSError, ValueError, KeyError, TypeError) as error:
-        raise DemoError(f"{chosen} cannot be read as seizures: {error}") from None
+        raise DemoError(f"{path} cannot be read as seizures: {error}") from None
 
 
 def _from_colombia(row: dict[str, str]) -> dict[str, object]:

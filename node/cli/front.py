@@ -1,4 +1,4 @@
-"""The first page of help, the handling of an unknown first word, and the reporting of errors."""
+"""The top-level parser, the handling of an unknown first word, and the reporting of errors."""
 
 import argparse
 import sys
@@ -7,11 +7,9 @@ from typing import Any, Final
 
 from keys.moved import keep_moved_names
 from node.cli.arguments import Parser
-from node.cli.table import COMMANDS, GROUPS
-from node.i18n import _, noted
+from node.cli.short_help import first_page
 
 _NEAR_MIN: Final = 3  # letters of a word that may be a mistyped command
-_LINE: Final = noted("hamkor: a ledger that several agencies keep together and none owns.")
 
 
 class Unused:
@@ -47,29 +45,6 @@ class Front(Parser):
     def format_help(self) -> str:
         """The first page."""
         return first_page()
-
-
-def first_page() -> str:
-    """The daily commands in groups, on less than a screen of 24 lines."""
-    lines = [_(_LINE), ""]
-    width = max(len(_(label)) for label in GROUPS.values()) + 2
-    for name, label in GROUPS.items():
-        daily = [one for one, row in COMMANDS.items() if row.group == name and row.daily]
-        lines.append(f"  {_(label):<{width}}{'  '.join(daily):<44}hamkor help {name}".rstrip())
-    return "\n".join(
-        [
-            *lines,
-            "",
-            _("Any other word starts a search:           hamkor 01A777BC"),
-            _("One command, with an example:             hamkor help find"),
-            _("All commands:                             hamkor help all"),
-            "",
-            "--home DIR (HAMKOR_HOME)   --lang en|uz|ru (LANG)   --version",
-            _("exit status: 0 fine; 1 nothing found, or a fault found; 2 misuse;"),
-            _("             9 not all was searched; 3 and up an error"),
-            "",
-        ]
-    )
 
 
 def near(word: str, names: Iterable[str]) -> list[str]:

@@ -12,7 +12,7 @@ class CommandRow(NamedTuple):
     group: str
     module: str  # in `node/commands`; "": found by entry point, since it lives above this floor
     summary: str
-    daily: bool = False  # shown on the first page of help
+    main_way: str = ""  # the usual command for the same job; if there is one, only `help all` lists this command
 
 
 GROUPS: Final = {
@@ -26,38 +26,27 @@ GROUPS: Final = {
 }
 COMMANDS: Final[Mapping[str, CommandRow]] = {
     "page": CommandRow("look", "", noted("work in a window, without a terminal")),
-    "find": CommandRow("look", "records.find", noted("find records: words, selectors, places, times"), daily=True),
-    "show": CommandRow(
-        "look", "records.show", noted("show a record's current state, and what happened to it"), daily=True
-    ),
-    "history": CommandRow(
-        "look", "records.history", noted("who changed which field when, and its earlier value"), daily=True
-    ),
-    "news": CommandRow("look", "teamwork.news", noted("what has arrived since you last looked"), daily=True),
+    "find": CommandRow("look", "records.find", noted("find records: words, selectors, places, times")),
+    "show": CommandRow("look", "records.show", noted("show a record's current state, and what happened to it")),
+    "history": CommandRow("look", "records.history", noted("who changed which field when, and its earlier value")),
+    "news": CommandRow("look", "teamwork.news", noted("what has arrived since you last looked")),
     "watch": CommandRow("look", "records.watch", noted("print new hits as they arrive")),
-    "stats": CommandRow(
-        "look", "records.stats", noted("count seizures and add up masses, each event once"), daily=True
-    ),
-    "report": CommandRow(
-        "look", "import_export.report", noted("the paper on a period's seizures, to print and sign"), daily=True
-    ),
+    "stats": CommandRow("look", "records.stats", noted("count seizures and add up masses, each event once")),
+    "report": CommandRow("look", "import_export.report", noted("the paper on a period's seizures, to print and sign")),
     "searches": CommandRow("look", "records.searches", noted("the saved searches")),
     "log": CommandRow("look", "records.log", noted("entries as they came")),
     "types": CommandRow("look", "records.types", noted("the types of records: fields, codes, an example that works")),
     "consultations": CommandRow(
         "look", "access.consultations", noted("who read marked records, when, what for, and through which node")
     ),
-    "seizure": CommandRow("write", "records.seizure", noted("write a seizure, question by question"), daily=True),
-    "new": CommandRow("write", "records.new", noted("write any record, question by question"), daily=True),
-    "add": CommandRow("write", "records.add", noted("write a record, or many from a file"), daily=True),
+    "seizure": CommandRow("write", "records.seizure", noted("write a seizure, question by question")),
+    "new": CommandRow("write", "records.new", noted("write any record, question by question")),
+    "add": CommandRow("write", "records.add", noted("write a record, or many from a file")),
     "fix": CommandRow(
-        "write",
-        "records.fix",
-        noted("correct a record: set fields, add to lists (+=) or take from them (-=)"),
-        daily=True,
+        "write", "records.fix", noted("correct a record: set fields, add to lists (+=) or take from them (-=)")
     ),
-    "comment": CommandRow("write", "records.comment", noted("add a remark to a record"), daily=True),
-    "attach": CommandRow("write", "records.attach", noted("attach a file of up to 64 MiB to a record"), daily=True),
+    "comment": CommandRow("write", "records.comment", noted("add a remark to a record")),
+    "attach": CommandRow("write", "records.attach", noted("attach a file of up to 64 MiB to a record")),
     "fetch": CommandRow(
         "write", "records.fetch", noted("get a record's files from the nodes that have them, and write them")
     ),
@@ -84,27 +73,25 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
         "trust", "membership.unlock", noted("open your key for a shift: no other command asks for its passphrase")
     ),
     "lock": CommandRow("trust", "membership.lock", noted("lock your key before the shift ends")),
-    "ask": CommandRow("units", "teamwork.ask", noted("ask another unit; its answer comes as news"), daily=True),
-    "reply": CommandRow("units", "teamwork.reply", noted("answer a question that another unit asked"), daily=True),
-    "alert": CommandRow(
-        "units", "teamwork.alert", noted("alerts to units, and who has received and read each"), daily=True
-    ),
-    "op": CommandRow(
-        "units", "teamwork.op", noted("operations, and whether two overlap in place and time"), daily=True
-    ),
+    "ask": CommandRow("units", "teamwork.ask", noted("ask another unit; its answer comes as news")),
+    "reply": CommandRow("units", "teamwork.reply", noted("answer a question that another unit asked")),
+    "alert": CommandRow("units", "teamwork.alert", noted("alerts to units, and who has received and read each")),
+    "op": CommandRow("units", "teamwork.op", noted("operations, and whether two overlap in place and time")),
     "evidence": CommandRow(
-        "units", "teamwork.evidence", noted("exhibits and their handovers, confirmed by both sides"), daily=True
+        "units", "teamwork.evidence", noted("exhibits and their handovers, confirmed by both sides")
     ),
     "handover": CommandRow(
         "units",
         "teamwork.handover",
         noted("a page for the next shift: open questions, operations now, exhibits in hand, what changed"),
-        daily=True,
     ),
     "hit": CommandRow(
         "units",
         "hits.hit",
-        noted("ask whether another agency is after a plate, phone or person; who is not learns nothing"),
+        noted(
+            "ask whether another agency is after a plate, phone or person; "
+            "the question is hidden, but a desk can test up to 500 guesses a day"
+        ),
     ),
     "hits": CommandRow("units", "hits.hits", noted("your targets, who says to call, and who has asked about them")),
     "rfi": CommandRow(
@@ -114,21 +101,13 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
     "asset": CommandRow("units", "teamwork.asset", noted("equipment, who holds it and its state")),
     "roster": CommandRow("units", "teamwork.roster", noted("who serves where")),
     "sitrep": CommandRow("units", "teamwork.sitrep", noted("situation reports of units")),
-    "audit": CommandRow(
-        "check", "checking.audit", noted("check every signature chain, trusting only the charter"), daily=True
-    ),
-    "verify": CommandRow("check", "checking.verify", noted("check a proof, trusting only the charter"), daily=True),
+    "audit": CommandRow("check", "checking.audit", noted("check every signature chain, trusting only the charter")),
+    "verify": CommandRow("check", "checking.verify", noted("check a proof, trusting only the charter")),
     "prove": CommandRow(
-        "check",
-        "checking.prove",
-        noted("write a proof of a record: a file that can be checked without a node"),
-        daily=True,
+        "check", "checking.prove", noted("write a proof of a record: a file that can be checked without a node")
     ),
     "who": CommandRow(
-        "check",
-        "membership.who",
-        noted("the certificates from a key or name up to the charter, and what became of it"),
-        daily=True,
+        "check", "membership.who", noted("the certificates from a key or name up to the charter, and what became of it")
     ),
     "as-of": CommandRow(
         "check",
@@ -143,27 +122,24 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
         "check", "checking.authority", noted("who counts: council, keys, units; now, or as a writer knew it")
     ),
     "forks": CommandRow("check", "checking.forks", noted("keys that signed two entries at one place, with the proof")),
-    "status": CommandRow("node", "running.status", noted("whether this node is well"), daily=True),
-    "run": CommandRow("node", "running.run", noted("run the node until it is told to stop"), daily=True),
-    "peers": CommandRow(
-        "node", "running.peers", noted("the other nodes: who is linked, who is not, who misbehaved"), daily=True
-    ),
-    "setup": CommandRow(
-        "node", "membership.setup", noted("create this machine's node from a code or an invitation"), daily=True
-    ),
+    "status": CommandRow("node", "running.status", noted("whether this node is well")),
+    "run": CommandRow("node", "running.run", noted("run the node until it is told to stop")),
+    "peers": CommandRow("node", "running.peers", noted("the other nodes: who is linked, who is not, who misbehaved")),
+    "setup": CommandRow("node", "membership.setup", noted("create this machine's node from a code or an invitation")),
     "invite": CommandRow(
         "node",
         "membership.invite",
         noted("invite a new node or officer: by a code for the telephone, or by a file or text"),
-        daily=True,
     ),
     "found": CommandRow(
         "node",
         "membership.found",
         noted("found a network with other agencies over a call: the first gets a code, the others type it"),
     ),
-    "init": CommandRow("node", "membership.init", noted("make a node's home from a charter: its key and card")),
-    "join": CommandRow("node", "membership.join", noted("take in an invitation")),
+    "init": CommandRow(
+        "node", "membership.init", noted("make a node's home from a charter: its key and card"), main_way="setup"
+    ),
+    "join": CommandRow("node", "membership.join", noted("take in an invitation"), main_way="setup"),
     "stick": CommandRow(
         "node", "running.stick", noted("without a link: take in what is on a stick, and leave what other nodes lack")
     ),
@@ -179,20 +155,18 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
         "more",
         "import_export.import_",
         noted("import a bundle, a table (CSV, xlsx, ods) or JSON; the format is detected"),
-        daily=True,
     ),
     "copy": CommandRow("node", "running.copy", noted("copy this home as it is now, without its key; the node may run")),
-    "heads": CommandRow("node", "running.heads", noted("write how far this node holds each log, for 'export --for'")),
-    "officer": CommandRow("trust", "membership.officer", noted("an officer's key and card"), daily=True),
-    "agency": CommandRow("trust", "membership.agency", noted("an agency's root key and card"), daily=True),
+    "heads": CommandRow(
+        "node", "running.heads", noted("write how far this node holds each log, for 'export --for'"), main_way="stick"
+    ),
+    "officer": CommandRow("trust", "membership.officer", noted("an officer's key and card")),
+    "agency": CommandRow("trust", "membership.agency", noted("an agency's root key and card")),
     "certify": CommandRow(
-        "trust",
-        "membership.certify",
-        noted("certify nodes, officers or admins of your agency by their cards"),
-        daily=True,
+        "trust", "membership.certify", noted("certify nodes, officers or admins of your agency by their cards")
     ),
     "revoke": CommandRow(
-        "trust", "membership.revoke", noted("revoke a key: its entries after a chosen one become void"), daily=True
+        "trust", "membership.revoke", noted("revoke a key: its entries after a chosen one become void")
     ),
     "council": CommandRow(
         "trust", "membership.council", noted("the council of agencies: who belongs to it, and under which key")
@@ -210,7 +184,6 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
         "trust",
         "membership.stolen",
         noted("what a lost key or laptop could read and signed; with --key, close its keys"),
-        daily=True,
     ),
     "rekey": CommandRow(
         "trust",
@@ -218,19 +191,20 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
         noted("replace the node's key, or with --key an officer's or agency's; the old one stops signing"),
     ),
     "import-csv": CommandRow(
-        "more", "import_export.import_csv", noted("write a record for each row of a table; safe to repeat")
+        "more",
+        "import_export.import_csv",
+        noted("write a record for each row of a table; safe to repeat"),
+        main_way="import",
     ),
-    "exercise": CommandRow(
-        "more", "", noted("a case that teams work over a network of its own, and a debrief"), daily=True
-    ),
-    "step": CommandRow("more", "records.step", noted("add to a record: any step that its type has"), daily=True),
+    "exercise": CommandRow("more", "", noted("a case that teams work over a network of its own, and a debrief")),
+    "step": CommandRow("more", "records.step", noted("add to a record: any step that its type has")),
     "amend": CommandRow(
         "more",
         "records.amend",
         noted("change a record's fields; from another agency's officer it is a proposal"),
-        daily=True,
+        main_way="fix",
     ),
-    "demo": CommandRow("more", "", noted("real nodes on this machine play a case"), daily=True),
+    "demo": CommandRow("more", "", noted("real nodes on this machine play a case")),
     "help": CommandRow("more", "running.help", noted("the commands of a group, or one command")),
     "reindex": CommandRow("more", "running.reindex", noted("rebuild the search index; may be interrupted")),
     "completion": CommandRow(

@@ -12,7 +12,7 @@ from keys.errors import KeyFileError, PassphraseError, UsageError
 from keys.files import replace_file
 from keys.keyfile import COSTS, KeyOwner, load_key_file, read_cost, read_owner
 from keys.signing import SigningKey
-from keys.translatable import told
+from keys.translatable import Told, told
 from node.clock import wall_ms
 from node.i18n import _, spoken
 from node.render import alarm, flowing, note
@@ -67,11 +67,21 @@ def choose_passphrase(what: str) -> bytes:
     while True:
         given = ask_passphrase(_("Choose a passphrase for {what}: ").format(what=spoken(what)))
         if not given:
-            note(_("an empty passphrase protects nothing"))
+            note(_empty_passphrase_advice(what))
         elif given == ask_passphrase(_("Once more: ")):
             return given
         else:
             note(_("the two passphrases differ"))
+
+
+def _empty_passphrase_advice(what: str) -> str:
+    """Return why an empty passphrase is refused. Only the key of a new node may go without one."""
+    if isinstance(what, Told) and what.template == "node {name}":
+        return _(
+            "An empty passphrase protects nothing. If this node must start unattended, press Ctrl-C and run the "
+            "command again with --no-passphrase."
+        )
+    return _("an empty passphrase protects nothing")
 
 
 def ask_passphrase(prompt: str) -> bytes:

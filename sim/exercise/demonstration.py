@@ -1,77 +1,90 @@
-"""An exercise as a demonstration: the first case plays itself among a few hundred seizures, and is audited."""
+"""The demo: real nodes play the first exercise among a few hundred seizures, and each phase says what it shows."""
 
 import json as _json
+import shlex
 import shutil
 import tempfile
-from collections.abc import Callable
+from collections.abc import Sequence
 from contextlib import suppress
+from functools import partial
+from itertools import product
 from pathlib import Path
 from time import perf_counter
-from typing import Any, Final
+from typing import Final
 
 from keys.errors import BusyError
 from node.i18n import _, language, spoken, use
-from node.render import note, print_json, say, when
+from node.render import print_json, when
 from protocol.charter import CONTROL
 from sim.demo_data import is_on_disk, scenario_text, seizures
-from sim.exercise.case import Case
+from sim.exercise.case import Case, Inject, Move, spoken_in
 from sim.exercise.command import case_of, tell_scores
 from sim.exercise.conduct import Conductor, play
-from sim.exercise.debrief import debrief
+from sim.exercise.debrief import Debrief, debrief
+from sim.exercise.debrief_page import judged
 from sim.exercise.file import parse_case
+from sim.exercise.narrator import Narrator, program_name, unbroken
 from sim.exercise.network import Network, found, until
 
 CASE: Final = "joint-seizure"
 INFORMANT: Final = "Norqobilov"  # a name in the report that is sealed
 _SAME_WAIT_S: Final = 60.0
+_ALERT: Final = "look-out"  # the move of the case that writes the alert, on which both sides of the cut comment
+_LINKED_OFFICER: Final = "mia@oct"
+_CUT_OFF_OFFICER: Final = "sss@imt-3"
+_GIST_FIELDS: Final = ("headline", "question", "answer", "text", "instruction", "place")
+_ROOT_DIGITS: Final = 32
 
 
 def show(keep: Path | None, data: Path | None, *, json: bool) -> int:
-    """Play it; 0 where all nodes came to hold the same, only readers read what was sealed, and the ledger is sound.
+    """Play the demo. Return 0 if the nodes converged, the sealed record stayed secret and the audit passed.
 
-    keep: where it is left running; data: seizures to import in place of those that come with the program.
+    keep: the folder in which the network is left running. data: seizures to import instead of the built-in ones.
     """
-    started, spoken, tell = perf_counter(), language(), note if json else say
+    started, language_code, narrator = perf_counter(), language(), Narrator(to_stderr=json)
+    _source, reports = seizures(data)
     scored, raw = case_of(CASE)
     raw += b"\n" + scenario_text("other-teams.toml").encode()
     case = parse_case(raw, f"{CASE}.toml")
     unscored = {CONTROL, *(team.unit for team in case.teams)} - {team.unit for team in scored.teams}
     folder = keep or Path(tempfile.mkdtemp(prefix="hamkor-demo-"))
     stays = False
-    network = found(case, raw, folder, case.title.in_(spoken), unscored=unscored)
+    network = found(case, raw, folder, case.title.in_(language_code), unscored=unscored)
     try:
-        tell(_("{count} nodes start.").format(count=len(network.nodes)))
-        network.start(forked=True)
-        conductor = Conductor(network, case, spoken, played=True)
+        narrator.paragraph(_("Three agencies work an invented drug case on real nodes on this machine."))
+        _start_nodes(network, narrator)
+        conductor = _NarratedConductor(network, case, narrator)
         conductor.prepare()
-        count, source = _import(network, case, data)
-        tell(_("{count} seizures are in the ledger ({source}).").format(count=count, source=source))
-        play(conductor, lambda now_ms, line: tell(f"{when(now_ms)[11:]}  {line}"))
-        told_to_two = _seal(network, tell)
+        _spread_seizures(network, case, reports, narrator)
+        narrator.detail(case.about.in_(language_code))
+        play(conductor, lambda _now_ms, _line: None)  # The conductor prints its own lines.
+        is_secret_kept = _seal(network, narrator)
+        narrator.phase(_("The audit: every signature is checked, trusting only the founding charter."))
         roots = _come_together(network)
         converged = len(set(roots.values())) == 1
         report = debrief(network, case)
         status = network.ask("status", unit=CONTROL)
-        use(spoken)
-        result = {
-            "nodes": len(network.nodes),
-            "entries": status["entries"],
-            "records": status["records"],
-            "conflicts": status["conflicts"],
-            "same": network.ask("stats", unit=CONTROL)["same"],
-            "roots": roots,
-            "converged": converged,
-            "audit": {name: report.audit[name] for name in ("verdict", "entries", "signatures", "faults")},
-            "seconds": round(perf_counter() - started, 1),
-        }
+        use(language_code)
+        _print_result(report, roots, narrator)
         if json:
-            print_json(result)
-        else:
-            tell_scores(report, spoken)
-        if keep is not None:
-            _explain(network, case, tell)
-            stays = True
-        return 0 if converged and told_to_two and report.audit["verdict"] == "sound" else 1
+            print_json(
+                {
+                    "nodes": len(network.nodes),
+                    "entries": status["entries"],
+                    "records": status["records"],
+                    "conflicts": status["conflicts"],
+                    "same": network.ask("stats", unit=CONTROL)["same"],
+                    "roots": roots,
+                    "converged": converged,
+                    "audit": {name: report.audit[name] for name in ("verdict", "entries", "signatures", "faults")},
+                    "seconds": round(perf_counter() - started, 1),
+                }
+            )
+        elif any(result.points < result.expected.points for result in report.came):
+            tell_scores(report, language_code)
+        _print_next_steps(narrator, network if keep is not None else None, case)
+        stays = keep is not None
+        return 0 if converged and is_secret_kept and report.audit["verdict"] == "sound" else 1
     finally:
         if not stays:
             network.stop()
@@ -79,8 +92,104 @@ def show(keep: Path | None, data: Path | None, *, json: bool) -> int:
             shutil.rmtree(folder, ignore_errors=True)
 
 
-def _seal(network: Network, tell: Callable[[str], None]) -> bool:
-    """Two agencies share what an informant said; whether the node of one finds it, and that of another has no word."""
+def _start_nodes(network: Network, narrator: Narrator) -> None:
+    narrator.phase(_("Nodes start: each is a process with its own copy of the ledger."))
+    network.start(forked=True)
+    message = _(
+        "{count} nodes are linked over libp2p, with no server: six mobile teams (imt), their coordinators (oct) and an "
+        "observer (control). Officers are named agency@team: mia is the police, scc customs, sss state security."
+    )
+    narrator.detail(message.format(count=len(network.nodes)))
+
+
+def _spread_seizures(
+    network: Network, case: Case, reports: Sequence[tuple[str, dict[str, object]]], narrator: Narrator
+) -> None:
+    """Share the reports among the teams' officers, each of whom signs their own, and wait until every node has them."""
+    narrator.phase(_("Records spread: what an officer signs on one node reaches all the others."))
+    officers = [f"{agency}@{team.unit}" for team in case.teams if team.regions for agency in team.officers]
+    lines_by_officer: dict[str, list[str]] = {}
+    for number, (unit, fields) in enumerate(reports):
+        candidates = [officer for officer in officers if officer.endswith(f"@{unit}")] or officers
+        officer = candidates[number % len(candidates)]
+        line = _json.dumps(fields | {"counting_agency": officer.partition("@")[0]}, ensure_ascii=False)
+        lines_by_officer.setdefault(officer, []).append(line)
+    path, last_ids = network.folder / "seizures.jsonl", []
+    for officer, lines in lines_by_officer.items():
+        path.write_text("\n".join(lines) + "\n", encoding="utf-8")
+        last_ids.append(network.write(officer, "add", "seizure", "--file", path))
+    path.unlink(missing_ok=True)
+    if _reach_every_node(network, last_ids, narrator):
+        message = _("The teams import {count} earlier seizures, and every node receives them.")
+        narrator.detail(message.format(count=len(reports)))
+
+
+class _NarratedConductor(Conductor):
+    """Prints what officers write, and begins a new phase when links are cut and when they return."""
+
+    def __init__(self, network: Network, case: Case, narrator: Narrator) -> None:
+        super().__init__(network, case, language(), played=True)
+        self._narrator = narrator
+        self._written_apart: list[str] = []
+
+    def carry_out(self, event: Inject | Move) -> str:
+        if isinstance(event, Inject) and event.back:
+            self._print_diverged_roots()
+        line = super().carry_out(event)
+        if isinstance(event, Move):
+            self._print_move(event, line)
+        elif event.cut:
+            self._write_on_both_sides(event.cut)
+        elif event.back:
+            self._merge(event.back)
+        return line
+
+    def _print_move(self, move: Move, line: str) -> None:
+        if move.do == "read":
+            return
+        if move.name not in self.ids:  # The move failed, and `line` says why.
+            self._print_event(line)
+            return
+        if any(node.cut for node in self.network.nodes.values()):
+            self._written_apart.append(self.ids[move.name])
+        if move.do == "same":
+            self._print_event(_("{officer} writes that both reports are of one seizure").format(officer=move.officer))
+            return
+        fields = spoken_in(move.fields, self.language)
+        gist = next(fields[name] for name in _GIST_FIELDS if name in fields)
+        what = f"{move.type or move.step}: {gist}"
+        self._print_event(_("{officer} writes {what}").format(officer=move.officer, what=what))
+
+    def _write_on_both_sides(self, cut_units: Sequence[str]) -> None:
+        self._narrator.phase(_("Links are cut: a node without links keeps working on its own copy."))
+        self._print_event(_("A storm cuts off {units}.").format(units=", ".join(cut_units)))
+        self._narrator.phase(_("Both sides write, even on the same record, and neither sees the other."))
+        comments = {
+            _LINKED_OFFICER: _("Nobody has reported the truck yet."),
+            _CUT_OFF_OFFICER: _("We are watching the road to Jizzax."),
+        }
+        for officer, text in comments.items():
+            self._written_apart.append(self.network.write(officer, "comment", self.ids[_ALERT], text))
+            self._print_event(_("{officer} comments on the alert: {text}").format(officer=officer, text=text))
+
+    def _print_diverged_roots(self) -> None:
+        self._narrator.detail(_("A root is a hash of a node's whole ledger. The two sides now have these:"))
+        units = [officer.partition("@")[2] for officer in (_LINKED_OFFICER, _CUT_OFF_OFFICER)]
+        _print_roots(_roots(self.network, units), self._narrator)
+
+    def _merge(self, units: Sequence[str]) -> None:
+        self._narrator.phase(_("They merge: the ledger is a CRDT, so no write is lost or overwritten."))
+        self._print_event(_("The links of {units} are back.").format(units=", ".join(units)))
+        if _reach_every_node(self.network, self._written_apart, self._narrator):
+            self._print_event(_("Every node has both comments on the alert, and the new seizure."))
+
+    def _print_event(self, text: str) -> None:
+        self._narrator.detail(text, label=f"{when(self.network.now_ms())[11:]}  ")
+
+
+def _seal(network: Network, narrator: Narrator) -> bool:
+    """Seal a report for two agencies. Return whether a reader's node finds it and a third agency's node cannot."""
+    narrator.phase(_("A sealed record is carried unread: only the chosen agencies can decrypt it."))
     words = ("add", "intel", "report_no=31", "reporting_unit=imt-4", "source_grade=B", "info_grade=2")
     text = f"narrative={INFORMANT}: +998901234567"
     record = network.write("scc@imt-4", *words, text, "--to", "imt-3", "--yes")
@@ -92,26 +201,40 @@ def _seal(network: Network, tell: Callable[[str], None]) -> bool:
         until(lambda: finds("imt-3"), _SAME_WAIT_S, "its reader finds it")
         until(lambda: network.has("imt-1", record), _SAME_WAIT_S, "the others carry it")
     except BusyError as error:
-        tell(spoken(error.told))
+        narrator.detail(spoken(error.told))
         return False
     if finds("imt-1") or is_on_disk(network.nodes["imt-1"].home, INFORMANT):
-        tell(_("imt-1 can read what was sealed for others"))
+        narrator.detail(_("imt-1 can read what was sealed for others"))
         return False
-    tell(
-        _(
-            "scc@imt-4 writes intel {record}, sealed for two agencies (scc, sss). imt-3 finds it by a name in it; imt-1"
-            " carries it, does not find it, and has that name nowhere on its disk."
-        ).format(record=record[:7])
+    message = _(
+        "scc@imt-4 writes intel {record}, sealed for two agencies (scc, sss). imt-3 finds it by a name in it; imt-1"
+        " carries it, does not find it, and has that name nowhere on its disk."
     )
+    narrator.detail(message.format(record=record[:7]))
     return True
 
 
+def _reach_every_node(network: Network, entry_ids: Sequence[str], narrator: Narrator) -> bool:
+    """Wait until every node holds these entries. If that takes too long, say so and return False."""
+    try:
+        for unit, entry_id in product(network.nodes, entry_ids):
+            until(partial(network.has, unit, entry_id), _SAME_WAIT_S, f"{unit} has {entry_id[:7]}")
+    except BusyError as error:
+        narrator.detail(spoken(error.told))
+        return False
+    return True
+
+
+def _roots(network: Network, units: Sequence[str]) -> dict[str, str]:
+    return {unit: network.request(unit, "status")["root"] for unit in units}
+
+
 def _come_together(network: Network) -> dict[str, str]:
-    """Each node's root, once all are equal or the wait is over."""
+    """Return each node's root, once all are equal or the wait is over."""
     roots: dict[str, str] = {}
 
     def same() -> bool:
-        roots.update({unit: network.request(unit, "status")["root"] for unit in sorted(network.nodes)})
+        roots.update(_roots(network, sorted(network.nodes)))
         return len(set(roots.values())) == 1
 
     with suppress(BusyError):  # the caller sees that they differ
@@ -119,32 +242,45 @@ def _come_together(network: Network) -> dict[str, str]:
     return roots
 
 
-def _import(network: Network, case: Case, data: Path | None) -> tuple[int, str]:
-    """Spread seizures over the teams' officers, each of whom signs their own; how many, and where they are from."""
-    source, reports = seizures(data)
-    officers = [f"{agency}@{team.unit}" for team in case.teams if team.regions for agency in team.officers]
-    lines: dict[str, list[str]] = {}
-    for number, (unit, fields) in enumerate(reports):
-        team = [one for one in officers if one.endswith(f"@{unit}")] or officers
-        officer = team[number % len(team)]
-        whole: dict[str, Any] = fields | {"counting_agency": officer.partition("@")[0]}
-        lines.setdefault(officer, []).append(_json.dumps(whole, ensure_ascii=False))
-    path = network.folder / "seizures.jsonl"
-    for officer, mine in lines.items():
-        path.write_text("\n".join(mine) + "\n", encoding="utf-8")
-        network.write(officer, "add", "seizure", "--file", path)
-    path.unlink(missing_ok=True)
-    return len(reports), source
+def _print_roots(roots: dict[str, str], narrator: Narrator) -> None:
+    for unit, root in roots.items():
+        narrator.detail(root[:_ROOT_DIGITS], label=f"{unit:<9}")
 
 
-def _explain(network: Network, case: Case, tell: Any) -> None:
-    """Say how to play with what was left running."""
-    seat = network.seats(case)[0]
-    tell(_("The network is left running. Try:"))
-    for line in (f". {seat}", "hamkor", "hamkor find heroin", "hamkor seizure"):
-        tell(f"  {line}")
-    tell(f"  hamkor exercise debrief {network.folder} --html debrief.html")
-    pids = " ".join(str(node.process.pid) for node in network.nodes.values() if node.process is not None)
-    tell(_("Stop it with: {command}").format(command=f"kill {pids}"))
-    tell(_("Or work in a window:"))
-    tell(f"  . {seat} && hamkor page")
+def _print_result(report: Debrief, roots: dict[str, str], narrator: Narrator) -> None:
+    audit = report.audit
+    message = _("Signatures checked: {signatures}. Faults found: {faults}.")
+    narrator.detail(message.format(signatures=audit["signatures"], faults=audit["fault_count"]))
+    if len(set(roots.values())) == 1:
+        narrator.heading(_("Result: all roots are equal, so every node holds the same ledger."))
+    else:
+        narrator.heading(_("Result: the roots DIFFER, so the nodes do not hold the same ledger."))
+    _print_roots(roots, narrator)
+    points, points_max, _states = judged(report)
+    verdict = _("sound") if audit["verdict"] == "sound" else _("FAULTY")
+    message = _("{points} of {most} points for acting in time; the ledger is {verdict}.")
+    narrator.detail(message.format(points=points, most=points_max, verdict=verdict))
+
+
+def _print_next_steps(narrator: Narrator, running: Network | None, case: Case) -> None:
+    """Print commands to try, with the network that was left `running` if there is one."""
+    hamkor = program_name()
+    if running is None:
+        narrator.heading(_("What to try next:"))
+        narrator.commands(
+            (f'{hamkor} demo --keep "$(mktemp -d)"', _("keep the nodes and use them")),
+            (f"{hamkor} --help", _("list the daily commands")),
+        )
+    else:
+        seat, folder = shlex.quote(str(running.seats(case)[0])), shlex.quote(str(running.folder))
+        narrator.heading(_("The network is left running. Try:"))
+        narrator.commands(
+            (f". {seat}", _("act as an officer in this shell")),
+            (f"{hamkor} find heroin", _("search the ledger")),
+            (f"{hamkor} seizure", _("write a seizure")),
+            (f"{hamkor} page", _("work in a window")),
+            (f"{hamkor} exercise debrief {folder}", _("see who knew what, and when")),
+        )
+        pids = " ".join(str(node.process.pid) for node in running.nodes.values() if node.process is not None)
+        narrator.detail(_("Stop it with: {command}").format(command=unbroken(f"kill {pids}")))
+    narrator.detail(_("To build a network yourself, follow {page}.").format(page="docs/tutorial.md"))

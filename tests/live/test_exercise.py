@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -14,7 +15,7 @@ from node.cli import main
 from node.cli.arguments import Parser
 from node.clock import go_by
 from sim.exercise.command import add, shipped
-from sim.exercise.network import until
+from sim.exercise.network import opened, until
 from tests.cluster import Cluster
 from tests.unit.test_exercise import SMALL
 
@@ -44,17 +45,27 @@ def test_demonstration_is_told_as_an_exercise_and_fits_no_real_ledger(
     kept, page = tmp_path / "kept", tmp_path / "debrief.html"
     command = [sys.executable, "-m", "node.cli", "--lang", "en", "demo", "--json", "--keep", str(kept)]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False, timeout=600)
-    for pid in map(int, done.stderr.partition("Stop it with: kill ")[2].partition("\n")[0].split()):
+    for pid in map(int, done.stderr.partition(" kill ")[2].partition("\n")[0].split()):
         end(pid)
     assert done.returncode == 0, done.stderr[-2000:]
-    assert "&& hamkor page" in done.stderr
+    assert "node.cli page" in done.stderr
+    story, _heading, next_steps = done.stderr.partition("The network is left running")
+    assert max(map(len, story.splitlines())) <= 80
+    assert re.findall(r"^(\d)\. ", story, re.MULTILINE) == list("1234567")
+    assert ("27 of 27" in story, "docs/tutorial.md" in next_steps) == (True, True)
+    apart = re.findall(r"^   \S+ +([0-9a-f]{32})$", story.partition("\n5. ")[0], re.MULTILINE)
+    assert len(set(apart)) == 2, "the two sides of the cut have different roots"
+    assert "Every node has both comments" in story
+    seat, search = (line for line in next_steps.splitlines() if line.startswith("   . ") or " find " in line)
+    subprocess.run(["sh", "-ec", f"{seat}\n{search}"], cwd=ROOT, capture_output=True, check=True)
     shown = json.loads(done.stdout)
     assert set(shown) == {
         "nodes", "entries", "records", "conflicts", "same", "roots", "converged", "audit", "seconds",
     }  # fmt: skip
-    assert "nowhere on its disk" in done.stderr, "what is sealed for two agencies"
+    assert "nowhere on its disk" in " ".join(story.split()), "what is sealed for two agencies"
     assert (shown["nodes"], shown["converged"], shown["conflicts"], shown["same"]) == (8, True, 0, 1)
     assert (len(shown["roots"]), len(set(shown["roots"].values()))) == (8, 1)
+    assert story.count(shown["roots"]["oct"][:32]) == 8
     for unit in ("oct", *(f"imt-{number}" for number in range(1, 7))):
         assert f"@{unit} writes " in done.stderr
     assert (shown["audit"]["verdict"], shown["audit"]["faults"]) == ("sound", [])
@@ -68,6 +79,8 @@ def test_demonstration_is_told_as_an_exercise_and_fits_no_real_ledger(
         written_ms = next(one["time_ms"] for one in told["expected"] if one["name"] == "second-seizure")
         assert written_ms + 60_000 <= could_ms < read_ms < acted_ms
         assert page.read_text("utf-8").count("EXERCISE Joint seizure") >= 3  # above, below, and who played
+
+        assert not opened(kept).has("oct", "0" * 64)
 
         control = ["--home", str(kept / "control")]
         for form in ("bundle", "csv", "i2"):

@@ -124,6 +124,42 @@ def test_first_page_fits_a_terminal_and_leads_to_every_command(capsys: pytest.Ca
     )
 
 
+def listed_commands(text: str) -> list[str]:
+    return re.findall(r"^  ([a-z-]+) ", text, re.MULTILINE)
+
+
+@pytest.mark.parametrize("code", LANGUAGES)
+def test_first_page_has_a_dozen_commands_and_points_to_the_rest(code: str, capsys: pytest.CaptureFixture[str]) -> None:
+    assert main(["--lang", code, "--help"]) == 0
+    text = capsys.readouterr().out
+    assert len(set(listed_commands(text)) & set(table.COMMANDS)) == len(listed_commands(text)) == 12
+    assert all(f"\nhamkor help {topic} " in text for topic in ("admin", "check", "all"))
+
+
+@pytest.mark.parametrize("code", LANGUAGES)
+@pytest.mark.parametrize("group", ["admin", "look", "write", "units", "check", "node", "trust", "more"])
+def test_group_fits_a_terminal_and_lists_no_second_way(
+    group: str, code: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert main(["--lang", code, "help", group]) == 0
+    text = capsys.readouterr().out
+    assert len(text.splitlines()) < 24
+    assert max(map(len, text.splitlines())) <= 80
+    assert listed_commands(text)
+    assert set(listed_commands(text)) <= set(table.COMMANDS) - {"import-csv", "amend", "init", "join", "heads"}
+
+
+@pytest.mark.parametrize(
+    ("typed", "offered"),
+    [(["in"], ["invite"]), (["ini"], ["init"]), (["help", "ad"], ["admin", "add"]), (["officer", "n"], ["new"])],
+)
+def test_completion_offers_groups_and_prefers_the_usual_command(
+    typed: list[str], offered: list[str], capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert main(["completion", "words", "--", *typed]) == 0
+    assert capsys.readouterr().out.split() == offered
+
+
 def test_help_of_a_command_is_its_parsers(capsys: pytest.CaptureFixture[str]) -> None:
     told = []
     for words in (["help", "evidence", "give"], ["evidence", "give", "--help"]):

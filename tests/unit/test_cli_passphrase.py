@@ -4,11 +4,14 @@ import getpass
 import os
 import sys
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
 from keys.errors import KeyFileError, UsageError
+from node.cli import main
 from node.session import Session
+from tests.cluster import Cluster
 
 
 def ask(descriptor: int | None = None, *, new: bool = False) -> bytes:
@@ -50,6 +53,17 @@ def test_new_passphrase_is_asked_for_until_it_was_typed_twice(
     told = capsys.readouterr().err
     assert "differ" in told
     assert "empty" in told
+    assert "--no-passphrase" not in told, "an officer's key must have one"
+
+
+def test_empty_passphrase_for_a_node_names_the_option_that_does_without(
+    typed: list[str], capsys: pytest.CaptureFixture[str], tmp_path: Path
+) -> None:
+    charter = Cluster.found(tmp_path / "network", 1).nodes[0].home.charter_path
+    typed.append("")
+    words = ["init", "--charter", str(charter), "--name", "late", "--agency", "mia", "--unit", "late"]
+    assert main(["--home", str(tmp_path / "late"), "--lang", "en", *words]) == 2
+    assert "again with --no-passphrase" in capsys.readouterr().err
 
 
 def test_known_passphrase_is_asked_for_once(typed: list[str]) -> None:

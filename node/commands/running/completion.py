@@ -10,8 +10,11 @@ from typing import Any, Final
 
 from keys.errors import HamkorError
 from node.cli.arguments import Parser, list_of, runs
+from node.cli.front import Chosen
 from node.cli.parser import build_parser
+from node.cli.table import COMMANDS
 from node.client import Node
+from node.commands.running.help import group_names
 from node.i18n import _
 from node.session import Session
 from node.session.answers import answer_map, answer_rows
@@ -87,9 +90,19 @@ def _candidates(session: Session, before: Sequence[str], unfinished: str) -> Ite
     place = places[min(given, len(places) - 1)] if places else None
     if option is not None and option.nargs != 0:  # its value
         place = option
-    if place is None:
-        return
-    if place.choices is not None:
+    if isinstance(place, Chosen):
+        yield from _command_names(unfinished)
+    elif place is not None:
+        yield from _values(session, parser, place, before, unfinished)
+
+
+def _values(
+    session: Session, parser: argparse.ArgumentParser, place: argparse.Action, before: Sequence[str], unfinished: str
+) -> Iterator[str]:
+    """Yield what the argument `place` of a command accepts."""
+    if place.dest == "about":
+        yield from (*group_names(), *_command_names(unfinished))
+    elif place.choices is not None:
         yield from map(str, place.choices)
     elif place.dest == "type":
         yield from type_names()
@@ -102,6 +115,12 @@ def _candidates(session: Session, before: Sequence[str], unfinished: str) -> Ite
                 yield from _ids(node) if place.dest in ("id", "other") else _units(node)
         except HamkorError:
             return  # no node, so no candidates; the command itself reports why
+
+
+def _command_names(unfinished: str) -> list[str]:
+    """Return the commands that begin so. A second way to do something is offered only if nothing else fits."""
+    names = [name for name in COMMANDS if name.startswith(unfinished)]
+    return [name for name in names if not COMMANDS[name].main_way] or names
 
 
 def _ids(node: Node) -> Iterator[str]:

@@ -1,4 +1,4 @@
-"""`hamkor help`: the groups of commands, one group, how to begin, or one command."""
+"""`hamkor help`: the first page, a group of commands, how to begin, or one command."""
 
 import sys
 from collections.abc import Mapping
@@ -7,8 +7,8 @@ from textwrap import wrap
 from typing import Final
 
 from node.cli.arguments import Parser, runs
-from node.cli.front import first_page
 from node.cli.parser import build_parser, parse
+from node.cli.short_help import admin_page, first_page
 from node.cli.table import COMMANDS, GROUPS
 from node.i18n import _, noted
 
@@ -52,7 +52,7 @@ Then, in any window:
 
 def declare(parser: Parser) -> None:
     """The arguments of `help`."""
-    runs(parser, tell, "hamkor help write", printing=False)
+    runs(parser, tell, "hamkor help admin", printing=False)
     parser.add_argument("about", nargs="*", metavar="GROUP_OR_COMMAND")
 
 
@@ -79,20 +79,42 @@ def tell(*, about: list[str], home: Path | None = None) -> int:
 
 
 def group_page(name: str, summaries: Mapping[str, str]) -> str:
-    """All commands of a group, or of every group, a line each. summaries: of every command there is."""
-    lines: list[str] = []
-    for group, label in GROUPS.items():
-        if name in (group, "all"):
-            listed = [one for one, row in COMMANDS.items() if row.group == group]
-            if group == "more":
-                listed += [one for one in summaries if one not in COMMANDS]
-            lines += [*([""] if lines else []), *([f"{_(label)}:"] if name == "all" else [])]
-            for one in listed:
-                text = wrap(summaries.get(one, ""), _WIDTH - 16) or [""]
-                lines += [f"  {one:<13} {text[0]}", *(" " * 16 + more for more in text[1:])]
-    return "\n".join([*lines, "", _("one command, with an example: {command}").format(command="hamkor help COMMAND")])
+    """Return the commands of a group, or of every group, with their `summaries`."""
+    if name == "admin":
+        return admin_page()
+    footer = _("one command, with an example: {command}").format(command="hamkor help COMMAND")
+    if name != "all":
+        return "\n\n".join([_listing(_members(name, summaries)), footer])
+    sections = [f"{_(label)}:\n{_listing(_members(group, summaries))}" for group, label in GROUPS.items()]
+    second_ways = {
+        command: _("{summary} (usually: {command})").format(summary=summaries.get(command, ""), command=row.main_way)
+        for command, row in COMMANDS.items()
+        if row.main_way
+    }
+    sections.append(_("second ways to do the same") + f":\n{_listing(second_ways)}")
+    exit_statuses = [
+        _("exit status: 0 fine; 1 nothing found, or a fault found; 2 misuse;"),
+        _("             9 not all was searched; 3 and up an error"),
+    ]
+    return "\n\n".join([*sections, "\n".join(exit_statuses), footer])
+
+
+def _members(group: str, summaries: Mapping[str, str]) -> dict[str, str]:
+    """Return the summaries of a group's commands, without second ways. Unknown commands count as "more"."""
+    names = [name for name, row in COMMANDS.items() if row.group == group and not row.main_way]
+    if group == "more":
+        names += [name for name in summaries if name not in COMMANDS]
+    return {name: summaries.get(name, "") for name in names}
+
+
+def _listing(summaries: Mapping[str, str]) -> str:
+    lines = []
+    for name, summary in summaries.items():
+        first, *rest = wrap(summary, _WIDTH - 16) or [""]
+        lines += [f"  {name:<13} {first}", *(" " * 16 + line for line in rest)]
+    return "\n".join(lines)
 
 
 def group_names() -> tuple[str, ...]:
     """The words that may follow `hamkor help`, besides commands."""
-    return (*GROUPS, "all")
+    return ("admin", *GROUPS, "all")
