@@ -16,21 +16,19 @@ from ledger.entries.rows import log_of, seqs_back
 from ledger.storage import Reader
 from ledger.storage.layout import PLACE
 from protocol.codec import unpack_row
-from protocol.version import RELEASED, THIS, Version, parse_version
+from protocol.version import RELEASED, THIS, UNKNOWN, Version, parse_version
 
 
 def versions(ledger: Ledger) -> dict[PublicKey, Version]:
-    """The version that each certified node last stated, by key; RELEASED if it never stated one.
+    """The version that each certified node last stated, by key.
 
+    It is UNKNOWN if the node's log is empty here, and RELEASED if the log has entries but states no version.
     Cost: O(addresses that each has published since), because a `version` entry directly precedes an address.
     """
     authority = ledger.authority
     with ledger.storage.read() as view:
-        return {
-            key: _last_version(view, key, ledger.heads.get(key).size) or RELEASED
-            for key in sorted(authority.standings)
-            if authority.is_node(key)
-        }
+        sizes = {key: ledger.heads.get(key).size for key in sorted(authority.standings) if authority.is_node(key)}
+        return {key: (_last_version(view, key, size) or RELEASED) if size else UNKNOWN for key, size in sizes.items()}
 
 
 def lacking(

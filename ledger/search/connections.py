@@ -10,10 +10,11 @@ from typing import Final, TypeAlias
 from urllib.parse import quote
 from weakref import finalize
 
-from keys.errors import IndexDamagedError, StorageError
+from keys.errors import IndexDamagedError, LocalError, StorageError
 
 _DAMAGED: Final = frozenset({sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB, sqlite3.SQLITE_CORRUPT_VTAB})
 Connection: TypeAlias = sqlite3.Connection  # so that others need not know what the index is kept in
+_SQLITE_MIN: Final = (3, 37)  # the first with STRICT tables
 _ROOM_MIN: Final = 64 * 1024  # bytes on the disk without which SQLite fails in one way or another
 _IDLE_MAX: Final = 4  # connections kept open: each holds up to 2 MB of the file
 _File: TypeAlias = tuple[int, int] | None
@@ -23,9 +24,17 @@ class IndexFile:
     """An index file. Each call has a connection to itself, so threads may ask while one writes.
 
     `close`, or garbage collection, closes its connections. It can be used again after `close`.
+    Raises LocalError if Python's SQLite is too old.
     """
 
     def __init__(self, path: Path) -> None:
+        if sqlite3.sqlite_version_info < _SQLITE_MIN:
+            raise LocalError(
+                "hamkor needs SQLite {needed} or newer, and this Python has {found}: upgrade SQLite, or use "
+                "another Python",
+                needed=".".join(map(str, _SQLITE_MIN)),
+                found=sqlite3.sqlite_version,
+            )
         self._path = path
         self._idle: list[tuple[_File, sqlite3.Connection]] = []  # opened before, and to which file
         finalize(self, _close_all, self._idle)

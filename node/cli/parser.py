@@ -11,6 +11,7 @@ from keys.errors import LocalError, UsageError
 from node.cli.arguments import Commands, Parser, add_parser
 from node.cli.front import Chosen, Front, alone
 from node.cli.table import COMMANDS
+from node.cli.version_option import PrintVersion
 from node.dashes import dashed_words
 from node.i18n import LANGUAGES, _
 
@@ -94,7 +95,7 @@ def build_parser(words: Sequence[str] = (), *, whole: bool = True) -> Parser:
     )
     parser.add_argument("--lang", choices=LANGUAGES, help=_("the language to speak (default: by LANG)"))
     message = _("show program's version number and exit")
-    parser.add_argument("--version", action="version", version="hamkor 0.2.0", help=message)
+    parser.add_argument("--version", action=PrintVersion, help=message)
     commands: Commands = parser.add_subparsers(metavar="COMMAND", required=False, parser_class=Parser)
     parser.set_defaults(run="running.first_screen:here", typed="", json=False)
     chosen = command_in(words)

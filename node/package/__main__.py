@@ -4,13 +4,13 @@ import argparse
 import platform
 import subprocess
 import sys
-import tomllib
 from pathlib import Path
 from shutil import which
 from tempfile import TemporaryDirectory
 
 from node.package.archives import DEBIAN_MACHINES, write_deb, write_tar
 from node.package.folder import PackageError, make_folder
+from node.package.version import build_version
 
 
 def main() -> int:
@@ -34,7 +34,7 @@ def build(source: Path, out: Path, machine: str) -> list[Path]:
         raise PackageError(f"there is no package for {machine}")
     if which("dpkg-deb") is None:
         raise PackageError("dpkg-deb is missing: install dpkg")
-    version = tomllib.loads((source / "pyproject.toml").read_text("utf-8"))["project"]["version"]
+    version = build_version(source)
     out.mkdir(parents=True, exist_ok=True)
     with TemporaryDirectory(prefix="hamkor-package-") as scratch:
         folder = Path(scratch, "hamkor")

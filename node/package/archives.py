@@ -3,7 +3,8 @@
 import os
 import subprocess
 import tarfile
-from gzip import GzipFile
+from email.utils import formatdate
+from gzip import GzipFile, compress
 from hashlib import md5
 from pathlib import Path
 from shutil import copyfile, copytree
@@ -12,6 +13,7 @@ from typing import Final
 
 from keys.files import written_file
 from node.package.folder import GLIBC_MINOR, PYTHONS
+from node.package.share import DOCS, NOTICES
 
 DEBIAN_MACHINES: Final = {"x86_64": "amd64", "aarch64": "arm64"}
 _DEBIAN: Final = Path(__file__).with_name("debian")
@@ -43,7 +45,7 @@ def write_deb(folder: Path, out: Path, version: str, machine: str) -> Path:
         root = Path(scratch)
         copytree(folder, root / "opt/hamkor", copy_function=os.link)
         _put(_DEBIAN / "hamkor.service", root / "usr/lib/systemd/system/hamkor.service")
-        _put(folder / "LICENSE", root / "usr/share/doc/hamkor/copyright")
+        _move_share(root, version)
         files = sorted(file for file in root.rglob("*") if file.is_file())
         (root / "usr/bin").mkdir()
         (root / "usr/bin/hamkor").symlink_to("/opt/hamkor/hamkor")
@@ -68,6 +70,7 @@ def control(version: str, machine: str, size_kib: int) -> str:
         .read_text("utf-8")
         .format(
             version=version,
+            maintainer=_maintainer(),
             machine=DEBIAN_MACHINES[machine],
             size_kib=size_kib,
             glibc=f"2.{GLIBC_MINOR}",
@@ -75,6 +78,25 @@ def control(version: str, machine: str, size_kib: int) -> str:
             python_beyond=f"{major}.{int(minor) + 1}",
         )
     )
+
+
+def _move_share(root: Path, version: str) -> None:
+    """Move the folder's `share` to /usr/share, and add the two files that Debian expects there."""
+    share = (root / "opt/hamkor/share").rename(root / "usr/share")
+    (share / "zsh/site-functions").rename(share / "zsh/vendor-completions")  # where Debian's zsh looks
+    licences = b"\n".join(path.read_bytes() for path in (root / "opt/hamkor/LICENSE", share / NOTICES))
+    (share / NOTICES).unlink()
+    fixed_s = os.environ.get("SOURCE_DATE_EPOCH")
+    date = formatdate(int(fixed_s) if fixed_s else None).replace("-0000", "+0000")
+    changelog = f"hamkor ({version}) unstable; urgency=medium\n\n  * See CHANGELOG.md.\n\n -- {_maintainer()}  {date}\n"
+    for name, content in (("copyright", licences), ("changelog.gz", compress(changelog.encode(), mtime=0))):
+        (share / DOCS / name).write_bytes(content)
+        (share / DOCS / name).chmod(0o644)
+
+
+def _maintainer() -> str:
+    """Return whoever builds the package, from the variables that Debian's own tools read."""
+    return f"{os.environ.get('DEBFULLNAME', 'hamkor')} <{os.environ.get('DEBEMAIL', 'hamkor@localhost')}>"
 
 
 def _put(source: Path, target: Path, mode: int = 0o644) -> None:

@@ -1,4 +1,4 @@
-"""The folder that runs wherever it lies: the command `hamkor`, and in `lib/` the program with all that it imports.
+"""The folder that runs wherever it lies: the command `hamkor`, the program in `lib/`, its documents in `share/`.
 
 It serves several versions of Python, so that one package outlives an upgrade of Debian. Their compiled modules carry
 the version in their names and lie side by side; all other files are the same for each.
@@ -12,11 +12,14 @@ from shutil import copyfile, copytree, ignore_patterns, rmtree
 from tempfile import TemporaryDirectory
 from typing import Final
 
-PYTHONS: Final = ("3.11", "3.12", "3.13")  # of Debian 12, Ubuntu 24.04 and Debian 13; the oldest first
+from node.package.share import write_share
+from node.package.version import build_version
+
+PYTHONS: Final = ("3.11", "3.12", "3.13", "3.14")  # of Debian 12, Ubuntu 24.04, Debian 13 and Ubuntu 26.04
 GLIBC_MINOR: Final = 28  # no wheel may need a newer glibc than 2.28
-_LOCK: Final = "requirements-run.lock"
+RUN_LOCK: Final = "requirements-run.lock"
 _FLOORS: Final = ("keys", "protocol", "ledger", "node", "sim")
-_PLAIN_SOURCES: Final = "python-baseconv,varint"  # have no wheels, and nothing to compile
+PLAIN_SOURCES: Final = "python-baseconv,varint"  # have no wheels, and nothing to compile
 _UNUSED: Final = (  # what wheels bring along and nothing imports
     "bin",
     "docs",
@@ -42,7 +45,7 @@ def make_folder(source: Path, folder: Path, machine: str) -> None:
         for python in PYTHONS:
             _install(Path(scratch, python), _locked(source, python, machine))
             merge(Path(scratch, python), lib)
-        _install(Path(scratch, "own"), [str(_clean_copy(source, Path(scratch, "source")))])
+        _install(Path(scratch, "own"), [str(copy_source(source, Path(scratch, "source")))])
         merge(Path(scratch, "own"), lib)
     for origin in lib.glob("hamkor-*.dist-info/direct_url.json"):  # names a folder of this build
         origin.unlink()
@@ -50,8 +53,8 @@ def make_folder(source: Path, folder: Path, machine: str) -> None:
         record.unlink()
     command = Path(__file__).with_name("hamkor").read_text("utf-8")
     (folder / "hamkor").write_text(command.replace("@PYTHONS@", " ".join(PYTHONS)), "utf-8")
-    for name in ("LICENSE", "CHANGELOG.md"):
-        copyfile(source / name, folder / name)
+    copyfile(source / "LICENSE", folder / "LICENSE")
+    write_share(source, folder / "share", Path(sys.executable).with_name("hamkor"), lib)
     for path in (folder, *folder.rglob("*")):
         path.chmod(0o755 if path.is_dir() or path == folder / "hamkor" else 0o644)
 
@@ -63,19 +66,23 @@ def _locked(source: Path, python: str, machine: str) -> list[str]:
         f"--python-version={python}",
         *(f"--platform={system}_{machine}" for system in systems),
         "--only-binary=:all:",
-        f"--no-binary={_PLAIN_SOURCES}",
+        f"--no-binary={PLAIN_SOURCES}",
         "--require-hashes",
         "-r",
-        str(source / _LOCK),
+        str(source / RUN_LOCK),
     ]
 
 
-def _clean_copy(source: Path, copy: Path) -> Path:
-    """The sources alone: in the repository setuptools would add what an earlier build left in `build/`."""
+def copy_source(source: Path, copy: Path) -> Path:
+    """Copy what a wheel is built from into the new folder `copy`, and return that folder.
+
+    In the repository itself, setuptools would add the files that an earlier build left in `build/`.
+    """
     for name in _FLOORS:
         copytree(source / name, copy / name, ignore=ignore_patterns("__pycache__"))
-    for name in ("pyproject.toml", "README.md", "LICENSE"):
+    for name in ("pyproject.toml", "setup.py", "README.md", "LICENSE"):
         copyfile(source / name, copy / name)
+    (copy / "PKG-INFO").write_text(f"Version: {build_version(source)}\n", "utf-8")  # as in an sdist: it has no .git
     return copy
 
 

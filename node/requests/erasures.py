@@ -226,8 +226,8 @@ def _nodes(ledger: Ledger, search: Index, said: _Said, me: PublicKey | None, *, 
     """Each node's progress: "gone" if it has attested the erasures and runs a program that obeys them."""
     for key, version in versions(ledger).items():
         log = ledger.log(key)
-        if key != me and version.program == RELEASED.program and log is not None and log.size:
-            text = "keeps"  # what never ran has nothing
+        if key != me and version.program == RELEASED.program:
+            text = "keeps"
         else:
             text = "gone" if erased and (key == me or _has_attested(ledger, search, key, said)) else "unheard"
         wrote = log.time_ms if log is not None and log.size else None

@@ -16,6 +16,7 @@ from node.requests.capped_lines import capped_before, capped_in_use, long_logs, 
 from node.requests.checkpoint_lines import agreement, disagreeing, is_alarmed, late_nodes, mismatches
 from node.requests.clock_doubts import clock_rows, is_off
 from node.requests.team_lines import team_rows
+from protocol.version import UNKNOWN
 
 if TYPE_CHECKING:
     from node.requests.node_state import NodeState  # the command needs none of the ledger's code
@@ -207,7 +208,8 @@ def _holds(answer: Answer) -> Lines:
 
 def _programs(answer: Answer) -> Lines:
     if len(answer["programs"]) > 1:
-        counts = ", ".join(f"{program}: {count}" for program, count in answer["programs"].items())
+        names = {UNKNOWN.program: _("not known yet")}
+        counts = ", ".join(f"{names.get(program, program)}: {count}" for program, count in answer["programs"].items())
         yield _("programs"), f"{counts} (hamkor peers)"
 
 

@@ -28,9 +28,11 @@ class _Described(Office):
             self.write("B", "version", encode({"can": ["suspend"], "program": program, **more}), space=space)
         self.write("B", "address", encode_address([address]), space=space)
 
-    def runs(self, name: str, program: str | None, address: str = _OLD, checkpoint_s: int = 300) -> Case:
+    def runs(
+        self, name: str, program: str | None, address: str = _OLD, checkpoint_s: int = 300, *, known: bool = True
+    ) -> Case:
         """The case."""
-        found = {"program": program, "addresses": address.split(), "checkpoint_s": checkpoint_s}
+        found = {"known": known, "program": program, "addresses": address.split(), "checkpoint_s": checkpoint_s}
         return self.bundle(name) | {"is": "node", "key": _B, **found}
 
     def signs(self, name: str, act: object, *, may: bool) -> Case:
@@ -40,7 +42,10 @@ class _Described(Office):
 
 def _descriptions() -> Iterator[Case]:
     one = _Described()
-    yield one.runs("a node without a version entry runs 0.1", None, "")
+    yield one.runs("the version of a node whose log is empty is unknown", None, "", known=False)
+    one.says("")
+    yield one.runs("a node with entries but no version entry runs 0.1", None)
+    one = _Described()
     one.says("a 1")
     one.says("a 2", checkpoint_s=1200)
     one.says("", _NEW)
@@ -236,8 +241,9 @@ def outlooks() -> tuple[str, list[Case], list[Case]]:
     """SPEC.md 4.3 to 4.6, 15.2."""
     about = (
         "SPEC.md 4.3 to 4.6, 9, 15.2. The node N holds the bundle; a key's seed is SHA-256 of its name; the network"
-        " is in charter.json. `is` node: the node `key` runs `program` (null: version 0.1) at `addresses`, and states"
-        " `checkpoint_s`. `is` word: whether anybody at N `signs` an `act` that N's own program knows. `is` finding:"
+        " is in charter.json. `is` node: the node `key` runs `program` (null: version 0.1, if the version is `known`)"
+        " at `addresses`, and states `checkpoint_s`."
+        " `is` word: whether anybody at N `signs` an `act` that N's own program knows. `is` finding:"
         " the `findings` about the last checkpoint of the node `key`. `is` receipt: the checkpoint of that node which"
         " is the `receipt` for `entry`. `is` refs: the next entry of `key` names `count` acts, `refs` among them. `is`"
         " vote: whether a root key `signs` this `act`, and the votes that it would name in `refs`. `is` heads: the"

@@ -46,7 +46,9 @@ def test_what_a_node_runs(case: Case) -> None:
     ledger, key = held(case), PublicKey(bytes.fromhex(case["key"]))
     found = versions(ledger)[key]
     assert case == case | {
-        "program": None if found is version.RELEASED else found.program, "checkpoint_s": found.checkpoint_s,
+        "known": found is not version.UNKNOWN,
+        "program": None if found in (version.RELEASED, version.UNKNOWN) else found.program,
+        "checkpoint_s": found.checkpoint_s,
         "addresses": [*ledger.addresses().get(key, ())],
     }  # fmt: skip
 

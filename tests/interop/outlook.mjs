@@ -20,7 +20,7 @@ function described(ledger, key) {
   const version = beforeAddresses.map((entry) => bodyOf(entry, "version")).findLast(Boolean);
   const addresses = log.map((entry) => bodyOf(entry, "address")).findLast(Boolean)?.addresses ?? [];
   const interval = isInt(version?.checkpoint_s, 0, 86_400) ? version.checkpoint_s : 300;
-  return { program: version?.program ?? null, can: version?.can ?? [], addresses, interval };
+  return { known: log.length > 0, program: version?.program ?? null, can: version?.can ?? [], addresses, interval };
 }
 
 /** Whether all other certified nodes can read an act. */
@@ -105,8 +105,8 @@ const actOf = (one) => decode(Buffer.from(one.act, "hex"));
 
 const OUTCOMES = {
   node(one, ledger) {
-    const { program, addresses, interval } = described(ledger, one.key);
-    return [[program, addresses, interval], [one.program, one.addresses, one.checkpoint_s]];
+    const { known, program, addresses, interval } = described(ledger, one.key);
+    return [[known, program, addresses, interval], [one.known, one.program, one.addresses, one.checkpoint_s]];
   },
   word: (one, ledger, me) => [allRead(ledger, me, actOf(one)), one.signs],
   heads: (one, ledger) => [heads(ledger), one.heads],

@@ -21,7 +21,7 @@ from node.cli import main
 from node.commands.running import status as status_command
 from node.home import Home, socket_address
 from node.requests.silent_nodes import cut_off_ms, load_heard, save_heard
-from protocol.version import RELEASED, THIS
+from protocol.version import RELEASED, THIS, UNKNOWN
 from tests.cluster import Cluster, Node, seizure, until
 from tests.live.test_disks import small  # noqa: F401
 from tests.live.test_released import bundle, certified
@@ -172,12 +172,12 @@ def test_node_that_went_back_to_the_first_release_is_shown_so(three: Cluster, tm
     node, other, _ = three.nodes
     released_store(program, other.home, bundle(other.home.path / "acts", *certified(node)))
     three.start([node, other])
-    until(lambda: node.status()["programs"] == {RELEASED.program: 1, THIS.program: 2}, 30, "both have stated it")
+    until(lambda: node.status()["programs"] == {UNKNOWN.program: 1, THIS.program: 2}, 30, "both have stated it")
     until(lambda: seen(node, other)["has_run"], 30, "its log has come")
     other.stop()
     other.program = program
     three.start([other])
-    went_back = {RELEASED.program: 2, THIS.program: 1}
+    went_back = {RELEASED.program: 1, THIS.program: 1, UNKNOWN.program: 1}
     until(lambda: node.status()["programs"] == went_back, 30, "its hello")
     assert seen(node, other)["troubles"] is None, "it does not tell"
     other.stop()

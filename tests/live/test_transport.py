@@ -622,10 +622,10 @@ async def test_a_silent_address_does_not_hold_up_another_of_the_same_peer(monkey
         assert await told(a) == Down(b.public, "this machine has another address now")
 
 
-def test_nodes_link_where_fastecdsa_is_not_installed() -> None:
+def test_nodes_link_where_the_unused_dependencies_of_libp2p_are_not_installed() -> None:
     script = f"""
 import sys, trio
-sys.modules["fastecdsa"] = None
+sys.modules.update(fastecdsa=None, coincurve=None, miniupnpc=None)
 from node.transport import open_transport
 async def main():
     ends = [open_transport(seed=bytes([n]) * 32, listen=["{HERE}"], allowed=bool) for n in (1, 2)]

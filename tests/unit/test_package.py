@@ -12,6 +12,7 @@ import pytest
 from keys.errors import HomeError, KeyFileError, UsageError
 from node.package.archives import write_deb, write_tar
 from node.package.folder import PackageError, merge
+from node.package.share import COMPLETIONS, NOTICES, write_share
 
 ROOT = Path(__file__).parents[2]
 
@@ -50,11 +51,33 @@ def test_same_folder_gives_the_same_bytes(tmp_path: Path, monkeypatch: pytest.Mo
     built = []
     for name in ("one", "two"):
         folder = laid(tmp_path / name / "hamkor", {"hamkor": "", "LICENSE": "", "lib/x.py": ""})
+        laid(folder / "share", {NOTICES: "", COMPLETIONS["zsh"]: ""})
         files = [write(folder, folder.parent, "1.2.3", "x86_64") for write in (write_tar, write_deb)]
         built.append({file.name: file.read_bytes() for file in files})
     assert built[0] == built[1]
     depends = subprocess.check_output(["dpkg-deb", "-f", tmp_path / "one/hamkor_1.2.3_amd64.deb", "Depends"], text=True)
-    assert "python3 (>= 3.11), python3 (<< 3.14)" in depends
+    assert "python3 (>= 3.11), python3 (<< 3.15)" in depends
+
+
+@pytest.mark.skipif(which("dpkg-deb") is None, reason="needs dpkg-deb")
+def test_deb_has_the_docs_completion_and_licences_where_debian_looks(tmp_path: Path) -> None:
+    bundled = {
+        "lib/a-1.dist-info/METADATA": "Name: a\nVersion: 1\nLicense-Expression: MIT\n",
+        "lib/a-1.dist-info/licenses/vendor/terms.txt": "The terms of a.",
+        "lib/b-2.dist-info/METADATA": "Name: b\nVersion: 2\nLicense: BSD\n",
+    }
+    folder = laid(tmp_path / "hamkor", {"hamkor": "", "LICENSE": "The terms of hamkor.", **bundled})
+    write_share(ROOT, folder / "share", Path(sys.executable).with_name("hamkor"), folder / "lib")
+    subprocess.run(["dpkg-deb", "-x", write_deb(folder, tmp_path, "1.2.3", "x86_64"), tmp_path / "root"], check=True)
+    share = tmp_path / "root/usr/share"
+    pages = [ROOT / "README.md", ROOT / "CHANGELOG.md", ROOT / "protocol/SPEC.md", *ROOT.glob("docs/**/*.*")]
+    for page in pages:
+        assert (share / "doc/hamkor" / page.relative_to(ROOT)).read_bytes() == page.read_bytes()
+    licences = (share / "doc/hamkor/copyright").read_text()
+    for text in ("The terms of hamkor.", "a 1\nLicense-Expression: MIT", "The terms of a.", "b 2\nLicense: BSD"):
+        assert text in licences
+    assert "-F _hamkor hamkor" in (share / "bash-completion/completions/hamkor").read_text()
+    assert (share / "zsh/vendor-completions/_hamkor").read_text().startswith("#compdef hamkor\n")
 
 
 def test_command_names_the_pythons_that_it_needs(tmp_path: Path) -> None:

@@ -1,11 +1,13 @@
 """What continuous integration must not skip, and what the installed package holds."""
 
 import os
-import shutil
 import subprocess
 import sys
 from pathlib import Path
 from zipfile import ZipFile
+
+from node.package.folder import copy_source
+from node.package.version import build_version
 
 ROOT = Path(__file__).parents[2]
 
@@ -31,17 +33,14 @@ def test_what_needs_git_or_history_never_skips_in_ci(tmp_path: Path) -> None:
     assert "the history has no commit b68b5eb" in done.stdout
 
 
-def test_installed_package_has_every_file_and_no_test(tmp_path: Path) -> None:
+def test_installed_package_has_every_file_but_tests_and_vectors(tmp_path: Path) -> None:
     folders = ("keys", "protocol", "ledger", "node", "sim")
-    source = tmp_path / "source"
-    for name in folders:
-        shutil.copytree(ROOT / name, source / name, ignore=shutil.ignore_patterns("__pycache__"))
-    for name in ("pyproject.toml", "README.md", "LICENSE"):
-        shutil.copy(ROOT / name, source)
+    source = copy_source(ROOT, tmp_path / "source")
     command = [sys.executable, "-m", "pip", "wheel", "--no-deps", "--no-build-isolation", "--wheel-dir", "..", "."]
     subprocess.run([*command, "--disable-pip-version-check"], cwd=source, check=True, capture_output=True)
-    (wheel,) = tmp_path.glob("hamkor-*.whl")
+    (wheel,) = tmp_path.glob(f"hamkor-{build_version()}-*.whl")
     with ZipFile(wheel) as archive:
         held = {name for name in archive.namelist() if ".dist-info/" not in name}
     kept = {str(path.relative_to(ROOT)) for name in folders for path in (ROOT / name).rglob("*") if path.is_file()}
-    assert held == {name for name in kept if "__pycache__" not in name}
+    vectors = {str(path.relative_to(ROOT)) for path in ROOT.glob("protocol/vectors/*.json")}
+    assert held == {name for name in kept - vectors if "__pycache__" not in name}

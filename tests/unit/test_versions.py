@@ -1,8 +1,5 @@
 """Which program a node runs: what its peers make of it on a link, and what its log says of it."""
 
-import tomllib
-from pathlib import Path
-
 import pytest
 
 from keys.errors import FormatError
@@ -10,12 +7,14 @@ from keys.signing import SigningKey
 from ledger.entries.versions import lacking, versions
 from node.cli import main
 from node.engine.events import Disconnect, PeerUp, Received, TroublesChanged
+from node.package.version import build_version
 from protocol.acts import Certify, Revoke
 from protocol.body import encode_address
 from protocol.card import consent_bytes
 from protocol.codec import encode
 from protocol.message import Hello, Ping, Same, encode_message
-from protocol.version import LINKED, RELEASED, THIS, Version, encode_version, parse_version, troubles_of
+from protocol.release import RELEASE
+from protocol.version import LINKED, RELEASED, THIS, UNKNOWN, Version, encode_version, parse_version, troubles_of
 from tests.ledgers import World
 from tests.unit.test_engine import NODES, OFFICERS, Wire, new_ledger, records
 
@@ -144,6 +143,14 @@ def test_what_a_node_runs_is_what_it_said_last() -> None:
     assert versions(world.ledger) == {silent.public: RELEASED, upgraded.public: LATER}
 
 
+def test_version_of_a_node_is_unknown_until_its_log_has_an_entry() -> None:
+    world = World()
+    node = certified(world, "mia", "node", "imt-1")
+    assert versions(world.ledger) == {node.public: UNKNOWN}
+    world.write(node, [("address", encode_address([]), ())])
+    assert versions(world.ledger) == {node.public: RELEASED}
+
+
 def test_what_does_not_count_or_cannot_be_read_says_nothing() -> None:
     world = World()
     node, revoked = certified(world, "mia", "node", "imt-1"), certified(world, "mia", "node", "imt-2")
@@ -159,27 +166,25 @@ def test_who_cannot_is_named_by_the_nodes_where_people_serve() -> None:
     old, new = certified(world, "mia", "node", "imt-1"), certified(world, "mia", "node", "imt-2")
     central = certified(world, "scc", "node", "")
     says(world, new, LATER)
+    world.write(old, [("address", encode_address([]), ())])
     guests = [certified(world, "scc", "officer", unit).public for unit in ("imt-1", "imt-2")]
     assert lacking(world.ledger, "sealed", guests) == {old.public: RELEASED}
     assert lacking(world.ledger, "sealed", [new.public, old.public]) == {old.public: RELEASED}
     assert lacking(world.ledger, "sealed", [new.public]) == {}
     assert lacking(world.ledger, "dancing", [new.public]) == {new.public: LATER}
-    assert lacking(world.ledger, "sealed", [certified(world, "scc", "officer", "").public]) == {
-        central.public: RELEASED
-    }
+    assert lacking(world.ledger, "sealed", [certified(world, "scc", "officer", "").public]) == {central.public: UNKNOWN}
 
 
 # -- of this program ------------------------------------------------------------------------------
 
 
-def test_the_program_has_one_version() -> None:
-    pyproject = tomllib.loads((Path(__file__).parents[2] / "pyproject.toml").read_text())
-    assert THIS.program == f"hamkor {pyproject['project']['version']}"
+def test_other_nodes_are_told_the_release_and_not_the_commit() -> None:
+    assert THIS.program == LINKED.program == f"hamkor {RELEASE}"
 
 
-def test_command_line_tells_that_version(capsys: pytest.CaptureFixture[str]) -> None:
+def test_command_line_prints_the_version_of_the_build(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["--version"]) == 0
-    assert capsys.readouterr().out.strip() == THIS.program
+    assert capsys.readouterr().out.strip() == f"hamkor {build_version()}"
 
 
 def test_names_that_a_newer_program_adds_are_passed_over() -> None:

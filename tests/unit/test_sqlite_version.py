@@ -1,0 +1,20 @@
+"""The search index refuses an SQLite that lacks what its tables need."""
+
+import sqlite3
+from pathlib import Path
+
+import pytest
+
+from keys.errors import LocalError
+from ledger.search.projection import Projection
+
+
+def test_old_sqlite_is_refused_before_a_file_is_made(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(sqlite3, "sqlite_version_info", (3, 36, 0))
+    monkeypatch.setattr(sqlite3, "sqlite_version", "3.36.0")
+    with pytest.raises(LocalError, match=r"needs SQLite 3\.37 or newer, and this Python has 3\.36\.0"):
+        Projection(tmp_path / "index")
+    assert not list(tmp_path.iterdir())
+    monkeypatch.setattr(sqlite3, "sqlite_version_info", (3, 37, 0))
+    Projection(tmp_path / "index").close()
+    assert (tmp_path / "index").exists()
