@@ -1,6 +1,5 @@
-"""Does another implementation read SPEC.md alike? The cases that it must pass (`*.json`), and what makes them.
+"""Test vectors (`*.json`) that any implementation of SPEC.md must pass, and the code that generates them.
 
-    python -m protocol.vectors.make_vectors
-
-makes the same bytes every time. Begin with `make_vectors.py`; `vector_cast.py` is the small network that all cases use.
+`python -m protocol.vectors.make_vectors` writes the same bytes every time. Start reading at `make_vectors.py`.
+`vector_cast.py` defines the small network that all cases use.
 """

@@ -1,4 +1,7 @@
-"""What a node writes by itself, and when (SPEC.md 4.5, 4.6, 11.2, 12, 15), for `duty.json`. No code decides that."""
+"""Generate `duty.json`: which entries a node writes on its own, and when (SPEC.md 4.5, 4.6, 11.2, 12, 15).
+
+The expected results are written out here, not computed.
+"""
 
 from collections.abc import Iterator
 from typing import Final
@@ -15,11 +18,11 @@ from protocol.vectors.vector_cast import Case, filler, founded
 
 _HERE, _THERE = "/dns4/here.example/tcp/4090", "/dns4/there.example/tcp/4090"
 _WHY: Final = "case 7"
-_INTERVAL_S: Final = 310  # a little more than one
+_INTERVAL_S: Final = 310  # A little longer than the checkpoint interval.
 
 
 class Office(Story, ProofScript):
-    """mia's node N, its officer ali and its admin; scc's node B."""
+    """A story in which mia has the node N, the officer ali and an admin, and scc has the node B."""
 
     def __init__(self, network: str = "example", unit: str = "imt-4") -> None:
         super().__init__()
@@ -32,296 +35,308 @@ class Office(Story, ProofScript):
 
     @property
     def sent(self) -> int:
-        """How many messages the bundle has."""
+        """Return the number of messages in the bundle so far."""
         return len(self._runs)
 
     def swap(self) -> None:
-        """Let the bundle's last two messages change places."""
+        """Swap the last two messages of the bundle."""
         self._runs[-2:] = self._runs[:-3:-1]
 
     def withhold(self, index: int) -> None:
-        """Take a message out of the bundle."""
+        """Remove the message at `index` from the bundle."""
         del self._runs[index]
 
     def unknown_act(self, who: str = "admin") -> None:
-        """An act of a newer program."""
+        """Write an act that only a newer program would understand."""
         self.write(who, "act", encode({"act": "suspend"}))
 
 
-class _Day(Office):
-    """A scene, of which the entries of these kinds are looked at."""
+class _NodeDay(Office):
+    """A sequence of events at the node N, with the entries that N must write. Only those of `kinds` are checked."""
 
     def __init__(self, kinds: str, network: str = "example", unit: str = "imt-4") -> None:
         super().__init__(network, unit)
         self._kinds = kinds.split()
         self._steps: list[Case] = []
 
-    def then(self, *writes: list[object], wait_s: int = 5, **happens: object) -> None:
-        """All that was signed so far arrives, and this happens; within the wait N writes these entries."""
-        self._steps.append({"holds": self.sent, **happens, "wait_s": wait_s, "writes": [*writes]})
+    def add_step(self, *writes: list[object], wait_s: int = 5, **event: object) -> None:
+        """Add a step: everything signed so far arrives, `event` happens, and N writes `writes` within `wait_s`."""
+        self._steps.append({"holds": self.sent, **event, "wait_s": wait_s, "writes": [*writes]})
 
-    def starts(self, *writes: list[object], program: str = "a 1", can: str = "fleets", at: str = _HERE) -> None:
-        """N starts, or starts anew."""
-        self.then(*writes, starts={"program": program, "can": can.split(), "addresses": at.split()})
+    def start_node(self, *writes: list[object], program: str = "a 1", can: str = "fleets", at: str = _HERE) -> None:
+        """Add a step in which N starts or restarts. `can` lists its capabilities and `at` its addresses."""
+        self.add_step(*writes, starts={"program": program, "can": can.split(), "addresses": at.split()})
 
     def report(self, text: str, tlp: str = "", kind: str = "sitrep", **more: object) -> EntryId:
-        """A record by ali."""
+        """Let ali write a record of the type `kind`, and return its id."""
         handling = {"handling": {"tlp": tlp}} if tlp else {}
         return self.write("ali", "record", encode_record(kind, {"text": text, **handling, **more})).id
 
-    def asks(self, *writes: list[object], shown: list[EntryId], **asked: str) -> None:
-        """Somebody at N asks for a record, or for a word."""
-        self.then(*writes, asks=asked, shown=sorted(map(bytes.hex, shown)))
+    def query(self, *writes: list[object], shown: list[EntryId], **request: str) -> None:
+        """Add a step in which a user at N asks for a record or searches for a word, and sees the records in `shown`."""
+        self.add_step(*writes, asks=request, shown=sorted(map(bytes.hex, shown)))
 
-    def lie(self, node: str = "B") -> list[object]:
-        """A checkpoint with a wrong root; returns the alarm that it deserves."""
+    def attest_wrong_root(self, node: str = "B") -> list[object]:
+        """Let `node` write a checkpoint with a wrong root, and return the alarm that N should raise about it."""
         sizes = self.in_order({who: len(log) for who, log in self.entries.items()})
         root = tree_root(self.leaf(*log) for log in sizes)
         return ["alarm", self.attest(node, filler("a root")).id.hex(), root.hex()]
 
-    def looks_at(self, kind: str) -> None:
-        """Look at one kind only, from the first step on."""
+    def check_only(self, kind: str) -> None:
+        """Check only entries of `kind`, and expect none of them in the steps so far."""
         self._kinds = [kind]
         self._steps = [step | {"writes": []} for step in self._steps]
 
-    def scene(self, name: str) -> Case:
-        """The case."""
+    def to_case(self, name: str) -> Case:
+        """Return the case that consists of the bundle and the steps so far."""
         charter = {} if self.charter == founded() else {"charter": encode_charter_file(self.charter).hex()}
         return self.bundle(name) | charter | {"kinds": self._kinds, "steps": [*self._steps]}
 
 
-def _descriptions() -> Iterator[Case]:
+def _make_version_and_address_cases() -> Iterator[Case]:
+    """Yield cases about when a node writes `version` and `address` entries."""
+
     def version(program: str = "a 1", can: str = "fleets") -> list[object]:
         return ["version", program, can.split()]
 
     here: list[object] = ["address", [_HERE]]
-    one = _Day("version address")
-    one.starts(version(), here)
-    one.starts()
-    yield one.scene("a node writes its version and then its address, and not again at the next start")
-    one.starts(version("a 2"), here, program="a 2")
-    one.starts(version("a 2", "fleets stick"), here, program="a 2", can="fleets stick")
-    one.starts(version(), here)
-    yield one.scene("another program or other words make a new version, and the same address follows it")
+    day = _NodeDay("version address")
+    day.start_node(version(), here)
+    day.start_node()
+    yield day.to_case("a node writes its version and then its address, and not again at the next start")
+    day.start_node(version("a 2"), here, program="a 2")
+    day.start_node(version("a 2", "fleets stick"), here, program="a 2", can="fleets stick")
+    day.start_node(version(), here)
+    yield day.to_case("another program or other words make a new version, and the same address follows it")
 
-    one = _Day("version address")
-    one.starts(version(), ["address", []], at="")
-    one.starts(here)
-    one.starts(["address", [_THERE, _HERE]], at=f"{_THERE} {_HERE}")
-    one.starts(["address", []], at="")
-    yield one.scene("other addresses are written alone; no address is an empty list")
-
-
-def _attesting() -> _Day:
-    one = _Day("checkpoint")
-    one.starts(["checkpoint", 4])
-    return one
+    day = _NodeDay("version address")
+    day.start_node(version(), ["address", []], at="")
+    day.start_node(here)
+    day.start_node(["address", [_THERE, _HERE]], at=f"{_THERE} {_HERE}")
+    day.start_node(["address", []], at="")
+    yield day.to_case("other addresses are written alone; no address is an empty list")
 
 
-def _checkpoints() -> Iterator[Case]:
-    one = _attesting()
-    one.then(wait_s=1000)
-    one.attest("B")
-    one.then(wait_s=1000)
-    yield one.scene("no checkpoint follows in a quiet network, nor after another node's checkpoint")
+def _start_attesting_node() -> _NodeDay:
+    """Return a day on which N has started and written its first checkpoint."""
+    day = _NodeDay("checkpoint")
+    day.start_node(["checkpoint", 4])
+    return day
 
-    one = _attesting()
-    one.records("ali", 1)
-    one.then(wait_s=100)
-    one.write("ali", "unheard-of", b"\x80")
-    one.then(["checkpoint", 6], wait_s=_INTERVAL_S - 100)
-    yield one.scene("one checkpoint in an interval has all that came, of any kind")
 
-    one = _Day("checkpoint")
-    one.records("ali", 2)
-    one.starts(["checkpoint", 6])
-    one.branch("ali", 1)
-    one.report("another")
-    one.then(["checkpoint", 5], wait_s=_INTERVAL_S)
-    yield one.scene("a checkpoint follows when an entry ceases to count")
+def _make_checkpoint_cases() -> Iterator[Case]:
+    """Yield cases about when a regular checkpoint is due."""
+    day = _start_attesting_node()
+    day.add_step(wait_s=1000)
+    day.attest("B")
+    day.add_step(wait_s=1000)
+    yield day.to_case("no checkpoint follows in a quiet network, nor after another node's checkpoint")
 
-    one = _attesting()
-    one.then(wait_s=_INTERVAL_S)
-    one.starts()
-    yield one.scene("a start makes no checkpoint due")
-    one.starts(["checkpoint", 4], at=_THERE)
-    yield one.scene("an entry of the node itself makes one due")
+    day = _start_attesting_node()
+    day.records("ali", 1)
+    day.add_step(wait_s=100)
+    day.write("ali", "unheard-of", b"\x80")
+    day.add_step(["checkpoint", 6], wait_s=_INTERVAL_S - 100)
+    yield day.to_case("one checkpoint in an interval has all that came, of any kind")
 
-    one = _attesting()
+    day = _NodeDay("checkpoint")
+    day.records("ali", 2)
+    day.start_node(["checkpoint", 6])
+    day.branch("ali", 1)
+    day.report("another")
+    day.add_step(["checkpoint", 5], wait_s=_INTERVAL_S)
+    yield day.to_case("a checkpoint follows when an entry ceases to count")
+
+    day = _start_attesting_node()
+    day.add_step(wait_s=_INTERVAL_S)
+    day.start_node()
+    yield day.to_case("a start makes no checkpoint due")
+    day.start_node(["checkpoint", 4], at=_THERE)
+    yield day.to_case("an entry of the node itself makes one due")
+
+    day = _start_attesting_node()
     for count in range(5, 69):
-        one.records("ali", 1)
-        one.then(["checkpoint", count], wait_s=_INTERVAL_S)
-    yield one.scene("of 64 checkpoints in a row one is full")
+        day.records("ali", 1)
+        day.add_step(["checkpoint", count], wait_s=_INTERVAL_S)
+    yield day.to_case("of 64 checkpoints in a row one is full")
 
 
-def _sooner() -> Iterator[Case]:
-    one = _attesting()
-    record = one.report("wrong")
-    one.write("admin", "erasure", encode_erasure(Erasure((record,), "court", "as ordered")))
-    one.then(wait_s=20)
-    one.write("mia", "erasure", encode_erasure(Erasure((record,), "court", "as ordered")))
-    one.then(["checkpoint", 7], wait_s=12)
-    yield one.scene("a checkpoint comes sooner when an erased text has left the disk")
+def _make_early_checkpoint_cases() -> Iterator[Case]:
+    """Yield cases in which an erasure or a peer's call brings a checkpoint forward."""
+    day = _start_attesting_node()
+    record = day.report("wrong")
+    day.write("admin", "erasure", encode_erasure(Erasure((record,), "court", "as ordered")))
+    day.add_step(wait_s=20)
+    day.write("mia", "erasure", encode_erasure(Erasure((record,), "court", "as ordered")))
+    day.add_step(["checkpoint", 7], wait_s=12)
+    yield day.to_case("a checkpoint comes sooner when an erased text has left the disk")
 
-    one = _attesting()
-    one.records("ali", 1)
-    one.then(wait_s=3, called=True)
-    one.then(["checkpoint", 5])
+    day = _start_attesting_node()
+    day.records("ali", 1)
+    day.add_step(wait_s=3, called=True)
+    day.add_step(["checkpoint", 5])
     for count in range(6, 21):
-        one.records("ali", 1)
-        one.then(["checkpoint", count], wait_s=10, called=True)
-    one.records("ali", 1)
-    one.then(wait_s=150, called=True)
-    one.then(["checkpoint", 21], called=True)
-    yield one.scene("calls bring a checkpoint every 10 seconds, 16 in a row, and then one in 300")
+        day.records("ali", 1)
+        day.add_step(["checkpoint", count], wait_s=10, called=True)
+    day.records("ali", 1)
+    day.add_step(wait_s=150, called=True)
+    day.add_step(["checkpoint", 21], called=True)
+    yield day.to_case("calls bring a checkpoint every 10 seconds, 16 in a row, and then one in 300")
 
-    one = _attesting()
-    one.then(wait_s=20, called=True)
-    yield one.scene("a call brings no checkpoint that is not due")
-
-
-def _alarms() -> Iterator[Case]:
-    one = _Day("alarm")
-    one.starts()
-    one.attest("B")
-    one.then()
-    yield one.scene("a true checkpoint raises no alarm")
-    one.then(one.lie())
-    one.records("ali", 1)
-    one.then()
-    one.starts()
-    one.then(one.lie())
-    yield one.scene("each checkpoint that differs raises one alarm, also over a start")
-
-    one = _Day("alarm")
-    one.starts()
-    one.lie("ali")
-    one.then()
-    yield one.scene("an officer's checkpoint raises no alarm")
-
-    one = _Day("alarm")
-    one.starts()
-    one.records("ali", 1)
-    alarm = one.lie()
-    one.swap()
-    one.then(holds=one.sent - 1)
-    one.then(alarm)
-    yield one.scene("an alarm waits for the entries that the checkpoint attests")
+    day = _start_attesting_node()
+    day.add_step(wait_s=20, called=True)
+    yield day.to_case("a call brings no checkpoint that is not due")
 
 
-def _unknown_acts() -> Iterator[Case]:
-    one = _Day("version address checkpoint alarm receipt consultation")
-    one.unknown_act()
-    alarm = one.lie()
-    one.starts(["version", "a 1", ["fleets"]], ["address", [_HERE]])
-    alert = one.report("stop it", "RED", "alert", to=["imt-9", "imt-4"])
-    one.then(["receipt", alert.hex()], wait_s=_INTERVAL_S, called=True)
-    one.asks(["consultation", [alert.hex()], _WHY, None], shown=[alert], word="stop", why=_WHY)
-    yield one.scene("with an unknown act a node writes all but checkpoints and alarms")
-    one.looks_at("alarm")
-    one.revoke("mia", "admin", 0)
-    one.then(alarm)
-    yield one.scene("an alarm is raised once the unknown act is void")
+def _make_alarm_cases() -> Iterator[Case]:
+    day = _NodeDay("alarm")
+    day.start_node()
+    day.attest("B")
+    day.add_step()
+    yield day.to_case("a true checkpoint raises no alarm")
+    day.add_step(day.attest_wrong_root())
+    day.records("ali", 1)
+    day.add_step()
+    day.start_node()
+    day.add_step(day.attest_wrong_root())
+    yield day.to_case("each checkpoint that differs raises one alarm, also over a start")
 
-    one = _attesting()
-    one.records("ali", 1)
-    one.then()
-    one.unknown_act()
-    one.then(wait_s=2 * _INTERVAL_S)
-    yield one.scene("an unknown act stops a checkpoint that was due before it came")
-    one.revoke("mia", "admin", 0)
-    one.then(["checkpoint", 6], wait_s=_INTERVAL_S)
-    yield one.scene("a checkpoint is written once the unknown act is void")
+    day = _NodeDay("alarm")
+    day.start_node()
+    day.attest_wrong_root("ali")
+    day.add_step()
+    yield day.to_case("an officer's checkpoint raises no alarm")
 
-    one = _Day("checkpoint")
-    one.unknown_act("ali")
-    one.starts(["checkpoint", 5])
-    yield one.scene("an officer's unknown act stops no checkpoint")
-
-
-def _archive(network: str = "example", unit: str = "imt-4") -> tuple[_Day, list[EntryId]]:
-    """A plain record and two marked ones, all with the word "lorry"."""
-    one = _Day("consultation reading search", network, unit)
-    records = [one.report("a lorry", "GREEN"), one.report("a red lorry", "RED"), one.report("a white lorry", "AMBER")]
-    one.starts()
-    return one, records
+    day = _NodeDay("alarm")
+    day.start_node()
+    day.records("ali", 1)
+    alarm = day.attest_wrong_root()
+    day.swap()
+    day.add_step(holds=day.sent - 1)
+    day.add_step(alarm)
+    yield day.to_case("an alarm waits for the entries that the checkpoint attests")
 
 
-def _read(*records: EntryId, why: str = _WHY, officer: str | None = None) -> list[object]:
+def _make_unknown_act_cases() -> Iterator[Case]:
+    """Yield cases about what a node still writes while the ledger has an act that it does not know."""
+    day = _NodeDay("version address checkpoint alarm receipt consultation")
+    day.unknown_act()
+    alarm = day.attest_wrong_root()
+    day.start_node(["version", "a 1", ["fleets"]], ["address", [_HERE]])
+    alert = day.report("stop it", "RED", "alert", to=["imt-9", "imt-4"])
+    day.add_step(["receipt", alert.hex()], wait_s=_INTERVAL_S, called=True)
+    day.query(["consultation", [alert.hex()], _WHY, None], shown=[alert], word="stop", why=_WHY)
+    yield day.to_case("with an unknown act a node writes all but checkpoints and alarms")
+    day.check_only("alarm")
+    day.revoke("mia", "admin", 0)
+    day.add_step(alarm)
+    yield day.to_case("an alarm is raised once the unknown act is void")
+
+    day = _start_attesting_node()
+    day.records("ali", 1)
+    day.add_step()
+    day.unknown_act()
+    day.add_step(wait_s=2 * _INTERVAL_S)
+    yield day.to_case("an unknown act stops a checkpoint that was due before it came")
+    day.revoke("mia", "admin", 0)
+    day.add_step(["checkpoint", 6], wait_s=_INTERVAL_S)
+    yield day.to_case("a checkpoint is written once the unknown act is void")
+
+    day = _NodeDay("checkpoint")
+    day.unknown_act("ali")
+    day.start_node(["checkpoint", 5])
+    yield day.to_case("an officer's unknown act stops no checkpoint")
+
+
+def _start_with_records(network: str = "example", unit: str = "imt-4") -> tuple[_NodeDay, list[EntryId]]:
+    """Return a day on which N has started, and the ids of its GREEN, RED and AMBER records about a "lorry"."""
+    day = _NodeDay("consultation reading search", network, unit)
+    records = [day.report("a lorry", "GREEN"), day.report("a red lorry", "RED"), day.report("a white lorry", "AMBER")]
+    day.start_node()
+    return day, records
+
+
+def _expect_consultation(*records: EntryId, why: str = _WHY, officer: str | None = None) -> list[object]:
+    """Return the description of a consultation of these records, as it appears in a step's `writes`."""
     return ["consultation", sorted(map(bytes.hex, records)), why, officer]
 
 
-def _consultations() -> Iterator[Case]:
-    one, (plain, red, amber) = _archive()
-    one.asks(shown=[plain], record=plain.hex(), why=_WHY)
-    yield one.scene("neither sync nor a plain record makes a consultation")
-    one.asks(shown=[], record=red.hex())
-    one.asks(shown=[plain], word="lorry")
-    one.asks(shown=[], word="white")
-    yield one.scene("without a purpose no marked record is shown or found, and nothing is written")
+def _make_consultation_cases() -> Iterator[Case]:
+    """Yield cases about which reads and searches a node must log."""
+    day, (plain, red, amber) = _start_with_records()
+    day.query(shown=[plain], record=plain.hex(), why=_WHY)
+    yield day.to_case("neither sync nor a plain record makes a consultation")
+    day.query(shown=[], record=red.hex())
+    day.query(shown=[plain], word="lorry")
+    day.query(shown=[], word="white")
+    yield day.to_case("without a purpose no marked record is shown or found, and nothing is written")
 
-    one, _ = _archive()
-    one.asks(_read(red), shown=[red], record=red.hex(), why=_WHY)
-    one.asks(_read(red), shown=[red], record=red.hex(), why=_WHY)
-    yield one.scene("each reading of a marked record is a consultation")
-    one.asks(_read(red, amber), shown=[plain, red, amber], word="lorry", why=_WHY)
-    one.asks(["search", _WHY, None], shown=[], word="barge", why=_WHY)
-    yield one.scene("a search names the marked records that it found, or that it found none")
+    day, _ = _start_with_records()
+    day.query(_expect_consultation(red), shown=[red], record=red.hex(), why=_WHY)
+    day.query(_expect_consultation(red), shown=[red], record=red.hex(), why=_WHY)
+    yield day.to_case("each reading of a marked record is a consultation")
+    day.query(_expect_consultation(red, amber), shown=[plain, red, amber], word="lorry", why=_WHY)
+    day.query(["search", _WHY, None], shown=[], word="barge", why=_WHY)
+    yield day.to_case("a search names the marked records that it found, or that it found none")
 
-    one, _ = _archive()
-    one.asks(["reading"], _read(red, officer="ali"), shown=[red], record=red.hex(), why=_WHY, signs="ali")
-    one.then(signs_again=True, shown=[])
-    one.asks(["search", _WHY, "ali"], shown=[], word="barge", why=_WHY, signs="ali")
-    yield one.scene("a signature stands before its consultation or within its search, and is taken once")
+    day, _ = _start_with_records()
+    day.query(
+        ["reading"], _expect_consultation(red, officer="ali"), shown=[red], record=red.hex(), why=_WHY, signs="ali"
+    )
+    day.add_step(signs_again=True, shown=[])
+    day.query(["search", _WHY, "ali"], shown=[], word="barge", why=_WHY, signs="ali")
+    yield day.to_case("a signature stands before its consultation or within its search, and is taken once")
 
-    one, _ = _archive()
-    one.asks(_read(red), shown=[red], record=red.hex(), why=_WHY, officer="ali")
-    one.asks(shown=[], record=red.hex(), why=_WHY, officer="ali", signs="admin")
-    yield one.scene("an officer who does not sign is not named, and another's signature shows nothing")
+    day, _ = _start_with_records()
+    day.query(_expect_consultation(red), shown=[red], record=red.hex(), why=_WHY, officer="ali")
+    day.query(shown=[], record=red.hex(), why=_WHY, officer="ali", signs="admin")
+    yield day.to_case("an officer who does not sign is not named, and another's signature shows nothing")
 
-    one, _ = _archive()
-    one.then(stops=True)
-    one.asks(shown=[red], record=red.hex(), why=_WHY)
-    one.starts(_read(red))
-    yield one.scene("what is read at a stopped node is written when it starts")
+    day, _ = _start_with_records()
+    day.add_step(stops=True)
+    day.query(shown=[red], record=red.hex(), why=_WHY)
+    day.start_node(_expect_consultation(red))
+    yield day.to_case("what is read at a stopped node is written when it starts")
 
 
-def _exercises() -> Iterator[Case]:
-    one, (plain, red, _) = _archive("EXERCISE north")
-    one.asks(_read(plain, why="exercise"), shown=[plain], record=plain.hex())
-    one.asks(shown=[plain], record=plain.hex())
-    one.asks(_read(red), shown=[red], record=red.hex(), why=_WHY)
-    yield one.scene("in an exercise a plain record is written down once")
+def _make_exercise_cases() -> Iterator[Case]:
+    """Yield cases about the logging of unmarked records in an exercise network."""
+    day, (plain, red, _) = _start_with_records("EXERCISE north")
+    day.query(_expect_consultation(plain, why="exercise"), shown=[plain], record=plain.hex())
+    day.query(shown=[plain], record=plain.hex())
+    day.query(_expect_consultation(red), shown=[red], record=red.hex(), why=_WHY)
+    yield day.to_case("in an exercise a plain record is written down once")
     for name, network, unit in (
         ("the node that leads an exercise writes no plain record down", "EXERCISE north", "control"),
         ("only the first word of its name makes a network an exercise", "EXERCISES and EXERCISE", "imt-4"),
     ):
-        one, (plain, _, _) = _archive(network, unit)
-        one.asks(shown=[plain], record=plain.hex())
-        yield one.scene(name)
+        day, (plain, _, _) = _start_with_records(network, unit)
+        day.query(shown=[plain], record=plain.hex())
+        yield day.to_case(name)
 
 
-def _receipts() -> Iterator[Case]:
-    one = _Day("receipt read")
-    one.starts()
-    alert, other = (one.report("stop it", kind="alert", to=[unit]) for unit in ("imt-4", "imt-9"))
-    one.then(["receipt", alert.hex()])
-    one.asks(shown=[other], record=other.hex())
-    one.asks(["read", alert.hex()], shown=[alert], record=alert.hex())
-    one.asks(shown=[alert], record=alert.hex())
-    yield one.scene("an alert for the node's unit is read when it is first shown")
+def _make_receipt_cases() -> Iterator[Case]:
+    """Yield cases about when a node writes `receipt` and `read` steps for an alert."""
+    day = _NodeDay("receipt read")
+    day.start_node()
+    alert, other = (day.report("stop it", kind="alert", to=[unit]) for unit in ("imt-4", "imt-9"))
+    day.add_step(["receipt", alert.hex()])
+    day.query(shown=[other], record=other.hex())
+    day.query(["read", alert.hex()], shown=[alert], record=alert.hex())
+    day.query(shown=[alert], record=alert.hex())
+    yield day.to_case("an alert for the node's unit is read when it is first shown")
 
-    one = _Day("read")
-    alert, other = (one.report(text, "RED", "alert", to=["imt-4"]) for text in ("stop it", "follow it"))
-    one.starts()
-    one.asks(shown=[], record=alert.hex())
-    one.asks(["read", alert.hex()], shown=[alert], record=alert.hex(), why=_WHY)
-    one.asks(["read", other.hex()], shown=[other], record=other.hex(), why=_WHY, signs="ali")
-    yield one.scene("a marked alert is read when its content is shown, with a signature or without")
+    day = _NodeDay("read")
+    alert, other = (day.report(text, "RED", "alert", to=["imt-4"]) for text in ("stop it", "follow it"))
+    day.start_node()
+    day.query(shown=[], record=alert.hex())
+    day.query(["read", alert.hex()], shown=[alert], record=alert.hex(), why=_WHY)
+    day.query(["read", other.hex()], shown=[other], record=other.hex(), why=_WHY, signs="ali")
+    yield day.to_case("a marked alert is read when its content is shown, with a signature or without")
 
 
 def duties() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 4.5, 4.6, 11.2, 12, 15."""
+    """Return the description, valid cases and refused cases of `duty.json` (SPEC.md 4.5, 4.6, 11.2, 12, 15)."""
     about = (
         "SPEC.md 4.5, 4.6, 11.2, 12, 15. The node N is in the network of charter.json, or of `charter`. A key's seed is"
         " SHA-256 of its name. N's log is empty, it knows that, and its checkpoint_s is 300. In each of the `steps`, in"
@@ -334,5 +349,14 @@ def duties() -> tuple[str, list[Case], list[Case]]:
         ' "read", record], ["reading"], ["consultation", records, why, officer], ["search", why, officer]. Its'
         " checkpoints are sound, and of 64 in a row one is full; a named officer's signature holds."
     )
-    scenes = _descriptions, _checkpoints, _sooner, _alarms, _unknown_acts, _consultations, _exercises, _receipts
-    return about, [case for cases in scenes for case in cases()], []
+    groups = (
+        _make_version_and_address_cases,
+        _make_checkpoint_cases,
+        _make_early_checkpoint_cases,
+        _make_alarm_cases,
+        _make_unknown_act_cases,
+        _make_consultation_cases,
+        _make_exercise_cases,
+        _make_receipt_cases,
+    )
+    return about, [case for make_cases in groups for case in make_cases()], []

@@ -1,7 +1,8 @@
-"""Cases that break exactly one rule and keep all others, or lie exactly on a bound.
+"""Cases that break exactly one rule, or lie exactly on a limit.
 
-A refused row whose signature fails as well tests nothing: a reader that forgot the rule refuses it too. So all here is
-signed well. Each function returns valid and refused cases for the file of its name in EDGES.
+A refused row whose signature is also invalid tests nothing, because a reader that forgot the rule still refuses it. So
+everything here is correctly signed. `EDGES` maps the name of a JSON file to the function that returns additional valid
+and refused cases for it.
 """
 
 from collections.abc import Callable
@@ -28,20 +29,21 @@ from protocol.vectors.vector_cast import (
 )
 
 _Cases: TypeAlias = tuple[list[Case], list[Case]]
-_ORDER: Final = 2**252 + 27742317777372353535851937790883648493  # of Ed25519's group (RFC 8032)
-_NEUTRAL: Final = (1).to_bytes(32, "little")  # the point of order 1; as a scalar, 1
+_ORDER: Final = 2**252 + 27742317777372353535851937790883648493  # The order of Ed25519's group (RFC 8032).
+_NEUTRAL: Final = (1).to_bytes(32, "little")  # The point of order 1. Read as a scalar, it is 1.
 _BASE: Final = bytes.fromhex("58" + "66" * 31)
 _START: Final = Place(OFFICER.public, 0, None)
-_MORE: Final[dict[str, object]] = {"more": 1}
-_NONE: Final[Case] = {}
-_SHORT: Final = bytes(31)
+_EXTRA_FIELD: Final[dict[str, object]] = {"more": 1}
+_NO_FIELDS: Final[Case] = {}
+_SHORT_ID: Final = bytes(31)
 
 
-def _valid(name: str, value: object) -> Case:
+def _make_valid_case(name: str, value: object) -> Case:
+    """Return a valid case with the encoding of `value` and its JSON form."""
     return {"name": name, "hex": encode(value).hex(), "value": plain(in_order(value))}
 
 
-def _codec() -> _Cases:
+def _make_codec_cases() -> _Cases:
     longer = {
         "65535 in uint 32": "ce0000ffff",
         "2^32-1 in uint 64": "cf00000000ffffffff",
@@ -49,11 +51,12 @@ def _codec() -> _Cases:
         "-2^31 in int 64": "d3ffffffff80000000",
     }
     refused = [bad(name, bytes.fromhex(digits), "the shortest form") for name, digits in longer.items()]
-    return [_valid("keys that UTF-16 would sort otherwise", {"\uff5e": 1, "\U00010000": 2})], refused
+    return [_make_valid_case("keys that UTF-16 would sort otherwise", {"\uff5e": 1, "\U00010000": 2})], refused
 
 
-def _certificates() -> dict[str, object]:
-    sound: Case = {
+def _make_invalid_certificates() -> dict[str, object]:
+    """Return `certify` acts with one invalid field each, by case name."""
+    valid_fields: Case = {
         "act": "certify",
         "agency": "mia",
         "consent": None,
@@ -64,43 +67,44 @@ def _certificates() -> dict[str, object]:
         "unit": "",
     }
     return {
-        "certify with a consent of 63 bytes": sound | {"consent": bytes(63)},
-        "certify for a unit in capitals": sound | {"unit": "IMT"},
+        "certify with a consent of 63 bytes": valid_fields | {"consent": bytes(63)},
+        "certify for a unit in capitals": valid_fields | {"unit": "IMT"},
     }
 
 
-def _changes() -> dict[str, object]:
-    sound: dict[str, dict[str, object]] = {
+def _make_invalid_proposals() -> dict[str, object]:
+    """Return `propose` acts with one invalid field each, by case name."""
+    valid_fields: dict[str, dict[str, object]] = {
         "admit": {"key": OFFICER.public, "name": "sss", "title": "Agency"},
         "rekey": {"id": None, "key": OFFICER.public, "name": "scc", "seq": 0},
         "remove": {"cutoffs": [], "name": "scc"},
     }
     faults: list[tuple[str, str, dict[str, object]]] = [
-        ("admit rekey remove", "a field more", _MORE),
+        ("admit rekey remove", "a field more", _EXTRA_FIELD),
         ("admit rekey remove", "a code in capitals", {"name": "SCC"}),
-        ("admit rekey", "a key of 31 bytes", {"key": _SHORT}),
+        ("admit rekey", "a key of 31 bytes", {"key": _SHORT_ID}),
         ("admit", "an empty title", {"title": ""}),
         ("rekey", "a cutoff at nothing and seq 1", {"seq": 1}),
         ("remove", "a cutoff of four items", {"cutoffs": [[OFFICER.public, 0, None, 0]]}),
-        ("remove", "a cutoff of a key of 31 bytes", {"cutoffs": [[_SHORT, 0, None]]}),
+        ("remove", "a cutoff of a key of 31 bytes", {"cutoffs": [[_SHORT_ID, 0, None]]}),
     ]
     return {
-        f"{change} with {name}": {"act": "propose", "change": {change: sound[change] | fault}}
+        f"{change} with {name}": {"act": "propose", "change": {change: valid_fields[change] | fault}}
         for changes, name, fault in faults
         for change in changes.split()
     }
 
 
-def _acts() -> _Cases:
+def _make_act_cases() -> _Cases:
     unit = {"act": "unit", "regions": [], "title": "Team", "unit": "imt-4"}
     revoke = {"act": "revoke", "id": None, "reason": "x" * 2000, "seq": 0, "subject": OFFICER.public}
     removal = {"cutoffs": [], "name": "scc"}
     regions = [f"UZ-{number:02}" for number in range(65)]
     valid = [
-        _valid("a title of 200 bytes", unit | {"title": "ж" * 100}),
-        _valid("a reason of 2,000 bytes", revoke),
-        _valid("a title with a soft hyphen and a joiner", unit | {"title": "a\u00ad\u200db"}),
-        _valid("64 regions", unit | {"regions": regions[:64]}),
+        _make_valid_case("a title of 200 bytes", unit | {"title": "ж" * 100}),
+        _make_valid_case("a reason of 2,000 bytes", revoke),
+        _make_valid_case("a title with a soft hyphen and a joiner", unit | {"title": "a\u00ad\u200db"}),
+        _make_valid_case("64 regions", unit | {"regions": regions[:64]}),
     ]
     forbidden = (0x1F, 0x7F, 0x9F, 0x61C, 0x200E, 0x200F, 0x2028, 0x202E, 0x2066, 0x2069)
     refused = {
@@ -111,23 +115,25 @@ def _acts() -> _Cases:
         "propose threshold 65": {"act": "propose", "change": {"threshold": 65}},
         "propose two sound changes": {"act": "propose", "change": {"remove": removal, "threshold": 2}},
         "65 regions": unit | {"regions": regions},
-        "unit with a field more": unit | _MORE,
-        "revoke with a field more": revoke | _MORE,
-        "revoke a key of 31 bytes": revoke | {"subject": _SHORT},
-        "propose with a field more": {"act": "propose", "change": {"threshold": 2}} | _MORE,
-        "approve with a field more": {"act": "approve", "proposal": bytes(32)} | _MORE,
-        **_certificates(),
-        **_changes(),
+        "unit with a field more": unit | _EXTRA_FIELD,
+        "revoke with a field more": revoke | _EXTRA_FIELD,
+        "revoke a key of 31 bytes": revoke | {"subject": _SHORT_ID},
+        "propose with a field more": {"act": "propose", "change": {"threshold": 2}} | _EXTRA_FIELD,
+        "approve with a field more": {"act": "approve", "proposal": bytes(32)} | _EXTRA_FIELD,
+        **_make_invalid_certificates(),
+        **_make_invalid_proposals(),
     }
-    return valid, [bad(name, encode(value), "the form of the field") for name, value in refused.items()]
+    return valid, [bad(name, encode(act), "the form of the field") for name, act in refused.items()]
 
 
-def _bodies() -> _Cases:
-    unknown = _valid("a record of an unknown type", {"fields": {"any": 1}, "type": "unheard_of"}) | {"kind": "record"}
+def _make_body_cases() -> _Cases:
+    unknown = _make_valid_case("a record of an unknown type", {"fields": {"any": 1}, "type": "unheard_of"}) | {
+        "kind": "record"
+    }
     digit = bad("a type that begins with a digit", encode({"fields": {}, "type": "4x4"}), "a word", kind="record")
-    read = {"command": "show", "officer": None, "records": [bytes(32)], "user": "desk", "why": "case 7"}
-    signed = {"index": 0, "path": [], "salt": bytes(16), "signature": bytes(64), "size": 1, "time_ms": 0}
-    stated = {"entries": 0, "full": True, "heads": b"", "logs": 0, "note": bytes(64), "rest": 0}
+    consultation = {"command": "show", "officer": None, "records": [bytes(32)], "user": "desk", "why": "case 7"}
+    reading = {"index": 0, "path": [], "salt": bytes(16), "signature": bytes(64), "size": 1, "time_ms": 0}
+    checkpoint = {"entries": 0, "full": True, "heads": b"", "logs": 0, "note": bytes(64), "rest": 0}
     words = [f"w{number:03}" for number in range(257)]
     faults: dict[str, object] = {
         "step whose fields are a list": {"fields": [], "record": bytes(32), "step": "comment"},
@@ -135,20 +141,26 @@ def _bodies() -> _Cases:
         "address of 257 bytes": {"addresses": ["a" * 257]},
         "version with 257 words": {"can": words, "program": "a"},
         "version with a word in capitals": {"can": ["Fleets"], "program": "a"},
-        "consultation without a command": read | {"command": ""},
-        "consultation without a user": read | {"user": ""},
-        "consultation of an id of 31 bytes": read | {"records": [_SHORT]},
-        "reading with an index below 0": signed | {"index": -1},
-        "reading of size 2^53": signed | {"size": 2**53},
-        "checkpoint with a root of 31 bytes": stated | {"root": _SHORT},
-        "alarm about an id of 31 bytes": {"checkpoint": _SHORT, "root": bytes(32)},
+        "consultation without a command": consultation | {"command": ""},
+        "consultation without a user": consultation | {"user": ""},
+        "consultation of an id of 31 bytes": consultation | {"records": [_SHORT_ID]},
+        "reading with an index below 0": reading | {"index": -1},
+        "reading of size 2^53": reading | {"size": 2**53},
+        "checkpoint with a root of 31 bytes": checkpoint | {"root": _SHORT_ID},
+        "alarm about an id of 31 bytes": {"checkpoint": _SHORT_ID, "root": bytes(32)},
     }
     refused = [bad(name, encode(body), "the form of the field", kind=name.split()[0]) for name, body in faults.items()]
     return [unknown], [digit, *refused]
 
 
-def _charters() -> _Cases:
-    def refused(name: str, count: int = 1, agency: Case = _NONE, file: Case = _NONE, **fields: object) -> Case:
+def _make_charter_cases() -> _Cases:
+    def refused(
+        name: str, count: int = 1, agency: Case = _NO_FIELDS, file: Case = _NO_FIELDS, **fields: object
+    ) -> Case:
+        """Return a refused case of a correctly signed charter of `count` agencies.
+
+        `agency` overrides fields of every agency, `file` those of the file, and `fields` those of the charter.
+        """
         keys = {f"a{number:02}": seeded(f"root {number}") for number in range(count)}
         agencies = [{"key": key.public, "name": code, "title": "Agency", **agency} for code, key in keys.items()]
         charter = {**founded().charter.value(), "agencies": agencies, "threshold": 1, **fields}
@@ -158,47 +170,54 @@ def _charters() -> _Cases:
     return [], [
         refused("65 agencies", 65),
         refused("founded before 1970", founded_ms=-1),
-        refused("an agency with a field more", agency=_MORE),
+        refused("an agency with a field more", agency=_EXTRA_FIELD),
         refused("a file with a field more", file={"x": 1}),
         refused("an agency without a title", agency={"title": ""}),
     ]
 
 
-def _invitations() -> _Cases:
-    sound = {"addresses": [], "bundle": b"", "charter": b""}
+def _make_invitation_cases() -> _Cases:
+    valid_fields = {"addresses": [], "bundle": b"", "charter": b""}
     changes: dict[str, dict[str, object]] = {
         "one field more": {"more": 1},
         "257 addresses": {"addresses": ["/dns4/a/tcp/1"] * 257},
     }
     return [], [
-        bad(f"invitation, {name}", pack_file("invitation", sound | change), "its fields", kind="invitation")
+        bad(f"invitation, {name}", pack_file("invitation", valid_fields | change), "its fields", kind="invitation")
         for name, change in changes.items()
     ]
 
 
-def _scalar(raw: bytes) -> int:
+def _to_scalar(raw: bytes) -> int:
     return int.from_bytes(raw, "little")
 
 
-def _large_s(message: bytes) -> bytes:
+def _sign_with_unreduced_s(message: bytes) -> bytes:
+    """Return the officer's signature with the group order added to S. Only strict verification rejects it."""
     signature = OFFICER.sign(message)
-    return signature[:32] + (_scalar(signature[32:]) + _ORDER).to_bytes(32, "little")
+    return signature[:32] + (_to_scalar(signature[32:]) + _ORDER).to_bytes(32, "little")
 
 
-def _small_r(message: bytes) -> bytes:
-    secret = _scalar(sha512(OFFICER.seed).digest()[:32]) & (2**254 - 8) | 2**254
-    challenge = _scalar(sha512(_NEUTRAL + OFFICER.public + message).digest())
+def _sign_with_small_order_r(message: bytes) -> bytes:
+    """Return a signature by the officer whose R is the neutral point. Only strict verification rejects it."""
+    secret = _to_scalar(sha512(OFFICER.seed).digest()[:32]) & (2**254 - 8) | 2**254
+    challenge = _to_scalar(sha512(_NEUTRAL + OFFICER.public + message).digest())
     return _NEUTRAL + (challenge * secret % _ORDER).to_bytes(32, "little")
 
 
-def _entries() -> _Cases:
-    def signed(name: str, sign: Callable[[bytes], bytes] | None = None, at: Place = _START, **changed: object) -> Case:
+def _make_entry_cases() -> _Cases:
+    def signed(
+        name: str, sign: Callable[[bytes], bytes] | None = None, place: Place = _START, **changed: object
+    ) -> Case:
+        """Return a refused case of a row with the `changed` header fields, signed by `sign` or else by the officer."""
         fields = {"refs": [], "kind": "record", "space": None, "size": 1, "hash": filler("body"), "time": T0} | changed
         refs, kind, space, size, hashed, time_ms = fields.values()
-        signature = (sign or OFFICER.sign)(signed_bytes(NETWORK, encode([1, at.key, 0, at.prev, *fields.values()])))
+        signature = (sign or OFFICER.sign)(
+            signed_bytes(NETWORK, encode([1, place.key, 0, place.prev, *fields.values()]))
+        )
         row = encode([kind, time_ms, refs, space, [size, hashed], signature])
         reason, error = ("strict verification", "admission") if sign else ("the form of the field", "format")
-        return bad(name, row, reason, error=error) | {"network_id": NETWORK.hex()} | placed(at)
+        return bad(name, row, reason, error=error) | {"network_id": NETWORK.hex()} | placed(place)
 
     ids = sorted(filler(f"ref {number}") for number in range(33))
     return [], [
@@ -208,11 +227,11 @@ def _entries() -> _Cases:
         signed("signed, space of 31 bytes", space=bytes(31)),
         signed("signed, body too large", size=262_145),
         signed("signed, time below 0", time=-1),
-        signed("signed, a ref of 31 bytes", refs=[_SHORT]),
-        signed("signed, a body's hash of 31 bytes", hash=_SHORT),
-        signed("signed, prev at seq 0", at=Place(OFFICER.public, 0, EntryId(ids[0]))),
-        signed("the equation holds, S is not reduced", _large_s),
-        signed("the equation holds, R has small order", _small_r),
+        signed("signed, a ref of 31 bytes", refs=[_SHORT_ID]),
+        signed("signed, a body's hash of 31 bytes", hash=_SHORT_ID),
+        signed("signed, prev at seq 0", place=Place(OFFICER.public, 0, EntryId(ids[0]))),
+        signed("the equation holds, S is not reduced", _sign_with_unreduced_s),
+        signed("the equation holds, R has small order", _sign_with_small_order_r),
         signed(
             "the equation holds, the key has small order",
             lambda _: _BASE + _NEUTRAL,
@@ -221,8 +240,12 @@ def _entries() -> _Cases:
     ]
 
 
-def _chains() -> _Cases:
+def _make_chain_cases() -> _Cases:
     def run(name: str, kinds: list[str], *, unsigned: int = -1, bare: bool = False, space: bytes | None = None) -> Case:
+        """Return a case of a run with an entry of each of these kinds.
+
+        The entry at seq `unsigned` gets an invalid signature. With `bare`, all bodies are left out.
+        """
         place, rows, ids = _START, [], []
         for seq, kind in enumerate(kinds):
             fields = list(unpack_row(sign_row(OFFICER, NETWORK, place, kind=kind, body=b"", time_ms=0, space=space)))
@@ -245,16 +268,19 @@ def _chains() -> _Cases:
         run("a record, a step and an unknown kind without their bodies", ["record", "step", "x"], bare=True),
         run("an act with a space, without its body", ["act"], bare=True, space=filler("compartment")),
     ]
-    whole = "act address alarm checkpoint consultation erasure readers reading search team version"
+    kinds_needing_body = "act address alarm checkpoint consultation erasure readers reading search team version"
     refused = [
         run("an act is not signed", ["act", "record"], unsigned=0) | {"reason": "signature"},
         run("the entry at seq 127 is not signed", ["x"] * 129, unsigned=127) | {"reason": "signature"},
-        *(run(f"{kind} without its body", [kind], bare=True) | {"reason": "body"} for kind in whole.split()),
+        *(
+            run(f"{kind} without its body", [kind], bare=True) | {"reason": "body"}
+            for kind in kinds_needing_body.split()
+        ),
     ]
     return valid, [case | {"error": "admission"} for case in refused]
 
 
-def _frames() -> _Cases:
+def _make_frame_cases() -> _Cases:
     runs = [[OFFICER.public, 0, None, [b""] * count] for count in (4096, 1)]
     return [], [
         bad("4,097 rows in two runs", b"\x00" + encode(runs), "at most 4,096 rows in a frame"),
@@ -263,30 +289,30 @@ def _frames() -> _Cases:
     ]
 
 
-def _messages() -> _Cases:
+def _make_message_cases() -> _Cases:
     key = OFFICER.public
     ranges = {
         "two ranges end alike": [[b"\x40", 0], [b"\x40", 0]],
         "a head at its range's upper": [[key, 3, [[key, 1, filler("head"), False]], b""]],
     }
     refused = [bad(name, encode(["ranges", bytes(8), parts]), "ranges ascend") for name, parts in ranges.items()]
-    return [_valid("a reason of 200 Cyrillic letters", ["bye", "ж" * 200])], refused
+    return [_make_valid_case("a reason of 200 Cyrillic letters", ["bye", "ж" * 200])], refused
 
 
-def _trees() -> _Cases:
+def _make_merkle_cases() -> _Cases:
     leaf = filler("leaf 0").hex()
     return [], [{"name": "inclusion: leaf 1 of 1", "leaf": leaf, "index": 1, "size": 1, "root": leaf, "path": []}]
 
 
 EDGES: Final[dict[str, Callable[[], _Cases]]] = {
-    "act": _acts,
-    "body": _bodies,
-    "bundle": _invitations,
-    "chain": _chains,
-    "charter": _charters,
-    "codec": _codec,
-    "entry": _entries,
-    "frame": _frames,
-    "merkle": _trees,
-    "message": _messages,
+    "act": _make_act_cases,
+    "body": _make_body_cases,
+    "bundle": _make_invitation_cases,
+    "chain": _make_chain_cases,
+    "charter": _make_charter_cases,
+    "codec": _make_codec_cases,
+    "entry": _make_entry_cases,
+    "frame": _make_frame_cases,
+    "merkle": _make_merkle_cases,
+    "message": _make_message_cases,
 }

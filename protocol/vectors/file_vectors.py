@@ -1,4 +1,4 @@
-"""Vectors of the files that stay on a machine or are passed by hand: key file, mark, heads (SPEC.md 8.1, A.1, A.2)."""
+"""Generate the vectors of key files, marks, heads files and sealed chunks (SPEC.md 8.1, 13.7, A.1, A.2)."""
 
 import json
 from hashlib import sha256
@@ -14,9 +14,9 @@ WORDS: Final = "to‘g‘ri ot"
 
 
 def key_files() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md A.1."""
+    """Return the description, valid cases and refused cases of `keyfile.json` (SPEC.md A.1)."""
     owner = KeyOwner(OFFICER.public, "officer", "Karimov A.", "mia", "imt-4")
-    raw = _key_file(owner)
+    raw = _make_key_file(owner)
     valid: list[Case] = [
         {
             "name": "an officer's key",
@@ -38,19 +38,24 @@ def key_files() -> tuple[str, list[Case], list[Case]]:
         "no rank": ({name: value for name, value in fields.items() if name != "rank"}, "rank is missing"),
         "name of 201 bytes": (fields | {"name": "x" * 201}, "at most 200 bytes"),
     }
-    refused = [_refused(name, _sealed(b"hamkor key 1\n" + _line(value)), why) for name, (value, why) in changed.items()]
+    refused = [
+        _make_refused_case(name, _append_checksum(b"hamkor key 1\n" + _to_json_line(value)), reason)
+        for name, (value, reason) in changed.items()
+    ]
     refused += [
-        _refused("wrong passphrase", raw, "the passphrase") | {"passphrase": "to‘g‘ri it"},
-        _refused("wrong checksum", raw[:-2] + bytes([raw[-2] ^ 1]) + b"\n", "SHA-256 of all before it"),
-        _refused("other version", _sealed(b"hamkor key 2\n" + _line(fields)), "the first line"),
-        _refused("no JSON", _sealed(b"hamkor key 1\n[[[\n"), "a JSON object"),
-        _refused("cut short", raw[:-1], "the last line feed"),
+        _make_refused_case("wrong passphrase", raw, "the passphrase") | {"passphrase": "to‘g‘ri it"},
+        _make_refused_case("wrong checksum", raw[:-2] + bytes([raw[-2] ^ 1]) + b"\n", "SHA-256 of all before it"),
+        _make_refused_case(
+            "other version", _append_checksum(b"hamkor key 2\n" + _to_json_line(fields)), "the first line"
+        ),
+        _make_refused_case("no JSON", _append_checksum(b"hamkor key 1\n[[[\n"), "a JSON object"),
+        _make_refused_case("cut short", raw[:-1], "the last line feed"),
     ]
     return "SPEC.md A.1. Opened with `passphrase` (UTF-8).", valid, refused
 
 
-def _key_file(owner: KeyOwner) -> bytes:
-    """A file that costs little to open, the same every time."""
+def _make_key_file(owner: KeyOwner) -> bytes:
+    """Return a deterministic file of the officer's key, with a key derivation cost so low that it opens quickly."""
     count = 0
 
     def entropy(size: int) -> bytes:
@@ -61,26 +66,27 @@ def _key_file(owner: KeyOwner) -> bytes:
     return encode_key_file(OFFICER, WORDS.encode(), owner, KdfCost(1, 8192), entropy)
 
 
-def _line(fields: object) -> bytes:
+def _to_json_line(fields: object) -> bytes:
     return json.dumps(fields, sort_keys=True, separators=(",", ":")).encode() + b"\n"
 
 
-def _sealed(content: bytes) -> bytes:
+def _append_checksum(content: bytes) -> bytes:
+    """Return `content` followed by a line with its SHA-256."""
     return content + sha256(content).hexdigest().encode() + b"\n"
 
 
-def _refused(name: str, raw: bytes, reason: str) -> Case:
+def _make_refused_case(name: str, raw: bytes, reason: str) -> Case:
     return bad(name, raw, reason, error="key file", passphrase=WORDS)
 
 
 def marks() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md A.2."""
+    """Return the description, valid cases and refused cases of `mark.json` (SPEC.md A.2)."""
     rows = [row for _, row in officer_log()]
     last = filler("an id")
 
     def mark(
         size: int,
-        known: bytes,
+        last_id: bytes,
         blobs: list[bytes],
         *,
         state: int = 0,
@@ -88,8 +94,12 @@ def marks() -> tuple[str, list[Case], list[Case]]:
         public: bytes = OFFICER.public,
         magic: bytes = b"hamkor mark 2\n",
     ) -> bytes:
+        """Return a mark file for a log of `size` entries, whose last rows are `blobs`.
+
+        `count` overrides the number of rows that the file claims to hold.
+        """
         first = size - len(blobs)
-        raw = magic + public + pack(">Q", size) + known + pack(">BQ", state, 0) + bytes(32)
+        raw = magic + public + pack(">Q", size) + last_id + pack(">BQ", state, 0) + bytes(32)
         raw += pack(">QI", first, len(blobs) if count is None else count)
         raw += b"".join(pack(">I", len(blob)) + blob for blob in blobs)
         return raw + sha256(raw).digest()
@@ -104,10 +114,10 @@ def marks() -> tuple[str, list[Case], list[Case]]:
             "hex": raw.hex(),
             "key": OFFICER.public.hex(),
             "size": size,
-            "id": known.hex(),
-            "rows": [row.hex() for row in held],
+            "id": last_id.hex(),
+            "rows": [row.hex() for row in stored_rows],
         }
-        for name, (raw, size, known, held) in good.items()
+        for name, (raw, size, last_id, stored_rows) in good.items()
     ]
     refused = [
         bad("wrong checksum", good["nothing signed yet"][0][:-1] + b"\0", "SHA-256 of all before it", error="mark"),
@@ -128,33 +138,37 @@ def marks() -> tuple[str, list[Case], list[Case]]:
 
 
 def heads() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 8.1."""
+    """Return the description, valid cases and refused cases of `heads.json` (SPEC.md 8.1)."""
     keys = sorted(filler(f"log {number}") for number in range(3))
-    listed = b"".join(key + pack(">Q", size) for size, key in enumerate(keys, 1))
+    packed_heads = b"".join(key + pack(">Q", size) for size, key in enumerate(keys, 1))
 
-    def file(value: object, line: bytes = b"hamkor heads 1\n") -> bytes:
-        return line + encode(value)
+    def file(fields: object, line: bytes = b"hamkor heads 1\n") -> bytes:
+        return line + encode(fields)
 
-    value = {"heads": listed, "network": NETWORK}
+    fields = {"heads": packed_heads, "network": NETWORK}
     valid: list[Case] = [
-        {"name": "three logs", "hex": file(value).hex(), "heads": [[key.hex(), n] for n, key in enumerate(keys, 1)]},
-        {"name": "none", "hex": file(value | {"heads": b""}).hex(), "heads": []},
+        {
+            "name": "three logs",
+            "hex": file(fields).hex(),
+            "heads": [[key.hex(), size] for size, key in enumerate(keys, 1)],
+        },
+        {"name": "none", "hex": file(fields | {"heads": b""}).hex(), "heads": []},
     ]
     refused = [
-        bad("half a head", file(value | {"heads": listed[:-1]}), "40 bytes each"),
-        bad("heads are an array", file(value | {"heads": [listed]}), "heads is bytes"),
+        bad("half a head", file(fields | {"heads": packed_heads[:-1]}), "40 bytes each"),
+        bad("heads are an array", file(fields | {"heads": [packed_heads]}), "heads is bytes"),
         bad("no map", file([]), "a map"),
-        bad("of another network", file(value | {"network": bytes(32)}), "the network id", error="network"),
-        bad("a card", file(value, b"hamkor card 1\n"), "the first line"),
-        bad("another version", file(value, b"hamkor heads 2\n"), "the version"),
-        bad("bytes after the value", file(value) + b"\xc0", "one value, no more"),
-        bad("no first line", encode(value), "the first line"),
+        bad("of another network", file(fields | {"network": bytes(32)}), "the network id", error="network"),
+        bad("a card", file(fields, b"hamkor card 1\n"), "the first line"),
+        bad("another version", file(fields, b"hamkor heads 2\n"), "the version"),
+        bad("bytes after the value", file(fields) + b"\xc0", "one value, no more"),
+        bad("no first line", encode(fields), "the first line"),
     ]
     return "SPEC.md 8.1, kind `heads`, of the network in charter.json.", valid, refused
 
 
 def sealed_files() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 13.7."""
+    """Return the description, valid cases and refused cases of `sealed_file.json` (SPEC.md 13.7)."""
     key = filler("file key")
     chunks = [seal_piece(key, number, piece) for number, piece in enumerate((b"first", b"last"))]
 

@@ -1,11 +1,15 @@
-"""What nodes owe each other in a fleet (SPEC.md 6, 15, 18.3, 18.5), for `fleet.json`. No code decides the outcomes."""
+"""Generate `fleet.json`: how the nodes of a large fleet must behave towards each other (SPEC.md 6, 15, 18.3, 18.5).
+
+The expected results are written out here, not computed.
+"""
 
 from collections.abc import Iterator
 
 from protocol.vectors.vector_cast import Case
 
 
-def _dials() -> Iterator[Case]:
+def _make_dial_cases() -> Iterator[Case]:
+    """Yield cases about how soon a node dials a peer."""
     for name, peer, publishes, in_settings, after_s in (
         ("the smaller key dials at once", "B", "BN", False, [0, 2]),
         ("the greater key dials after 15 seconds", "A", "AN", False, [15, 17]),
@@ -24,7 +28,8 @@ def _dials() -> Iterator[Case]:
         }
 
 
-def _choices() -> Iterator[Case]:
+def _make_peer_choice_cases() -> Iterator[Case]:
+    """Yield cases about which nodes a node dials when some are metered or full."""
     for name, linked, metered, full, after_s, dials in (
         ("a node with a link dials no metered node", "B", "CD", "", 0, "AEFG"),
         ("a node without a link dials metered nodes too", "", "CD", "", 0, "ABCDEFG"),
@@ -43,7 +48,8 @@ def _choices() -> Iterator[Case]:
         }
 
 
-def _searches() -> Iterator[Case]:
+def _make_search_cases() -> Iterator[Case]:
+    """Yield cases in which a node dials the nodes that no route reaches."""
     for name, links, routes, metered, full, dials in (
         ("a node that no route reaches is dialled", 3, "AEF", "", "", "G"),
         ("a node that a route reaches is not dialled", 3, "AEFG", "", "", ""),
@@ -64,7 +70,8 @@ def _searches() -> Iterator[Case]:
         }
 
 
-def _spare_links() -> Iterator[Case]:
+def _make_spare_link_cases() -> Iterator[Case]:
+    """Yield cases about when a metered node closes a link that it does not need."""
     for name, links, routes, older, inbound, ends in (
         ("a metered node ends a further link whose peer is reached through another", 1, "C", False, True, "C"),
         ("a metered node keeps a further link whose peer is not reached otherwise", 1, "D", False, True, ""),
@@ -83,7 +90,8 @@ def _spare_links() -> Iterator[Case]:
         }
 
 
-def _file_links() -> Iterator[Case]:
+def _make_file_link_cases() -> Iterator[Case]:
+    """Yield cases for the number and lifetime of links that are opened to transfer a file."""
     for name, links, callers, used_s, at_s, linked in (
         ("a link for a file stays where no route reaches the peer", 3, "H", 0, 121, "H"),
         ("a node has at most 4 links for files", 3, "AEFGH", 0, 119, "AEFG"),
@@ -103,7 +111,8 @@ def _file_links() -> Iterator[Case]:
         }
 
 
-def _room() -> Iterator[Case]:
+def _make_link_limit_cases() -> Iterator[Case]:
+    """Yield cases about which peers a node drops when it has too many links."""
     cases: dict[str, tuple[list[tuple[int, bool, int | None]], list[int]]] = {
         "256 links are not too many": ([(256, True, 8)], []),
         "the peer with the most links makes room": ([(255, True, 3), (1, True, 9), (1, True, 2)], [255]),
@@ -117,57 +126,71 @@ def _room() -> Iterator[Case]:
         yield {"name": name, "is": "room", "peers": [list(group) for group in peers], "full": full}
 
 
-def _call(at_s: float, peer: str, call: str, *does: str) -> Case:
+def _make_call_step(at_s: float, peer: str, call: str, *does: str) -> Case:
+    """Return a step in which `peer` sends `call` ("purpose caller subject"), and the node reacts as in `does`."""
     return {"at": round(at_s * 1000), "peer": peer, "call": call, "does": sorted(does)}
 
 
-def _called(name: str, *steps: Case, holds: bool = False) -> Case:
+def _make_steps_case(name: str, *steps: Case, holds: bool = False) -> Case:
+    """Return a case of these call steps, with fixed routes. `holds` says whether the node has the file."""
     routes = {"B": {"E": 1, "F": 3}, "C": {"F": 2, "B": 1}, "D": {}}
     return {"name": name, "is": "call", "routes": routes, "older": "A", "holds": holds, "steps": list(steps)}
 
 
-def _calls() -> Iterator[Case]:
-    yield _called("a call to attest reaches this node", _call(0, "B", "attest E N", "attests"))
-    yield _called("a call goes to the node that is meant", _call(0, "D", "attest D B", "B: attest D B"))
-    yield _called("a call goes to the nearest peer", _call(0, "D", "attest D F", "C: attest D F"))
-    yield _called("a call for a node that no route reaches ends here", _call(0, "D", "attest D G"))
-    yield _called("a peer without fleets is sent no call", _call(0, "D", "attest D A"))
-    unknown = _call(0, "D", "later D F", "C: later D F"), _call(0, "D", "later D N")
-    yield _called("an unknown purpose is passed on, and not acted on", *unknown)
-    yield _called("a call by this node or by no node is dropped", *(_call(0, "B", f"attest {who} C") for who in "Nx"))
-    yield _called("a call for a file goes to all others", _call(0, "B", "file E *", "C: file E *", "D: file E *"))
-    yield _called("a call for a file does not go to the caller", _call(0, "B", "file C *", "D: file C *"))
-    answer = _call(0, "C", "file E *", "dials E", "B: link N E")
-    yield _called("who holds the file dials the caller and calls for a link", answer, holds=True)
-    yield _called("who holds the file and is linked does nothing", _call(0, "B", "file C *"), holds=True)
+def _make_call_cases() -> Iterator[Case]:
+    """Yield cases about how a node forwards, acts on and rate-limits calls."""
+    yield _make_steps_case("a call to attest reaches this node", _make_call_step(0, "B", "attest E N", "attests"))
+    yield _make_steps_case(
+        "a call goes to the node that is meant", _make_call_step(0, "D", "attest D B", "B: attest D B")
+    )
+    yield _make_steps_case("a call goes to the nearest peer", _make_call_step(0, "D", "attest D F", "C: attest D F"))
+    yield _make_steps_case("a call for a node that no route reaches ends here", _make_call_step(0, "D", "attest D G"))
+    yield _make_steps_case("a peer without fleets is sent no call", _make_call_step(0, "D", "attest D A"))
+    unknown = _make_call_step(0, "D", "later D F", "C: later D F"), _make_call_step(0, "D", "later D N")
+    yield _make_steps_case("an unknown purpose is passed on, and not acted on", *unknown)
+    yield _make_steps_case(
+        "a call by this node or by no node is dropped", *(_make_call_step(0, "B", f"attest {who} C") for who in "Nx")
+    )
+    yield _make_steps_case(
+        "a call for a file goes to all others", _make_call_step(0, "B", "file E *", "C: file E *", "D: file E *")
+    )
+    yield _make_steps_case(
+        "a call for a file does not go to the caller", _make_call_step(0, "B", "file C *", "D: file C *")
+    )
+    answer = _make_call_step(0, "C", "file E *", "dials E", "B: link N E")
+    yield _make_steps_case("who holds the file dials the caller and calls for a link", answer, holds=True)
+    yield _make_steps_case(
+        "who holds the file and is linked does nothing", _make_call_step(0, "B", "file C *"), holds=True
+    )
     seeks: Case = {"at": 10_000, "seeks": True, "does": [f"{peer}: file N *" for peer in "BCD"]}
-    yield _called(
+    yield _make_steps_case(
         "a call for a link is heeded for a minute after a call for a file",
-        _call(0, "B", "link E N"),
+        _make_call_step(0, "B", "link E N"),
         seeks,
-        _call(69, "B", "link E N", "dials E"),
-        _call(71, "B", "link F N"),
+        _make_call_step(69, "B", "link E N", "dials E"),
+        _make_call_step(71, "B", "link F N"),
     )
-    passed = "C: attest E F"
-    yield _called(
+    forwarded = "C: attest E F"
+    yield _make_steps_case(
         "a call that was seen in the last 5 seconds is dropped, from any peer",
-        _call(0, "B", "attest E F", passed),
-        _call(4.9, "D", "attest E F"),
-        _call(5.1, "D", "attest E F", passed),
+        _make_call_step(0, "B", "attest E F", forwarded),
+        _make_call_step(4.9, "D", "attest E F"),
+        _make_call_step(5.1, "D", "attest E F", forwarded),
     )
-    burst = [_call(0, "B", f"p{number} E C", f"C: p{number} E C") for number in range(64)]
-    yield _called(
+    burst = [_make_call_step(0, "B", f"p{number} E C", f"C: p{number} E C") for number in range(64)]
+    yield _make_steps_case(
         "a peer has 64 calls at once, and then 2 a second",
         *burst,
-        _call(0, "B", "more E C"),
-        _call(0, "D", "other E C", "C: other E C"),
-        _call(0.4, "B", "soon E C"),
-        _call(0.5, "B", "late E C", "C: late E C"),
-        _call(0.5, "B", "again E C"),
+        _make_call_step(0, "B", "more E C"),
+        _make_call_step(0, "D", "other E C", "C: other E C"),
+        _make_call_step(0.4, "B", "soon E C"),
+        _make_call_step(0.5, "B", "late E C", "C: late E C"),
+        _make_call_step(0.5, "B", "again E C"),
     )
 
 
-def _intervals() -> Iterator[Case]:
+def _make_interval_cases() -> Iterator[Case]:
+    """Yield cases about how the checkpoint interval grows with the fleet."""
     for name, setting_s, nodes, older, interval_s, stated_s in (
         ("a small fleet attests as its settings say", 300, 3, False, 300, 300),
         ("the interval grows with the fleet, and what is stated covers it", 300, 20, False, 750, 1200),
@@ -188,7 +211,7 @@ def _intervals() -> Iterator[Case]:
 
 
 def fleets() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 6, 15, 18.3, 18.5."""
+    """Return the description, valid cases and refused cases of `fleet.json` (SPEC.md 6, 15, 18.3, 18.5)."""
     about = (
         "SPEC.md 6, 15, 18.3, 18.5. The node is N; the nodes A to G and officer x are as in link.json, so A alone has"
         " a smaller key. `is` dial: N and the `peer` have no link; `publishes`: which of them have addresses;"
@@ -209,5 +232,16 @@ def fleets() -> tuple[str, list[Case], list[Case]]:
         " `nodes` that have written, one of them `older` or none, N attests every `interval_s` and has `stated_s` in"
         " its `version` entry."
     )
-    linking = *_searches(), *_spare_links(), *_file_links()
-    return about, [*_dials(), *_choices(), *linking, *_room(), *_calls(), *_intervals()], []
+    linking = *_make_search_cases(), *_make_spare_link_cases(), *_make_file_link_cases()
+    return (
+        about,
+        [
+            *_make_dial_cases(),
+            *_make_peer_choice_cases(),
+            *linking,
+            *_make_link_limit_cases(),
+            *_make_call_cases(),
+            *_make_interval_cases(),
+        ],
+        [],
+    )

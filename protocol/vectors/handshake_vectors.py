@@ -1,4 +1,7 @@
-"""How a connection becomes the link (SPEC.md 4.2, 4.4.2, 6), for `handshake.json`. No code decides the outcomes."""
+"""Generate `handshake.json`: how a connection becomes the link between two nodes (SPEC.md 4.2, 4.4.2, 6).
+
+The expected results are written out here, not computed.
+"""
 
 from collections.abc import Iterator
 
@@ -6,44 +9,48 @@ from protocol.vectors.duty_vectors import Office
 from protocol.vectors.ledger_vectors import signer
 from protocol.vectors.vector_cast import Case
 
-_B = "12D3KooWCtV8AyjYvwsRx3Bj8HJQw6sHCrLv7a37WnBMCfyMUhNA"  # the peer id of the key B
+_PEER_ID_B = "12D3KooWCtV8AyjYvwsRx3Bj8HJQw6sHCrLv7a37WnBMCfyMUhNA"  # the peer id of the key B
 
 
-def _addresses() -> Iterator[Case]:
+def _make_address_cases() -> Iterator[Case]:
+    """Yield cases about which published addresses a node dials."""
     for name, address, host in (
-        ("an address with its peer id", f"/ip4/192.0.2.1/tcp/4090/p2p/{_B}", "192.0.2.1"),
+        ("an address with its peer id", f"/ip4/192.0.2.1/tcp/4090/p2p/{_PEER_ID_B}", "192.0.2.1"),
         ("a missing peer id is added", "/ip4/192.0.2.1/tcp/4090", "192.0.2.1"),
-        ("an address with ip6", f"/ip6/2001:db8::1/tcp/4090/p2p/{_B}", "2001:db8::1"),
+        ("an address with ip6", f"/ip6/2001:db8::1/tcp/4090/p2p/{_PEER_ID_B}", "2001:db8::1"),
         *((f"an address with {kind}", f"/{kind}/b.example/tcp/4090", "b.example") for kind in ("dns", "dns4", "dns6")),
-        ("an address with udp is not dialled", f"/ip4/192.0.2.1/udp/4090/p2p/{_B}", None),
-        ("an address with more parts is not dialled", f"/ip4/192.0.2.1/tcp/4090/ws/p2p/{_B}", None),
+        ("an address with udp is not dialled", f"/ip4/192.0.2.1/udp/4090/p2p/{_PEER_ID_B}", None),
+        ("an address with more parts is not dialled", f"/ip4/192.0.2.1/tcp/4090/ws/p2p/{_PEER_ID_B}", None),
         ("other text is not dialled", "b.example:4090", None),
     ):
         dials = host and [host, 4090]
         yield {"name": name, "is": "address", "key": signer("B").public.hex(), "address": address, "dials": dials}
 
 
-def _keys() -> Iterator[Case]:
+def _make_peer_key_cases() -> Iterator[Case]:
+    """Yield cases about which keys may open a link, and when an open link must end."""
+
     def case(name: str, peer: str, *, links: bool, linked_at: int | None = None) -> Case:
         key = signer(peer).public.hex()
-        return one.bundle(name) | {"is": "key", "key": key, "linked_at": linked_at, "links": links}
+        return office.bundle(name) | {"is": "key", "key": key, "linked_at": linked_at, "links": links}
 
-    one = Office()
+    office = Office()
     yield case("a node of another agency is let in", "B", links=True)
     for who, peer in (("an officer", "ali"), ("an admin", "admin"), ("a root key", "scc"), ("a stranger", "C")):
         yield case(f"{who} is refused", peer, links=False)
-    one.hire("admin", "C", "node", "mia")
-    one.records("B", 1)
-    before = one.sent
-    one.revoke("scc", "B", 1)
+    office.hire("admin", "C", "node", "mia")
+    office.records("B", 1)
+    before = office.sent
+    office.revoke("scc", "B", 1)
     yield case("a node with a cutoff is refused, though its entries count", "B", links=False)
     yield case("a link ends when the peer gets a cutoff", "B", links=False, linked_at=before)
     yield case("a link stays when another node gets a cutoff", "C", links=True, linked_at=before)
-    one.revoke("mia", "admin", 0)
+    office.revoke("mia", "admin", 0)
     yield case("a link ends when the peer loses its rank", "C", links=False, linked_at=before)
 
 
-def _protocols() -> Iterator[Case]:
+def _make_protocol_cases() -> Iterator[Case]:
+    """Yield cases of protocol negotiation, for the accepting and for the dialling side."""
     for name, security, multiplexer, stream in (
         ("a node accepts version 2", ["/noise"], ["/yamux/1.0.0"], ["/hamkor/2"]),
         ("a node accepts version 1", ["/noise"], ["/yamux/1.0.0"], ["/hamkor/1"]),
@@ -68,7 +75,8 @@ def _protocols() -> Iterator[Case]:
         yield {"name": name, "is": "dial", "takes": takes.split(), "first": first, "offers": offered, "links": links}
 
 
-def _second_connections() -> Iterator[Case]:
+def _make_second_connection_cases() -> Iterator[Case]:
+    """Yield cases about which of two connections between the same nodes becomes the link."""
     for name, smaller, dialler, state, link in (
         ("the greater key's newer connection is the link", "N", "peer", "answers", "second"),
         ("the smaller key's newer connection is the link", "peer", "peer", "answers", "second"),
@@ -83,7 +91,7 @@ def _second_connections() -> Iterator[Case]:
 
 
 def handshakes() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 4.2, 4.4.2, 6."""
+    """Return the description, valid cases and refused cases of `handshake.json` (SPEC.md 4.2, 4.4.2, 6)."""
     about = (
         "SPEC.md 4.2, 4.4.2, 6. The node is N; its seed is SHA-256 of that letter. `is` address: the node `key` has"
         " published `address`; N `dials` it at this host and port, or not. `is` key: N holds the bundle, of the network"
@@ -95,4 +103,8 @@ def handshakes() -> tuple[str, list[Case], list[Case]]:
         " which `answers` or is `silent`; or its empty message comes `late`, after the second is open, or never"
         " (`stalled`). `smaller`: who has the smaller key. `link`: which connection N uses; it closes the other."
     )
-    return about, [*_addresses(), *_keys(), *_protocols(), *_second_connections()], []
+    return (
+        about,
+        [*_make_address_cases(), *_make_peer_key_cases(), *_make_protocol_cases(), *_make_second_connection_cases()],
+        [],
+    )

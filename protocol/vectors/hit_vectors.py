@@ -1,4 +1,4 @@
-"""Vectors of hits: what libsodium does, code names, questions, a desk's proofs, and all bodies (SPEC.md 20)."""
+"""Generate `hit.json`: group operations, code names, questions, a desk's proofs, and all hit bodies (SPEC.md 20)."""
 
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
@@ -22,19 +22,26 @@ _ASKING, _HOLDING = Secret(filler("asking desk")), Secret(filler("holding desk")
 _PLATE: Final = Selector("01 а 777 вс", ("1 number 01A777BC",))
 _PHONE: Final = Selector("8 (90) 123-45-67", ("1 phone +998901234567",))
 _PERSON: Final = Selector("Каримов Олим 1985", ("1 person alim karimau 1985", "1 person alim karimaf 1985"))
-_ID: Final = filler("a target")  # its tag does not begin with the first salt
+_ID: Final = filler("a target")  # The tag of this id does not select the first salt.
 _CALLER: Final = ["Tosheva", "imt-4", "+998 90 123 45 67", "a stop", b"word"]
 
 
 def hits() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 20."""
+    """Return the description, valid cases and refused cases of `hit.json` (SPEC.md 20)."""
     about = "SPEC.md 20. `is` says what a case shows. All bytes are hexadecimal; `hex` is the result or the body."
-    valid = [*_group(), *_questions(), *_replies(), *_valid_bodies(), *desk_choices()]
-    return about + ABOUT, valid, [*_refused_bodies()]
+    valid = [
+        *_make_group_operation_cases(),
+        *_make_question_cases(),
+        *_make_reply_cases(),
+        *_make_valid_body_cases(),
+        *desk_choices(),
+    ]
+    return about + ABOUT, valid, [*_make_refused_body_cases()]
 
 
-def _group() -> Iterator[Case]:
-    inputs = {f"some bytes {n}": filler(f"uniform {n}") for n in range(6)}
+def _make_group_operation_cases() -> Iterator[Case]:
+    """Yield cases for libsodium's map to the curve, for code names, and for blinded points that are invalid."""
+    inputs = {f"some bytes {number}": filler(f"uniform {number}") for number in range(6)}
     inputs |= {"zeros": bytes(32), "only the top bit": bytes(31) + b"\x80", "beyond the field": b"\xff" * 32}
     for name, raw in inputs.items():
         mapped = crypto_core_ed25519_from_uniform(raw)
@@ -49,7 +56,7 @@ def _group() -> Iterator[Case]:
             "point": point_of(form.encode()).hex(),
             "hex": key.code_name(form).hex(),
         }
-    good, question = point_of(b"good"), _question(_ASKING, TargetBody((_PLATE,), KEEP, "why"))
+    good, question = point_of(b"good"), _make_question(_ASKING, TargetBody((_PLATE,), KEEP, "why"))
     for name, point in {
         "a point of the group": good,
         "the identity": (1).to_bytes(32, "little"),
@@ -63,17 +70,26 @@ def _group() -> Iterator[Case]:
         yield {"name": f"blind: {name}", "is": "points", "secret": _ASKING.hex(), "of": point.hex(), "hex": points}
 
 
-def _question(
-    secret: Secret, target: TargetBody, known: bytes = _ID, *, time_ms: int = T0, name: str = "Tosheva", taken: int = 0
+def _make_question(
+    secret: Secret,
+    target: TargetBody,
+    target_id: bytes = _ID,
+    *,
+    time_ms: int = T0,
+    name: str = "Tosheva",
+    salts_taken: int = 0,
 ) -> QuestionBody:
-    """taken: under so many salts, in the order in which they are tried, one of its forms stands already."""
+    """Return the question that the desk with `secret` asks about `target`.
+
+    `salts_taken` is how many salts, in the order in which they are tried, are in use for one of its forms already.
+    """
     key = DeskKey(secret)
-    tag = key.tag(EntryId(known))
-    salt = key.salt(time_ms // ASKED_MS, (tag[0] + taken) % 4 if taken < 4 else taken)
+    tag = key.tag(EntryId(target_id))
+    salt = key.salt(time_ms // ASKED_MS, (tag[0] + salts_taken) % 4 if salts_taken < 4 else salts_taken)
     return key.question(target, Inquirer(name, "imt-4", target.phone, target.why, key.words(tag)), tag, salt, time_ms)
 
 
-def _questions() -> Iterator[Case]:
+def _make_question_cases() -> Iterator[Case]:
     once = TargetBody((_PLATE,), ONCE, "a stop at Sariosiyo", "+998 90 123 45 67")
     cases: dict[str, tuple[TargetBody, str, int]] = {
         "asked once": (once, "Tosheva", 0),
@@ -83,9 +99,13 @@ def _questions() -> Iterator[Case]:
         "under the last of four salts": (once, "Tosheva", 3),
         "under the fifth salt": (once, "Tosheva", 4),
     }
-    for title, (target, name, taken) in cases.items():
-        made = _question(_ASKING, target, name=name.encode()[:80].decode(errors="ignore"), taken=taken)
-        before = [_question(_ASKING, target, taken=n).salt.hex() for n in range(taken)]
+    for title, (target, name, salts_taken) in cases.items():
+        question = _make_question(
+            _ASKING, target, name=name.encode()[:80].decode(errors="ignore"), salts_taken=salts_taken
+        )
+        earlier_salts = [
+            _make_question(_ASKING, target, salts_taken=number).salt.hex() for number in range(salts_taken)
+        ]
         yield {
             "name": f"question {title}",
             "is": "question",
@@ -94,47 +114,53 @@ def _questions() -> Iterator[Case]:
             "time_ms": T0,
             "target": encode_hit(target).hex(),
             "officer": [name, "imt-4"],
-            "salts_taken": before,
-            "hex": encode_hit(made).hex(),
+            "salts_taken": earlier_salts,
+            "hex": encode_hit(question).hex(),
         }
 
 
-def _replies() -> Iterator[Case]:
-    """A desk keeps one target, and has the other desk's points for it. hit: the items for which it gives proofs."""
-    asked = TargetBody((_PHONE, _PERSON, _PLATE), ONCE, "a stop")
-    kept, forms = TargetBody((_PLATE, _PHONE), KEEP, "a case"), list(asked.masks())
-    question = _question(_ASKING, asked)
-    turned = replace(question, items=question.items[::-1])
+def _make_reply_cases() -> Iterator[Case]:
+    """Yield cases in which a desk that keeps one target, and has the other desk's points for it, gets a question."""
+    queried_target = TargetBody((_PHONE, _PERSON, _PLATE), ONCE, "a stop")
+    kept_target, forms = TargetBody((_PLATE, _PHONE), KEEP, "a case"), list(queried_target.masks())
+    question = _make_question(_ASKING, queried_target)
+    reversed_question = replace(question, items=question.items[::-1])
     cases: dict[str, tuple[TargetBody, int, QuestionBody, tuple[int, ...]]] = {
-        "two hits": (kept, T0, question, (0, 3)),
-        "the same with the items turned round": (kept, T0, turned, (0, 3)),
-        "a silent target": (replace(kept, mode=SILENT), T0, question, ()),
-        "a silent question": (kept, T0, _question(_ASKING, replace(asked, mode=SILENT)), ()),
-        "a box that does not open": (kept, T0, replace(question, box=bytes(len(question.box))), ()),
-        "a target in its last millisecond": (kept, T0 - KEPT_MS + 1, question, (0, 3)),
-        "a target that has just ended": (kept, T0 - KEPT_MS, question, ()),
-        "a question in its last millisecond": (kept, T0 + ASKED_MS - 1, question, (0, 3)),
-        "a question that has just ended": (kept, T0 + ASKED_MS, question, ()),
-        "a kept question, days later": (kept, T0 + 9 * ASKED_MS, _question(_ASKING, replace(asked, mode=KEEP)), (0, 3)),
+        "two hits": (kept_target, T0, question, (0, 3)),
+        "the same with the items turned round": (kept_target, T0, reversed_question, (0, 3)),
+        "a silent target": (replace(kept_target, mode=SILENT), T0, question, ()),
+        "a silent question": (kept_target, T0, _make_question(_ASKING, replace(queried_target, mode=SILENT)), ()),
+        "a box that does not open": (kept_target, T0, replace(question, box=bytes(len(question.box))), ()),
+        "a target in its last millisecond": (kept_target, T0 - KEPT_MS + 1, question, (0, 3)),
+        "a target that has just ended": (kept_target, T0 - KEPT_MS, question, ()),
+        "a question in its last millisecond": (kept_target, T0 + ASKED_MS - 1, question, (0, 3)),
+        "a question that has just ended": (kept_target, T0 + ASKED_MS, question, ()),
+        "a kept question, days later": (
+            kept_target,
+            T0 + 9 * ASKED_MS,
+            _make_question(_ASKING, replace(queried_target, mode=KEEP)),
+            (0, 3),
+        ),
     }
-    other, own = DeskKey(_ASKING), filler("a kept target")
-    for name, (target, time_ms, body, hit) in cases.items():
-        proofs = b"".join(sorted(proof_of_hit(other.code_name(forms[at]), body.tag) for at in hit))
+    asking_key, target_id = DeskKey(_ASKING), filler("a kept target")
+    for name, (target, time_ms, body, hit_indexes) in cases.items():
+        proofs = b"".join(sorted(proof_of_hit(asking_key.code_name(forms[index]), body.tag) for index in hit_indexes))
         yield {
             "name": f"reply to {name}",
             "is": "reply",
             "secret": _HOLDING.hex(),
-            "id": own.hex(),
+            "id": target_id.hex(),
             "time_ms": time_ms,
             "target": encode_hit(target).hex(),
-            "points": other.evaluate(_question(_HOLDING, target, own)).hex(),
+            "points": asking_key.evaluate(_make_question(_HOLDING, target, target_id)).hex(),
             "question": encode_hit(body).hex(),
             "hex": proofs.ljust(4 * len(forms), b"\x00").hex(),
         }
 
 
-def _samples() -> dict[str, dict[str, Any]]:
-    question = decode(encode_hit(_question(_ASKING, TargetBody((_PLATE,), KEEP, "why"))), size_max=BODY_BYTES_MAX)
+def _make_sample_bodies() -> dict[str, dict[str, Any]]:
+    """Return the fields of one valid body of each kind, by kind."""
+    question = decode(encode_hit(_make_question(_ASKING, TargetBody((_PLATE,), KEEP, "why"))), size_max=BODY_BYTES_MAX)
     assert isinstance(question, dict)
     return {
         "desk": {"number": 0, "phone": "+998 71 120 76 00", "round_ms": 86_400_000, "unit": "scc-desk"},
@@ -153,31 +179,32 @@ def _samples() -> dict[str, dict[str, Any]]:
     }
 
 
-def _selectors(count: int, forms: int = 1) -> list[object]:
-    return [["a", [f"{n * forms + at:x}" for at in range(forms)]] for n in range(count)]
+def _make_selectors(count: int, forms: int = 1) -> list[object]:
+    """Return `count` selectors with `forms` forms each. All forms are different."""
+    return [["a", [f"{number * forms + index:x}" for index in range(forms)]] for number in range(count)]
 
 
-def _valid_bodies() -> Iterator[Case]:
+def _make_valid_body_cases() -> Iterator[Case]:
     changes: list[tuple[str, str, Mapping[str, object]]] = [
-        *((kind, "as it is written", {}) for kind in _samples()),
+        *((kind, "as it is written", {}) for kind in _make_sample_bodies()),
         ("desk", "with the shortest rounds", {"round_ms": 1000}),
         ("target", "of a record, without a reason", {"why": "", "record": _ID, "mode": SILENT}),
         ("target", "at its limits", {"why": "ш" * 120, "phone": "1" * 32, "selectors": [["a", ["9" * 100]]]}),
-        ("target", "of 200 selectors", {"selectors": _selectors(200)}),
-        ("target", "of 500 forms, some twice", {"selectors": [*_selectors(125, 4), *_selectors(1, 4)]}),
+        ("target", "of 200 selectors", {"selectors": _make_selectors(200)}),
+        ("target", "of 500 forms, some twice", {"selectors": [*_make_selectors(125, 4), *_make_selectors(1, 4)]}),
         ("question", "without blinds", {"blinds": b""}),
         ("answer", "that is a round", {"replies": [[_ID, 0, b""]], "points": [], "fill": bytes(9)}),
         ("answer", "of 501 rows", {"replies": [[_ID, 1, b""]] * 501}),
         ("answer", "with 500 proofs in a row", {"replies": [[_ID, 3, bytes(4 * 500)]]}),
         ("heard", "that is a round", {"more": 7, "fill": bytes(9)}),
     ]
-    samples = _samples()
+    samples = _make_sample_bodies()
     for kind, name, change in changes:
         yield {"name": f"{kind} {name}", "is": "body", "kind": kind, "hex": encode({**samples[kind], **change}).hex()}
 
 
-def _refused_bodies() -> Iterator[Case]:
-    samples = _samples()
+def _make_refused_body_cases() -> Iterator[Case]:
+    samples = _make_sample_bodies()
     changes: list[tuple[str, str, Mapping[str, object]]] = [
         *((kind, "a field more", {"zzz": 1}) for kind in samples),
         ("desk", "rounds of 999 ms", {"round_ms": 999}),
@@ -185,11 +212,11 @@ def _refused_bodies() -> Iterator[Case]:
         ("desk", "a unit that is no code", {"unit": "SCC"}),
         ("desk", "no phone", {"phone": ""}),
         ("target", "no selector", {"selectors": []}),
-        ("target", "201 selectors", {"selectors": _selectors(201)}),
-        ("target", "a selector of five forms", {"selectors": _selectors(1, 5)}),
-        ("target", "a selector without a form", {"selectors": [*_selectors(1), ["b", []]]}),
+        ("target", "201 selectors", {"selectors": _make_selectors(201)}),
+        ("target", "a selector of five forms", {"selectors": _make_selectors(1, 5)}),
+        ("target", "a selector without a form", {"selectors": [*_make_selectors(1), ["b", []]]}),
         ("target", "a form of 101 bytes", {"selectors": [["a", ["9" * 101]]]}),
-        ("target", "501 forms", {"selectors": [*_selectors(125, 4), ["a", ["more"]]]}),
+        ("target", "501 forms", {"selectors": [*_make_selectors(125, 4), ["a", ["more"]]]}),
         ("target", "another mode", {"mode": "silent"}),
         ("target", "neither reason nor record", {"why": ""}),
         ("target", "a reason of 241 bytes", {"why": "ш" * 120 + "."}),

@@ -1,12 +1,15 @@
-"""Makes `protocol/vectors/*.json` and the example in SPEC.md 3.6. The same bytes every time: keys come from names.
+"""Generate the JSON files of the test vectors, and the example in SPEC.md 3.6.
+
+Keys are derived from names, so the bytes are the same every time.
 
     python -m protocol.vectors.make_vectors            write them
     python -m protocol.vectors.make_vectors --check    compare; exit status 1 when a file differs
 
-Each file is `{"about": text, "valid": [case, ...], "refused": [case, ...]}`. A case has a `name`; a valid one its
-bytes and what they say; a refused one its bytes, the `error` (format, admission or network) and the `reason`.
-In a `value`, nil, booleans, text, arrays and maps are themselves; bytes are `{"bytes": hex}`, and an integer
-that JSON readers may round (above 2^53) is `{"integer": decimal}`. tests/conformance/ runs them all.
+Each file is `{"about": text, "valid": [case, ...], "refused": [case, ...]}`. Every case has a `name`.
+A valid case has its bytes and what they mean. A refused case has its bytes, the `error` (format, admission or
+network) and the `reason`. In a `value`, nil, booleans, text, arrays and maps are plain JSON. Bytes are
+`{"bytes": hex}`, and an integer that JSON readers may round (above 2^53) is `{"integer": decimal}`.
+The tests in `tests/conformance/` run all cases.
 """
 
 import argparse
@@ -142,7 +145,7 @@ EXAMPLE_MARKS: Final = ("<!-- made by protocol/vectors/make_vectors.py: begin --
 
 
 def codec() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 2."""
+    """Return the description, valid cases and refused cases of `codec.json` (SPEC.md 2)."""
     values: dict[str, object] = {
         "nil": None,
         "false": False,
@@ -221,12 +224,12 @@ def codec() -> tuple[str, list[Case], list[Case]]:
     valid: list[Case] = [
         {"name": name, "hex": encode(value).hex(), "value": plain(in_order(value))} for name, value in values.items()
     ]
-    cases = [bad(name, bytes.fromhex(raw), why) for name, (raw, why) in refused.items()]
+    cases = [bad(name, bytes.fromhex(raw), reason) for name, (raw, reason) in refused.items()]
     return "SPEC.md 2. Canonical msgpack.", valid, cases
 
 
 def nested(depth: int) -> object:
-    """Nil inside that many arrays."""
+    """Return None wrapped in `depth` nested lists."""
     value: object = None
     for _ in range(depth):
         value = [value]
@@ -237,9 +240,9 @@ def nested(depth: int) -> object:
 
 
 def entry_case(name: str, place: Place, row: bytes) -> Case:
-    """A valid entry: its row and place, and all that follows from them."""
+    """Return a valid case for `row` at `place`, with the header, signature, id and fields that follow from them."""
     entry = open_row(row, place)
-    value = {
+    fields = {
         "refs": list(entry.refs),
         "kind": entry.kind,
         "space": entry.space,
@@ -256,36 +259,39 @@ def entry_case(name: str, place: Place, row: bytes) -> Case:
         "header": entry.header.hex(),
         "signature": entry.signature.hex(),
         "id": entry.id.hex(),
-        "value": plain(value),
+        "value": plain(fields),
     }
 
 
 def changed_row(row: bytes, **fields: object) -> bytes:
-    """`row` with other fields; the signature stays, and no longer fits."""
+    """Return `row` with these fields replaced. It is not signed again, so the old signature no longer matches."""
     names = ("kind", "time_ms", "refs", "space", "body", "signature")
     values = dict(zip(names, unpack_row(row), strict=True))
     return bytes(pack(list((values | fields).values())))
 
 
 def entries() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 3: single entries."""
+    """Return the description, valid cases and refused cases of `entry.json` (SPEC.md 3)."""
     log = officer_log()
     place, row = log[0]
     body = encode_record("seizure", FIELDS)
     refs = [EntryId(filler(f"ref {number}")) for number in range(REFS_MAX + 1)]
-    far = Place(OFFICER.public, SEQ_MAX, EntryId(filler("before")))
-    most = sign_row(
+    last_place = Place(OFFICER.public, SEQ_MAX, EntryId(filler("before")))
+    largest_row = sign_row(
         OFFICER,
         NETWORK,
-        far,
+        last_place,
         kind="x" * KIND_BYTES_MAX,
         body=b"",
         time_ms=TIME_MS_MAX,
         refs=refs[:REFS_MAX],
         space=filler("compartment"),
     )
-    valid = [entry_case(name, *at) for name, at in zip(("record", "step", "in a compartment"), log, strict=True)]
-    valid.append(entry_case("every field at its largest", far, most))
+    valid = [
+        entry_case(name, *placed_row)
+        for name, placed_row in zip(("record", "step", "in a compartment"), log, strict=True)
+    ]
+    valid.append(entry_case("every field at its largest", last_place, largest_row))
     withheld = changed_row(row, body=[len(body), sha256(body).digest()])
     valid.append(entry_case("body withheld: the same header and id", place, withheld))
     kind, time_ms, own_refs, space, _, signature = unpack_row(row)
@@ -320,7 +326,7 @@ def entries() -> tuple[str, list[Case], list[Case]]:
         "bytes after the row": (row + b"\xc0", "one value, no more"),
     }
     refused = [
-        bad(name, raw, why) | {"network_id": NETWORK.hex()} | placed(place) for name, (raw, why) in shapes.items()
+        bad(name, raw, reason) | {"network_id": NETWORK.hex()} | placed(place) for name, (raw, reason) in shapes.items()
     ]
     wrong: dict[str, tuple[Place, bytes, NetworkId, str, str]] = {
         "other network": (place, row, NetworkId(bytes(32)), "admission", "the signature covers the network id"),
@@ -335,26 +341,27 @@ def entries() -> tuple[str, list[Case], list[Case]]:
         "small-order key": (replace(place, key=PublicKey(bytes(32))), row, NETWORK, "admission", "strict verification"),
     }
     refused += [
-        bad(name, raw, why, error=error) | {"network_id": network.hex()} | placed(at)
-        for name, (at, raw, network, error, why) in wrong.items()
+        bad(name, raw, reason, error=error) | {"network_id": network.hex()} | placed(wrong_place)
+        for name, (wrong_place, raw, network, error, reason) in wrong.items()
     ]
     return "SPEC.md 3. One entry: the row in `hex`, its place in key, seq, prev.", valid, refused
 
 
 def forged(place: Place, body: bytes, time_ms: int) -> bytes:
-    """A row whose signature does not hold."""
+    """Return the row of a record whose signature is all zeros. The row does not depend on `place`."""
     return bytes(pack(["record", time_ms, [], None, body, bytes(64)]))
 
 
 def chains() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 3.4: runs of entries and one signature."""
+    """Return the description, valid cases and refused cases of `chain.json` (SPEC.md 3.4)."""
     body = encode_record("sitrep", {"text": "x"})
 
     def chain(*plan: tuple[str, int]) -> list[str]:
+        """Return the hex rows of a log with one record for each ("signed" or "forged", time in ms) in `plan`."""
         place = Place(OFFICER.public, 0, None)
         rows = []
-        for what, time_ms in plan:
-            if what == "signed":
+        for signing, time_ms in plan:
+            if signing == "signed":
                 row = sign_row(OFFICER, NETWORK, place, kind="record", body=body, time_ms=time_ms)
             else:
                 row = forged(place, body, time_ms)
@@ -365,7 +372,7 @@ def chains() -> tuple[str, list[Case], list[Case]]:
     good = chain(("signed", T0), ("signed", T0), ("signed", T0 + 1))
     common: Case = {"network_id": NETWORK.hex(), **placed(Place(OFFICER.public, 0, None))}
 
-    def one(name: str, rows: list[str], **more: object) -> Case:
+    def make_case(name: str, rows: list[str], **more: object) -> Case:
         place = Place(OFFICER.public, 0, None)
         ids = []
         for row in rows:
@@ -374,18 +381,18 @@ def chains() -> tuple[str, list[Case], list[Case]]:
         return {"name": name, **common, "rows": rows, "ids": ids, **more}
 
     valid = [
-        one("three entries, each signed", good),
-        one(
+        make_case("three entries, each signed", good),
+        make_case(
             "the second is not signed, but the third's signature commits to it",
             chain(("signed", T0), ("forged", T0), ("signed", T0)),
         ),
     ]
     refused = [
-        one("last signature fails", chain(("signed", T0), ("forged", T0)), error="admission", reason="signature"),
-        one("dates go back", chain(("signed", T0 + 1), ("signed", T0)), error="admission", reason="time"),
-        one("first left out", good[1:], error="admission", reason="signature"),
-        one("second left out", [good[0], good[2]], error="admission", reason="signature"),
-        one("two exchanged", [good[1], good[0], good[2]], error="admission", reason="signature"),
+        make_case("last signature fails", chain(("signed", T0), ("forged", T0)), error="admission", reason="signature"),
+        make_case("dates go back", chain(("signed", T0 + 1), ("signed", T0)), error="admission", reason="time"),
+        make_case("first left out", good[1:], error="admission", reason="signature"),
+        make_case("second left out", [good[0], good[2]], error="admission", reason="signature"),
+        make_case("two exchanged", [good[1], good[0], good[2]], error="admission", reason="signature"),
     ]
     return "SPEC.md 3.4. Runs: authentic when the last signature verifies and dates do not go back.", valid, refused
 
@@ -394,18 +401,18 @@ def chains() -> tuple[str, list[Case], list[Case]]:
 
 
 def officer_run() -> Run:
-    """The officer's log as one run."""
+    """Return the three entries of `officer_log` as one run."""
     log = officer_log()
     return Run(OFFICER.public, 0, None, tuple(row for _, row in log))
 
 
 def run_value(run: Run) -> list[object]:
-    """A run as a value."""
+    """Return a run as the array that a frame holds: [key, seq, prev, rows]."""
     return [run.key, run.seq, run.prev, list(run.rows)]
 
 
 def stored(payload: bytes) -> bytes:
-    """A zstd frame (RFC 8878) of one raw block, so that the bytes do not depend on a compressor's version."""
+    """Wrap `payload` in a zstd frame (RFC 8878) of one raw block, so that no compressor's version affects the bytes."""
     size = len(payload)
     assert 256 <= size < 65_792
     head = bytes.fromhex("28b52ffd60") + (size - 256).to_bytes(2, "little")
@@ -413,13 +420,13 @@ def stored(payload: bytes) -> bytes:
 
 
 def frames() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 5.1."""
+    """Return the description, valid cases and refused cases of `frame.json` (SPEC.md 5.1)."""
     run = officer_run()
     tail = Run(NODE.public, 7, EntryId(filler("before")), (b"\xc0",))
     plans: dict[str, tuple[Run, ...]] = {"one run": (run,), "two runs, rows not looked at": (run, tail)}
     valid: list[Case] = []
     for name, runs in plans.items():
-        value = plain([run_value(item) for item in runs])
+        value = plain([run_value(run) for run in runs])
         valid.append({"name": name, "hex": encode_frame(runs, compress=False).hex(), "value": value})
     packed = b"\x01" + stored(encode_frame((run,), compress=False)[1:])
     valid.append({"name": "zstd, one raw block", "hex": packed.hex(), "value": plain([run_value(run)])})
@@ -462,9 +469,9 @@ def frames() -> tuple[str, list[Case], list[Case]]:
 
 
 def messages() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 6."""
-    key, known = OFFICER.public, EntryId(filler("head"))
-    head, none = Head(key, 3, known), Head(NODE.public, 0, None)
+    """Return the description, valid cases and refused cases of `message.json` (SPEC.md 6)."""
+    key, head_id = OFFICER.public, EntryId(filler("head"))
+    head, empty_head = Head(key, 3, head_id), Head(NODE.public, 0, None)
     first, second = fork_of(OFFICER)
     frame = encode_frame((Run(key, 0, None, (b"\xc0",)),), compress=False)
     one_of_each: tuple[Message, ...] = (
@@ -479,26 +486,28 @@ def messages() -> tuple[str, list[Case], list[Case]]:
                 Range(
                     b"\x60",
                     LIST,
-                    marks=(HeadPrint(b"\x50" * 8, bytes(8), 9), HeadPrint(b"\x51" * 8, known[:8], 300, forked=True)),
+                    marks=(HeadPrint(b"\x50" * 8, bytes(8), 9), HeadPrint(b"\x51" * 8, head_id[:8], 300, forked=True)),
                 ),
                 Range(b"\x80", LIST),
                 Range(b"\xa0", ANSWER),
-                Range(b"", ANSWER, heads=(Head(PublicKey(b"\xb0" * 32), 9, known, forked=True),), asked=(b"\xc0" * 8,)),
+                Range(
+                    b"", ANSWER, heads=(Head(PublicKey(b"\xb0" * 32), 9, head_id, forked=True),), asked=(b"\xc0" * 8,)
+                ),
             ),
         ),
-        Have((head, none)),
+        Have((head, empty_head)),
         Want(((key, 0, SEQ_MAX), (NODE.public, 3, 4))),
         Frame(0, frame),
         Ack(1),
         Probe(key, (0, 1, 63)),
-        Ids(key, ((0, known),)),
+        Ids(key, ((0, head_id),)),
         Fork(first, second),
         Fork(first, second, (second,), (first, second)),
         Get(filler("chunk")),
         Chunk(filler("chunk"), b"a few bytes"),
         Chunk(filler("chunk"), None),
         Piece(filler("chunk"), 1, 12, b"a few bytes"),
-        Keep(filler("chunk"), known),
+        Keep(filler("chunk"), head_id),
         Routes(8, ((key[:8], 2), (NODE.public[:8], 0))),
         NodeCall("file", NODE.public, filler("list of chunks")),
         Ping(7),
@@ -511,7 +520,7 @@ def messages() -> tuple[str, list[Case], list[Case]]:
         name = type(message).__name__.lower()
         valid.append({"name": name, "hex": raw.hex(), "value": plain(decode(raw, size_max=1 << 20))})
     hello = ["hello", 2, NETWORK, filler("digest"), 12345]
-    later: dict[str, list[object]] = {
+    version_2_messages: dict[str, list[object]] = {
         "hello, link of version 2": [*hello, {"can": [], "program": "hamkor 0.2.0"}],
         "hello of a newer program": [*hello, {"can": ["sing"], "mood": 1, "program": "hamkor 7.0.0"}, None],
         "unknown name, link of version 2": ["sing", 1],
@@ -520,10 +529,10 @@ def messages() -> tuple[str, list[Case], list[Case]]:
         "routes, link of version 2": ["routes", 3, filler("near", 8) + b"\x06" + filler("gone", 8) + b"\x00"],
         "call, link of version 2": ["call", "attest", filler("caller"), filler("subject")],
     }
-    for name, items in later.items():
+    for name, items in version_2_messages.items():
         raw = encode(items)
-        told = plain(decode(raw, size_max=1 << 20))
-        valid.append({"name": name, "link": 2, "hex": raw.hex(), "value": told})
+        decoded = plain(decode(raw, size_max=1 << 20))
+        valid.append({"name": name, "link": 2, "hex": raw.hex(), "value": decoded})
     h32 = bytes(32)
 
     def ranges(*parts: object) -> list[object]:
@@ -588,9 +597,9 @@ def messages() -> tuple[str, list[Case], list[Case]]:
         "long reason": (["bye", "x" * 201], "at most 200 characters"),
     }
     refused = []
-    for name, (value, why) in values.items():
-        case = bad(name, encode(value), why)
-        if len(encode(value)) > 1 << 16:  # one repeated byte: described, not written out
+    for name, (value, reason) in values.items():
+        case = bad(name, encode(value), reason)
+        if len(encode(value)) > 1 << 16:  # It is one repeated byte, so describe it instead of writing it out.
             case["hex"] = ""
             case["build"] = 'canonical bytes of ["frame", 0, 1,048,577 zero bytes]'
         refused.append(case)
@@ -603,9 +612,11 @@ def messages() -> tuple[str, list[Case], list[Case]]:
 
 
 def fork_of(key: SigningKey) -> tuple[tuple[bytes, bytes], tuple[bytes, bytes]]:
-    """Two signed headers at one place, by ascending id."""
+    """Return (header, signature) of two different entries that `key` signed at seq 0, in ascending order of id."""
     place = Place(key.public, 0, None)
-    rows = [sign_row(key, NETWORK, place, kind="record", body=b"\x80", time_ms=T0 + n) for n in range(2)]
+    rows = [
+        sign_row(key, NETWORK, place, kind="record", body=b"\x80", time_ms=T0 + offset_ms) for offset_ms in range(2)
+    ]
     pair: list[Entry] = sorted((open_row(row, place) for row in rows), key=lambda entry: entry.id)
     return (pair[0].header, bytes(pair[0].signature)), (pair[1].header, bytes(pair[1].signature))
 
@@ -614,10 +625,13 @@ def fork_of(key: SigningKey) -> tuple[tuple[bytes, bytes], tuple[bytes, bytes]]:
 
 
 def reconcile() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 6.2: fingerprints, prints, marks and cuts."""
-    heads = [Head(PublicKey(filler(f"log {n}")), n + 1, EntryId(filler(f"head {n}")), forked=n == 2) for n in range(5)]
+    """Return the description, valid cases and refused cases of `reconcile.json` (SPEC.md 6.2)."""
+    heads = [
+        Head(PublicKey(filler(f"log {number}")), number + 1, EntryId(filler(f"head {number}")), forked=number == 2)
+        for number in range(5)
+    ]
     index = HeadIndex(heads)
-    listed = [[head.key.hex(), head.size, head.id.hex() if head.id else None, head.forked] for head in index]
+    head_rows = [[head.key.hex(), head.size, head.id.hex() if head.id else None, head.forked] for head in index]
     salt = index.fingerprint()[:8]
     spans: dict[str, tuple[bytes, bytes]] = {
         "everything": (b"", b""),
@@ -630,7 +644,7 @@ def reconcile() -> tuple[str, list[Case], list[Case]]:
     valid: list[Case] = [
         {
             "name": name,
-            "heads": listed,
+            "heads": head_rows,
             "lower": lower.hex(),
             "upper": upper.hex(),
             "count": index.count(lower, upper),
@@ -648,15 +662,20 @@ def reconcile() -> tuple[str, list[Case], list[Case]]:
 
 
 def merkle() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 7."""
+    """Return the description, valid cases and refused cases of `merkle.json` (SPEC.md 7)."""
     leaves = [filler(f"leaf {number}") for number in range(33)]
     valid: list[Case] = [{"name": "0 leaves", "leaves": 0, "peaks": [], "root": EMPTY_ROOT.hex()}]
     for size in (1, 2, 3, 4, 5, 7, 8, 9, 15, 16, 17, 31, 32, 33):
         peaks = append((), 0, leaves[:size])
         valid.append(
-            {"name": f"{size} leaves", "leaves": size, "peaks": [p.hex() for p in peaks], "root": root(peaks).hex()}
+            {
+                "name": f"{size} leaves",
+                "leaves": size,
+                "peaks": [peak.hex() for peak in peaks],
+                "root": root(peaks).hex(),
+            }
         )
-    logs = {PublicKey(filler(f"log {n}")): leaves[: n + 1] for n in range(5)}
+    logs = {PublicKey(filler(f"log {number}")): leaves[: number + 1] for number in range(5)}
     leaf_of = {
         key: sha256(b"\x00" + key + len(ids).to_bytes(8, "big") + tree_root(ids)).digest() for key, ids in logs.items()
     }
@@ -669,36 +688,39 @@ def merkle() -> tuple[str, list[Case], list[Case]]:
         "SPEC.md 7. Leaf n is SHA-256 of the text 'leaf n'; log entries' ids are leaves 0, 1, 2 and so on. With `path`:"
         " an inclusion proof of `leaf`. With `proof`: a consistency proof between `first` and `size`."
     )
-    proved, refused = tree_proofs()
-    return about, [*valid, ledger, *proved], refused
+    valid_proofs, refused = tree_proofs()
+    return about, [*valid, ledger, *valid_proofs], refused
 
 
 # -- charter, card, acts, bodies ------------------------------------------------------------------
 
 
 def charters() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 4.1."""
+    """Return the description, valid cases and refused cases of `charter.json` (SPEC.md 4.1)."""
     signed = founded()
     charter = signed.charter
-    value = charter.value()
+    charter_fields = charter.value()
     full = encode_charter_file(signed)
 
-    def signers(listed: object) -> Iterable[tuple[object, object]]:
-        assert isinstance(listed, list)
-        return ((agency["name"], agency["key"]) for agency in listed)
+    def signers(agencies: object) -> Iterable[tuple[object, object]]:
+        assert isinstance(agencies, list)
+        return ((agency["name"], agency["key"]) for agency in agencies)
 
     def refile(**fields: object) -> bytes:
-        changed = dict(value) | fields
+        """Return a charter file with these fields replaced, correctly signed by the agencies that it lists."""
+        changed = dict(charter_fields) | fields
         content = CHARTER_CONTEXT + encode(changed)
         signatures = {str(name): ROOT_OF[key].sign(content) for name, key in signers(changed["agencies"])}
         return pack_file("charter", {"charter": changed, "signatures": signatures})
 
-    agencies = [{"key": a.key, "name": a.name, "title": a.title} for a in charter.agencies]
+    agencies = [{"key": agency.key, "name": agency.name, "title": agency.title} for agency in charter.agencies]
     wrong = ROOTS["scc"].sign(b"something else")
     swapped = replace(signed, signatures={**signed.signatures, "mia": signed.signatures["scc"]})
     elsewhere = replace(signed, signatures={**signed.signatures, "scc": wrong})
-    unsigned = replace(signed, signatures={who: s for who, s in signed.signatures.items() if who != "scc"})
-    stranger = {"charter": value, "signatures": {**signed.signatures, "zzz": wrong}}
+    unsigned = replace(
+        signed, signatures={who: signature for who, signature in signed.signatures.items() if who != "scc"}
+    )
+    stranger = {"charter": charter_fields, "signatures": {**signed.signatures, "zzz": wrong}}
     refused = [
         bad("not signed by scc", encode_charter_file(unsigned), "every agency signs", error="admission"),
         bad("scc signed something else", encode_charter_file(elsewhere), "strict verification", error="admission"),
@@ -724,7 +746,7 @@ def charters() -> tuple[str, list[Case], list[Case]]:
     case: Case = {
         "name": "three agencies",
         "hex": full.hex(),
-        "value": plain(in_order(value)),
+        "value": plain(in_order(charter_fields)),
         "signed": charter.encode().hex(),
         "network_id": charter.network_id.hex(),
     }
@@ -733,7 +755,7 @@ def charters() -> tuple[str, list[Case], list[Case]]:
 
 
 def cards() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 4.2."""
+    """Return the description, valid cases and refused cases of `card.json` (SPEC.md 4.2)."""
     node = Card("node", NODE.public, "term-1", "mia", "imt-4", (), ("/ip4/192.0.2.1/tcp/4001",))
     officer = Card("officer", OFFICER.public, "A. Karimov", "mia", "imt-4", ("coordinator", "officer"))
     valid: list[Case] = []
@@ -742,8 +764,9 @@ def cards() -> tuple[str, list[Case], list[Case]]:
         valid.append({"name": name, "hex": raw.hex(), "value": plain(in_order(decode_card_file(raw).value()))})
 
     def refile(signer: SigningKey = OFFICER, **fields: object) -> bytes:
-        value = officer.value() | {"consent": OFFICER.sign(consent_bytes("mia"))} | fields
-        return pack_file("card", {"card": value, "signature": signer.sign(CARD_CONTEXT + encode(value))})
+        """Return the officer's card file with these fields replaced, signed by `signer`."""
+        card_fields = officer.value() | {"consent": OFFICER.sign(consent_bytes("mia"))} | fields
+        return pack_file("card", {"card": card_fields, "signature": signer.sign(CARD_CONTEXT + encode(card_fields))})
 
     refused = [
         bad("signed by another key", refile(NODE), "the card's own key signs", error="admission"),
@@ -768,9 +791,9 @@ def cards() -> tuple[str, list[Case], list[Case]]:
 
 
 def acts() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 4.3."""
-    known = EntryId(filler("last that counts"))
-    ends = [Cutoff(OFFICER.public, 0, None), Cutoff(NODE.public, 7, known)]
+    """Return the description, valid cases and refused cases of `act.json` (SPEC.md 4.3)."""
+    entry_id = EntryId(filler("last that counts"))
+    ends = [Cutoff(OFFICER.public, 0, None), Cutoff(NODE.public, 7, entry_id)]
     cutoffs = tuple(sorted(ends, key=lambda cutoff: cutoff.key))
     good: dict[str, Act] = {
         "certify officer": Certify(
@@ -783,21 +806,21 @@ def acts() -> tuple[str, list[Case], list[Case]]:
             OFFICER.sign(consent_bytes("mia")),
         ),
         "certify node": Certify(NODE.public, "node", "term-1", "mia", "", ()),
-        "revoke from entry 8 on": Revoke(OFFICER.public, 7, known, "laptop stolen"),
+        "revoke from entry 8 on": Revoke(OFFICER.public, 7, entry_id, "laptop stolen"),
         "revoke all": Revoke(OFFICER.public, 0, None, ""),
         "unit": Unit("imt-4", "Joint team 4", ("UZ-QA", "UZ-SU")),
         "propose to admit": Propose(Admit(Agency("sss", "Agency SSS", seeded("root of sss").public))),
         "propose to remove": Propose(Remove("scc", cutoffs)),
-        "propose a root key": Propose(Rekey("scc", seeded("second root of scc").public, 7, known)),
+        "propose a root key": Propose(Rekey("scc", seeded("second root of scc").public, 7, entry_id)),
         "propose a threshold": Propose(Threshold(3)),
-        "approve": Approve(known),
+        "approve": Approve(entry_id),
     }
     valid: list[Case] = []
     for name, act in good.items():
         raw = encode_act(act)
         valid.append({"name": name, "hex": raw.hex(), "value": plain(decode(raw, size_max=1 << 20))})
-    certify = _map(good["certify officer"])
-    revoke, unit = _map(good["revoke from entry 8 on"]), _map(good["unit"])
+    certify = _to_fields(good["certify officer"])
+    revoke, unit = _to_fields(good["revoke from entry 8 on"]), _to_fields(good["unit"])
     values: dict[str, tuple[object, str]] = {
         "not a map": ([], "a map"),
         "no act": ({}, "act names what it is"),
@@ -818,7 +841,7 @@ def acts() -> tuple[str, list[Case], list[Case]]:
         "propose nothing": ({"act": "propose", "change": {}}, "exactly one change"),
         "propose two": ({"act": "propose", "change": {"remove": "scc", "threshold": 2}}, "exactly one change"),
         "propose, cutoff twice": (
-            {"act": "propose", "change": {"remove": {"cutoffs": [[NODE.public, 7, known]] * 2, "name": "scc"}}},
+            {"act": "propose", "change": {"remove": {"cutoffs": [[NODE.public, 7, entry_id]] * 2, "name": "scc"}}},
             "strictly ascending by key",
         ),
         "propose, cutoff without id": (
@@ -828,29 +851,30 @@ def acts() -> tuple[str, list[Case], list[Case]]:
         "propose threshold 0": ({"act": "propose", "change": {"threshold": 0}}, "1 to 64"),
         "approve, short id": ({"act": "approve", "proposal": bytes(31)}, "32 bytes"),
     }
-    refused = [bad(name, encode(value), why) for name, (value, why) in values.items()]
+    refused = [bad(name, encode(value), reason) for name, (value, reason) in values.items()]
     return "SPEC.md 4.3. Bodies of entries of kind act.", valid, refused
 
 
-def _map(act: Act) -> dict[str, object]:
-    value = decode(encode_act(act), size_max=1 << 20)
-    assert isinstance(value, dict)
-    return dict(value)
+def _to_fields(act: Act) -> dict[str, object]:
+    """Return the map that encodes `act`."""
+    fields = decode(encode_act(act), size_max=1 << 20)
+    assert isinstance(fields, dict)
+    return dict(fields)
 
 
 def bodies() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 4.5, 9.1, 12, 14, 15."""
-    known = EntryId(filler("record"))
+    """Return the description, valid cases and refused cases of `body.json` (SPEC.md 4.5, 9.1, 12, 14, 15)."""
+    record_id = EntryId(filler("record"))
     newer = encode({"fields": {"a": "1"}, "later": True, "type": "seizure"})
     good: dict[str, tuple[str, bytes]] = {
         "record": ("record", encode_record("seizure", FIELDS)),
         "record with a name this version does not know": ("record", newer),
-        "step": ("step", encode_step(known, "comment", {"text": "‘o‘"})),
+        "step": ("step", encode_step(record_id, "comment", {"text": "‘o‘"})),
         "address": ("address", encode_address(["/ip4/192.0.2.1/tcp/4001"])),
         "no address": ("address", encode_address([])),
         "version": ("version", encode_version(Version("hamkor 0.2.0"))),
-        "erasure": ("erasure", encode_erasure(Erasure((known,), "expired", "five years have passed"))),
-        "erasure taken back": ("erasure", encode_erasure(Erasure((known,), None, "a court needs it"))),
+        "erasure": ("erasure", encode_erasure(Erasure((record_id,), "expired", "five years have passed"))),
+        "erasure taken back": ("erasure", encode_erasure(Erasure((record_id,), None, "a court needs it"))),
         "version with a name this version does not know": (
             "version",
             encode({"can": ["sing", "whistle"], "mood": 1, "program": "hamkor 7.0.0"}),
@@ -866,45 +890,49 @@ def bodies() -> tuple[str, list[Case], list[Case]]:
         "record type of 25": ("record", {"type": "a" * 25, "fields": {}}, "at most 24"),
         "fields in an array": ("record", {"type": "seizure", "fields": []}, "fields is a map"),
         "step, short record id": ("step", {"record": bytes(31), "step": "ack", "fields": {}}, "32 bytes"),
-        "step without name": ("step", {"record": known, "fields": {}}, "step is a word"),
+        "step without name": ("step", {"record": record_id, "fields": {}}, "step is a word"),
         "address, one field more": ("address", {"addresses": [], "extra": 1}, "exactly these fields"),
         "version, words not ascending": ("version", {"can": ["b", "a"], "program": "x"}, "strictly ascending"),
         "version without program": ("version", {"can": []}, "program is text"),
         "erasure of nothing": ("erasure", {"entries": [], "ground": "court", "reason": "x"}, "at least one"),
         "erasure, ids not ascending": (
             "erasure",
-            {"entries": [known, bytes(32)], "ground": "court", "reason": "x"},
+            {"entries": [record_id, bytes(32)], "ground": "court", "reason": "x"},
             "strictly ascending",
         ),
-        "erasure on another ground": ("erasure", {"entries": [known], "ground": "dull", "reason": "x"}, "one of four"),
-        "erasure without reason": ("erasure", {"entries": [known], "ground": "court", "reason": ""}, "1 to 2,000"),
+        "erasure on another ground": (
+            "erasure",
+            {"entries": [record_id], "ground": "dull", "reason": "x"},
+            "one of four",
+        ),
+        "erasure without reason": ("erasure", {"entries": [record_id], "ground": "court", "reason": ""}, "1 to 2,000"),
         "erasure, one field more": (
             "erasure",
-            {"entries": [known], "ground": "court", "more": 1, "reason": "x"},
+            {"entries": [record_id], "ground": "court", "more": 1, "reason": "x"},
             "exactly these fields",
         ),
         "17 addresses": ("address", {"addresses": ["/"] * 17}, "at most 16"),
     }
-    refused = [bad(name, encode(value), why, kind=kind) for name, (kind, value, why) in values.items()]
-    more, worse = attesting_bodies()
-    return "SPEC.md 4.5, 9.1, 12, 14, 15. Bodies of other kinds.", valid + more, refused + worse
+    refused = [bad(name, encode(value), reason, kind=kind) for name, (kind, value, reason) in values.items()]
+    more_valid, more_refused = attesting_bodies()
+    return "SPEC.md 4.5, 9.1, 12, 14, 15. Bodies of other kinds.", valid + more_valid, refused + more_refused
 
 
 # -- bundle, invitation ---------------------------------------------------------------------------
 
 
 def bundle_bytes(*items: Frame | Fork, network_id: bytes = NETWORK) -> bytes:
-    """A bundle of these messages."""
+    """Return a bundle file that holds these messages."""
     stream = BytesIO()
     writer = BundleWriter(stream.write, network_id)
-    for item in items:
-        writer.add(item)
+    for message in items:
+        writer.add(message)
     writer.close()
     return stream.getvalue()
 
 
 def bundles() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 8.2 and 8.3."""
+    """Return the description, valid cases and refused cases of `bundle.json` (SPEC.md 8.2, 8.3)."""
     frame = Frame(0, encode_frame((officer_run(),), compress=False))
     fork = Fork(*fork_of(OFFICER))
     full = bundle_bytes(frame, fork)
@@ -923,15 +951,15 @@ def bundles() -> tuple[str, list[Case], list[Case]]:
         {"name": "invitation", "kind": "invitation", "hex": encode_invitation(invitation).hex(), "value": plain(value)}
     )
 
-    def sealed(body: bytes) -> bytes:
+    def append_checksum(body: bytes) -> bytes:
         return body + sha256(body).digest()
 
     start = full[:48]
     ping = encode_message(Ping(1))
     refused = [
         bad("other network", bundle_bytes(network_id=bytes(32)), "the network that is expected", error="network"),
-        bad("a ping", sealed(start + len(ping).to_bytes(4, "big") + ping + bytes(4)), "frame and fork only"),
-        bad("message too large", sealed(start + b"\x7f\xff\xff\xff"), "at most 1 MiB and 4,096 bytes"),
+        bad("a ping", append_checksum(start + len(ping).to_bytes(4, "big") + ping + bytes(4)), "frame and fork only"),
+        bad("message too large", append_checksum(start + b"\x7f\xff\xff\xff"), "at most 1 MiB and 4,096 bytes"),
         bad("no end mark", full[:-36], "a length of 0 and the checksum"),
         bad("more after the end", full + b"\x00", "nothing after the end"),
         bad("wrong checksum", full[:-1] + bytes([full[-1] ^ 1]), "SHA-256 of all before it"),
@@ -955,7 +983,7 @@ FILES: Final[dict[str, Callable[[], tuple[str, list[Case], list[Case]]]]] = {
 
 
 def render(about: str, valid: Iterable[Case], refused: Iterable[Case]) -> str:
-    """One file: a line for each case."""
+    """Return the JSON text of a vector file, with one line for each case."""
     lines = [
         f' "{title}": [\n  ' + ",\n  ".join(json.dumps(case, ensure_ascii=False) for case in cases) + "\n ]"
         for title, cases in (("valid", list(valid)), ("refused", list(refused)))
@@ -965,7 +993,7 @@ def render(about: str, valid: Iterable[Case], refused: Iterable[Case]) -> str:
 
 
 def example() -> str:
-    """The worked example of SPEC.md 3.6: one entry, every byte."""
+    """Return the Markdown of the worked example in SPEC.md 3.6, which shows every byte of one entry."""
     place, row = officer_log()[0]
     entry = open_row(row, place)
     parts: dict[str, object] = {
@@ -1000,30 +1028,33 @@ def example() -> str:
 
 
 def wrapped(raw: bytes) -> list[str]:
-    """Hexadecimal in lines of 48 bytes."""
+    """Return `raw` in hexadecimal, split into lines of 48 bytes."""
     return [raw[start : start + 48].hex() for start in range(0, len(raw), 48)]
 
 
 def main(arguments: Sequence[str]) -> int:
-    """Write the files, or with --check compare them."""
+    """Write the files that are out of date, and return the exit status.
+
+    With `--check`, write nothing, and return 1 if a file differs.
+    """
     program = "python -m protocol.vectors.make_vectors"
     parser = argparse.ArgumentParser(prog=program, description="Make the test vectors.")
     parser.add_argument("--check", action="store_true", help="compare with the files that are there; write nothing")
     check = parser.parse_args(arguments).check
-    made = {}
+    contents = {}
     for name, make in FILES.items():
         about, valid, refused = make()
         more_valid, more_refused = EDGES[name]() if name in EDGES else ([], [])
-        made[FOLDER / f"{name}.json"] = render(about, valid + more_valid, refused + more_refused)
+        contents[FOLDER / f"{name}.json"] = render(about, valid + more_valid, refused + more_refused)
     before, begin, rest = SPEC.read_text().partition(EXAMPLE_MARKS[0])
     _, end, after = rest.partition(EXAMPLE_MARKS[1])
-    made[SPEC] = before + begin + example() + end + after
-    differing = [path for path, text in made.items() if not path.exists() or path.read_text() != text]
+    contents[SPEC] = before + begin + example() + end + after
+    differing = [path for path, text in contents.items() if not path.exists() or path.read_text() != text]
     for path in differing:
         sys.stdout.write(f"{path.name} {'differs' if check else 'written'}\n")
         if not check:
             path.parent.mkdir(exist_ok=True)
-            path.write_text(made[path])
+            path.write_text(contents[path])
     return 1 if check and differing else 0
 
 

@@ -1,4 +1,4 @@
-"""Refused proofs for `proof.json`. Each has only the fault in its name, so that this check fails first."""
+"""Refused proofs for `proof.json`. Each has only the fault in its name, so that the check for it fails first."""
 
 from base64 import b64encode
 from collections.abc import Callable, Sequence
@@ -20,52 +20,53 @@ from protocol.vectors.vector_cast import T0, Case, filler
 
 
 def refused_proofs() -> list[Case]:
-    """SPEC.md 16, reason by reason."""
+    """Return all refused cases of `proof.json`, grouped by the reason for refusal (SPEC.md 16)."""
     return [
-        *_form_cases(),
-        *_file_cases(),
-        *_entry_cases(),
-        *_act_cases(),
-        *_standing_cases(),
-        *(_no(name, "sealed", proof) for name, proof in refused_sealed().items()),
-        *_record_cases(),
-        *(_no(name, "record", proof) for name, proof in refused_erased().items()),
-        *_checkpoint_cases(),
-        *_path_cases(),
+        *_make_malformed_payload_cases(),
+        *_make_file_cases(),
+        *_make_entry_cases(),
+        *_make_act_cases(),
+        *_make_standing_cases(),
+        *(_make_refused_case(name, "sealed", proof) for name, proof in refused_sealed().items()),
+        *_make_record_cases(),
+        *(_make_refused_case(name, "record", proof) for name, proof in refused_erased().items()),
+        *_make_checkpoint_cases(),
+        *_make_path_cases(),
     ]
 
 
 def file_case(raw: bytes) -> Case:
-    """The file of a case, as text where it is."""
+    """Return the field that holds a case's file: `file` if it is UTF-8, and `hex` otherwise."""
     try:
         return {"file": raw.decode()}
     except UnicodeDecodeError:
         return {"hex": raw.hex()}
 
 
-def _no(name: str, reason: str, proof: Proof) -> Case:
+def _make_refused_case(name: str, reason: str, proof: Proof) -> Case:
     return {"name": name, **file_case(write_proof(PAGE, proof)), "reason": reason}
 
 
-def _file(content: bytes, page: str = PAGE) -> bytes:
+def _embed_in_page(content: bytes, page: str = PAGE) -> bytes:
+    """Return `page` with `content` inserted after the mark that begins the payload."""
     before, begin, after = page.encode().partition(BEGIN)
     return before + begin + content + after
 
 
-def _lines(payload: bytes, width: int = 76, end: bytes = b"\n") -> bytes:
+def _to_base64_lines(payload: bytes, width: int = 76, end: bytes = b"\n") -> bytes:
     text = b64encode(payload)
-    return b"".join(text[at : at + width] + end for at in range(0, len(text), width))
+    return b"".join(text[start : start + width] + end for start in range(0, len(text), width))
 
 
-def _form_cases() -> list[Case]:
-    """Payloads of another form, wrapped as they should be."""
+def _make_malformed_payload_cases() -> list[Case]:
+    """Return cases of malformed payloads in well-formed files."""
     proof = replace(Town().sound(), page=sha256(PAGE.encode()).digest())
     good = decode(encode_payload(proof), size_max=PROOF_BYTES_MAX)
     assert isinstance(good, dict)
-    one: list[object] = [*_items(good, "acts")[0]]
-    entry: list[object] = [*_items(good, "entries")[0]]
-    attestation: list[object] = [*_items(good, "attestations")[0]]
-    path: list[object] = [*_items(attestation, 1)[0]]
+    act: list[object] = [*_get_list(good, "acts")[0]]
+    entry: list[object] = [*_get_list(good, "entries")[0]]
+    attestation: list[object] = [*_get_list(good, "attestations")[0]]
+    path: list[object] = [*_get_list(attestation, 1)[0]]
 
     def with_path(*changed: object) -> object:
         return [[attestation[0], [list(changed)]]]
@@ -88,13 +89,13 @@ def _form_cases() -> list[Case]:
         "no entries": {"entries": []},
         "257 attestations": {"attestations": [[[b"", bytes(64), None, []], [[0, 1, [], 0, []]]]] * 257},
         "item of three": {"entries": [entry[:3]]},
-        "header in text": {"acts": [["h", *one[1:]]]},
+        "header in text": {"acts": [["h", *act[1:]]]},
         "signature of 63 bytes": {"entries": [[entry[0], bytes(63), *entry[2:]]]},
         "body in text": {"entries": [[entry[0], entry[1], "b", []]]},
         "128 entries in rest": {"entries": [[*entry[:3], [[b"", bytes(64)]] * 128]]},
-        "rest of threes": {"acts": [[*one[:3], [[1, 2, 3]]]]},
-        "steps out of order": {"entries": [entry, *_unordered()]},
-        "a step twice": {"entries": [entry, one, one]},
+        "rest of threes": {"acts": [[*act[:3], [[1, 2, 3]]]]},
+        "steps out of order": {"entries": [entry, *_make_unordered_steps()]},
+        "a step twice": {"entries": [entry, act, act]},
         "no paths": {"attestations": [[attestation[0], []]]},
         "paths of one entry twice": {"attestations": [[attestation[0], [path, path]]]},
         "path of an entry that is not there": {"attestations": with_path(1, *path[1:])},
@@ -103,7 +104,7 @@ def _form_cases() -> list[Case]:
         "path of entry -1": {"attestations": with_path(-1, *path[1:])},
         "65 hashes in the ledger's tree": {"attestations": with_path(*path[:4], [bytes(32)] * 65)},
         "attestation of three": {"attestations": [[*attestation, 0]]},
-        "attestation with an item of five": {"attestations": [[[*one, 0], attestation[1]]]},
+        "attestation with an item of five": {"attestations": [[[*act, 0], attestation[1]]]},
         "version 2, an item of six": {"version": 2, "entries": [[*entry, [bytes(32), b""], 0]]},
         "signature of 63 bytes in rest": {"entries": [[*entry[:3], [[b"", bytes(63)]]]]},
         "negative size": {"attestations": with_path(0, -1, *path[2:])},
@@ -112,25 +113,30 @@ def _form_cases() -> list[Case]:
         "65 hashes": {"attestations": with_path(0, 1, [bytes(32)] * 65, *path[3:])},
         "hash of 31 bytes": {"attestations": with_path(0, 1, [bytes(31)], *path[3:])},
     }
-    built = [(name, encode(good | changed)) for name, changed in changes.items()]
+    payloads = [(name, encode(good | changed)) for name, changed in changes.items()]
     raw = encode(good)
-    built += [
+    payloads += [
         ("a byte after the payload", raw + b"\x00"),
         ("payload cut short", raw[:-1]),
         ("an array", encode([good])),
         ("version in the long form", raw[:-1] + b"\xcc\x01"),
         ("nested too deep", encode(good)[:-1] + b"\x91" * 40),
     ]
-    return [{"name": name, **file_case(_file(_lines(payload))), "reason": "form"} for name, payload in built]
+    return [
+        {"name": name, **file_case(_embed_in_page(_to_base64_lines(payload))), "reason": "form"}
+        for name, payload in payloads
+    ]
 
 
-def _items(value: object, at: str | int) -> list[list[object]]:
-    found = value[at]  # type: ignore[index]
-    assert isinstance(found, list)
-    return found
+def _get_list(container: object, key: str | int) -> list[list[object]]:
+    """Return `container[key]`, which must be a list."""
+    rows = container[key]  # type: ignore[index]
+    assert isinstance(rows, list)
+    return rows
 
 
-def _unordered() -> list[object]:
+def _make_unordered_steps() -> list[object]:
+    """Return two steps as proof items in descending order of id, which is the wrong order."""
     town = Town()
     steps = [
         town.write("mia officer", "step", encode_step(town.record.id, "comment", {"n": n}), [town.record.id])
@@ -140,50 +146,53 @@ def _unordered() -> list[object]:
     return [[step.header, step.signature, step.body, []] for step in ordered]
 
 
-def _file_cases() -> list[Case]:
-    """Files of another form, other pages, other networks."""
-    alone = ProofScript()
-    record = alone.write("ncdc", "record", RECORD)
-    proof = alone.proof([], [record])
+def _make_file_cases() -> list[Case]:
+    """Return cases with a malformed file, an altered page, or the id of another network."""
+    script = ProofScript()
+    record = script.write("ncdc", "record", RECORD)
+    proof = script.proof([], [record])
     payload = encode_payload(replace(proof, page=sha256(PAGE.encode()).digest()))
-    good = _lines(payload)
+    good = _to_base64_lines(payload)
     files = {
-        "lines of 77": _file(_lines(payload, 77)),
-        "lines of 75": _file(_lines(payload, 75)),
-        "lines with CR LF": _file(_lines(payload, end=b"\r\n")),
-        "no LF at the end": _file(good[:-1]),
-        "an empty line": _file(good + b"\n"),
-        "a space": _file(b" " + good),
-        "nothing": _file(b""),
-        "base64 for addresses": _file(good.replace(b"A", b"-", 1)),
-        "one character more": _file(good[:-1] + b"A\n"),
-        "the beginning twice": _file(good) + BEGIN,
-        "no beginning": _file(good).replace(BEGIN, b"<script>\n"),
-        "no end": _file(good).replace(END, b""),
-        "page not in UTF-8": _file(good) + b"\xff",
+        "lines of 77": _embed_in_page(_to_base64_lines(payload, 77)),
+        "lines of 75": _embed_in_page(_to_base64_lines(payload, 75)),
+        "lines with CR LF": _embed_in_page(_to_base64_lines(payload, end=b"\r\n")),
+        "no LF at the end": _embed_in_page(good[:-1]),
+        "an empty line": _embed_in_page(good + b"\n"),
+        "a space": _embed_in_page(b" " + good),
+        "nothing": _embed_in_page(b""),
+        "base64 for addresses": _embed_in_page(good.replace(b"A", b"-", 1)),
+        "one character more": _embed_in_page(good[:-1] + b"A\n"),
+        "the beginning twice": _embed_in_page(good) + BEGIN,
+        "no beginning": _embed_in_page(good).replace(BEGIN, b"<script>\n"),
+        "no end": _embed_in_page(good).replace(END, b""),
+        "page not in UTF-8": _embed_in_page(good) + b"\xff",
         "an empty file": b"",
     }
     cases: list[Case] = [{"name": name, **file_case(raw), "reason": "form"} for name, raw in files.items()]
-    whole = write_proof(PAGE, proof)
+    valid_file = write_proof(PAGE, proof)
     pages = {
-        "a letter of the page changed": whole.replace(b"<title>", b"<TITLE>"),
-        "a byte after the page": whole + b" ",
-        "page cut short": whole[:-1],
+        "a letter of the page changed": valid_file.replace(b"<title>", b"<TITLE>"),
+        "a byte after the page": valid_file + b" ",
+        "page cut short": valid_file[:-1],
     }
     cases += [{"name": name, **file_case(raw), "reason": "page"} for name, raw in pages.items()]
-    cases.append(_no("of another network", "network", replace(proof, network=NetworkId(filler("network")))))
+    cases.append(
+        _make_refused_case("of another network", "network", replace(proof, network=NetworkId(filler("network"))))
+    )
     return cases
 
 
-def _entry_cases() -> list[Case]:
+def _make_entry_cases() -> list[Case]:
+    """Return cases with a malformed entry or an invalid signature."""
     town = Town()
     sound = town.sound()
     [good] = sound.entries
     fields = unpack_row(good.header)
     third = town.records("scc officer", 2)[1]
 
-    def header(at: int, value: object) -> Proof:
-        changed = bytes(pack([*fields[:at], value, *fields[at + 1 :]]))
+    def header(index: int, value: object) -> Proof:
+        changed = bytes(pack([*fields[:index], value, *fields[index + 1 :]]))
         return replace(sound, entries=(replace(good, header=changed),))
 
     cases = {
@@ -210,7 +219,7 @@ def _entry_cases() -> list[Case]:
         "rest of another log": replace(sound, entries=(item(town.record, [town.records("mia officer", 1)[0]]),)),
         "rest with a header that is none": replace(sound, entries=(replace(good, rest=((b"", good.signature),)),)),
     }
-    found = [_no(name, "entry", proof) for name, proof in cases.items()]
+    refused = [_make_refused_case(name, "entry", proof) for name, proof in cases.items()]
     spoilt = town.spoilt("scc officer", "record", RECORD)
     after = town.spoilt("scc officer", "record", RECORD)
     checkpoint, other = sound.attestations
@@ -223,193 +232,212 @@ def _entry_cases() -> list[Case]:
             sound, attestations=(replace(checkpoint, item=replace(checkpoint.item, signature=NO_SIGNATURE)), other)
         ),
         "rest that ends on a bad signature": replace(sound, record=spoilt.id, entries=(item(spoilt, [after]),)),
-        "an entry signed for another network": replace(sound, entries=(_elsewhere(town),)),
+        "an entry signed for another network": replace(sound, entries=(_sign_for_other_network(town),)),
     }
-    return found + [_no(name, "signature", proof) for name, proof in signatures.items()]
+    return refused + [_make_refused_case(name, "signature", proof) for name, proof in signatures.items()]
 
 
-def _elsewhere(town: Town) -> Item:
+def _sign_for_other_network(town: Town) -> Item:
+    """Return the town's record as a proof item, signed for another network."""
     place = Place(town.record.key, town.record.seq, town.record.prev)
     network = NetworkId(filler("another network"))
     row = sign_row(signer("scc officer"), network, place, kind="record", body=RECORD, time_ms=T0)
     return item(open_row(row, place))
 
 
-def _act_cases() -> list[Case]:
+def _make_act_cases() -> list[Case]:
+    """Return cases with an act that is malformed, repeated, or signed by a key that may not sign it."""
     cases: dict[str, Callable[[Town], Sequence[EntryId]]] = {
-        "an officer certifies": lambda t: [t.certify("scc officer", "x", "officer", "scc")],
-        "a node certifies": lambda t: [t.certify("scc node", "x", "node", "scc")],
-        "an admin certifies an admin": lambda t: [t.certify("scc admin", "x", "admin", "scc")],
-        "for another agency": lambda t: [t.certify("mia", "x", "officer", "scc")],
-        "an admin for another agency": lambda t: [t.certify("scc admin", "x", "officer", "mia")],
-        "certified before": lambda t: [t.certify("scc", "scc officer", "officer", "scc")],
-        "a root key certified": lambda t: [t.certify("mia", "ncdc", "officer", "mia")],
-        "a root key that was replaced certified": lambda t: [
-            *t.decide(Rekey("ncdc", signer("ncdc second").public, 0, None), "mia", "scc"),
-            t.certify("mia", "ncdc", "officer", "mia"),
+        "an officer certifies": lambda town: [town.certify("scc officer", "x", "officer", "scc")],
+        "a node certifies": lambda town: [town.certify("scc node", "x", "node", "scc")],
+        "an admin certifies an admin": lambda town: [town.certify("scc admin", "x", "admin", "scc")],
+        "for another agency": lambda town: [town.certify("mia", "x", "officer", "scc")],
+        "an admin for another agency": lambda town: [town.certify("scc admin", "x", "officer", "mia")],
+        "certified before": lambda town: [town.certify("scc", "scc officer", "officer", "scc")],
+        "a root key certified": lambda town: [town.certify("mia", "ncdc", "officer", "mia")],
+        "a root key that was replaced certified": lambda town: [
+            *town.decide(Rekey("ncdc", signer("ncdc second").public, 0, None), "mia", "scc"),
+            town.certify("mia", "ncdc", "officer", "mia"),
         ],
-        "a unit named by an officer": lambda t: [t.act("scc officer", Unit("imt-4", "Team", ()))],
-        "a revocation by another agency": lambda t: [t.revoke("mia", "scc officer", 2)],
-        "an admin revokes an admin": lambda t: [t.revoke("scc admin", "scc admin", 1)],
-        "a revocation of somebody not certified": lambda t: [t.act("scc", Revoke(signer("x").public, 0, None, "lost"))],
-        "a revocation of a root key": lambda t: [t.act("scc", Revoke(signer("scc").public, 0, None, "lost"))],
-        "an officer proposes": lambda t: [t.act("scc officer", Propose(Threshold(1)))],
-        "an officer approves": lambda t: t.decide(Threshold(1), "mia", "scc officer"),
-        "an act's body in another kind": lambda t: [t.write("scc", "note", encode_act(Unit("imt-4", "Team", ()))).id],
-        "by a root key that was admitted again under another code": lambda t: [
-            *t.decide(Admit(Agency("sss", "SSS", signer("ncdc").public)), "mia", "scc"),
-            t.certify("ncdc", "x", "officer", "sss"),
+        "a unit named by an officer": lambda town: [town.act("scc officer", Unit("imt-4", "Team", ()))],
+        "a revocation by another agency": lambda town: [town.revoke("mia", "scc officer", 2)],
+        "an admin revokes an admin": lambda town: [town.revoke("scc admin", "scc admin", 1)],
+        "a revocation of somebody not certified": lambda town: [
+            town.act("scc", Revoke(signer("x").public, 0, None, "lost"))
         ],
-        "by a root key that was given to another agency": lambda t: [
-            *t.decide(Rekey("scc", signer("ncdc").public, 1, t.entries["scc"][1][0].id), "mia", "ncdc"),
-            t.certify("ncdc", "x", "officer", "scc"),
+        "a revocation of a root key": lambda town: [town.act("scc", Revoke(signer("scc").public, 0, None, "lost"))],
+        "an officer proposes": lambda town: [town.act("scc officer", Propose(Threshold(1)))],
+        "an officer approves": lambda town: town.decide(Threshold(1), "mia", "scc officer"),
+        "an act's body in another kind": lambda town: [
+            town.write("scc", "note", encode_act(Unit("imt-4", "Team", ()))).id
         ],
-        "by the new root key of an agency that is no member": lambda t: [
-            *t.decide(Rekey("sss", signer("sss").public, 0, None), "mia", "scc"),
-            t.certify("sss", "x", "officer", "sss"),
+        "by a root key that was admitted again under another code": lambda town: [
+            *town.decide(Admit(Agency("sss", "SSS", signer("ncdc").public)), "mia", "scc"),
+            town.certify("ncdc", "x", "officer", "sss"),
         ],
-        "approved without a proposal": lambda t: [t.act("scc", Approve(EntryId(filler("proposal"))))],
-        "approved before it is proposed": lambda t: t.decide(Threshold(1), "mia", "scc")[::-1],
-        "an act twice": lambda t: t.acts[:1],
-        "a proposal twice": lambda t: 2 * [t.act("scc", Propose(Threshold(1)))],
-        "a record among the acts": lambda t: [t.record.id],
-        "an act whose body is none": lambda t: [t.write("scc", "act", b"\x80").id],
-        "an act with a space": lambda t: [
-            t.write("scc", "act", encode_act(Unit("imt-4", "Team", ())), space=filler("compartment")).id
+        "by a root key that was given to another agency": lambda town: [
+            *town.decide(Rekey("scc", signer("ncdc").public, 1, town.entries["scc"][1][0].id), "mia", "ncdc"),
+            town.certify("ncdc", "x", "officer", "scc"),
         ],
-        "by a root key that was replaced": lambda t: [
-            *t.decide(Rekey("scc", signer("scc second").public, 1, t.entries["scc"][1][0].id), "mia", "ncdc"),
-            t.certify("scc", "x", "officer", "scc"),
+        "by the new root key of an agency that is no member": lambda town: [
+            *town.decide(Rekey("sss", signer("sss").public, 0, None), "mia", "scc"),
+            town.certify("sss", "x", "officer", "sss"),
         ],
-        "by a new root key before it is named": lambda t: [
-            t.certify("scc second", "x", "officer", "scc"),
-            *t.decide(Rekey("scc", signer("scc second").public, 1, t.entries["scc"][1][0].id), "mia", "ncdc"),
+        "approved without a proposal": lambda town: [town.act("scc", Approve(EntryId(filler("proposal"))))],
+        "approved before it is proposed": lambda town: town.decide(Threshold(1), "mia", "scc")[::-1],
+        "an act twice": lambda town: town.acts[:1],
+        "a proposal twice": lambda town: 2 * [town.act("scc", Propose(Threshold(1)))],
+        "a record among the acts": lambda town: [town.record.id],
+        "an act whose body is none": lambda town: [town.write("scc", "act", b"\x80").id],
+        "an act with a space": lambda town: [
+            town.write("scc", "act", encode_act(Unit("imt-4", "Team", ())), space=filler("compartment")).id
         ],
-        "by an admin of a removed agency": lambda t: [
-            *t.decide(Remove("scc", ()), "mia", "ncdc"),
-            t.certify("scc admin", "x", "officer", "scc"),
+        "by a root key that was replaced": lambda town: [
+            *town.decide(Rekey("scc", signer("scc second").public, 1, town.entries["scc"][1][0].id), "mia", "ncdc"),
+            town.certify("scc", "x", "officer", "scc"),
         ],
-        "by the agency that would be removed": lambda t: [
-            *t.decide(Remove("scc", ()), "mia", "scc"),
-            t.certify("mia", "x", "officer", "mia"),
-            *t.decide(Admit(Agency("scc", "SCC", signer("scc second").public)), "mia", "ncdc"),
-            t.certify("scc second", "y", "officer", "scc"),
+        "by a new root key before it is named": lambda town: [
+            town.certify("scc second", "x", "officer", "scc"),
+            *town.decide(Rekey("scc", signer("scc second").public, 1, town.entries["scc"][1][0].id), "mia", "ncdc"),
+        ],
+        "by an admin of a removed agency": lambda town: [
+            *town.decide(Remove("scc", ()), "mia", "ncdc"),
+            town.certify("scc admin", "x", "officer", "scc"),
+        ],
+        "by the agency that would be removed": lambda town: [
+            *town.decide(Remove("scc", ()), "mia", "scc"),
+            town.certify("mia", "x", "officer", "mia"),
+            *town.decide(Admit(Agency("scc", "SCC", signer("scc second").public)), "mia", "ncdc"),
+            town.certify("scc second", "y", "officer", "scc"),
         ],
     }
-    found = []
-    for name, more in cases.items():
+    refused = []
+    for name, write_acts in cases.items():
         town = Town()
-        found.append(_no(name, "act", town.sound(*more(town))))
+        refused.append(_make_refused_case(name, "act", town.sound(*write_acts(town))))
     town = Town()
     sound = town.sound()
     acts = (*sound.acts[:4], replace(sound.acts[4], body=None))
-    found.append(_no("an act whose body is withheld", "act", replace(sound, acts=acts)))
-    return found
+    refused.append(_make_refused_case("an act whose body is withheld", "act", replace(sound, acts=acts)))
+    return refused
 
 
-def _standing_cases() -> list[Case]:
-    found = []
+def _make_standing_cases() -> list[Case]:
+    """Return cases whose author or attesting node is not certified, or has been revoked."""
+    refused = []
     town = Town()
-    found.append(
-        _no("an author without a certificate", "standing", town.proof(town.acts[:4], [town.record], *town.both()))
+    refused.append(
+        _make_refused_case(
+            "an author without a certificate", "standing", town.proof(town.acts[:4], [town.record], *town.both())
+        )
     )
-    found.append(
-        _no("a node without a certificate", "standing", town.proof(town.acts[1:], [town.record], *town.both()))
+    refused.append(
+        _make_refused_case(
+            "a node without a certificate", "standing", town.proof(town.acts[1:], [town.record], *town.both())
+        )
     )
     town = Town()
     officer = town.attest("mia officer")
-    found.append(_no("attested by an officer", "standing", town.proof(town.acts, [town.record], officer)))
+    refused.append(
+        _make_refused_case("attested by an officer", "standing", town.proof(town.acts, [town.record], officer))
+    )
     town = Town()
     root = town.attest("mia")
-    found.append(_no("attested by a root key", "standing", town.proof(town.acts, [town.record], root)))
-    cuts: dict[str, Callable[[Town], Sequence[EntryId]]] = {
-        "the author revoked before the record": lambda t: [t.revoke("scc", "scc officer", 1)],
-        "the author revoked wholly": lambda t: [t.revoke("scc", "scc officer", 0)],
-        "the author revoked at another branch": lambda t: [
-            t.act("scc", Revoke(t.record.key, t.record.seq, EntryId(filler("other")), "lost"))
+    refused.append(_make_refused_case("attested by a root key", "standing", town.proof(town.acts, [town.record], root)))
+    revocations: dict[str, Callable[[Town], Sequence[EntryId]]] = {
+        "the author revoked before the record": lambda town: [town.revoke("scc", "scc officer", 1)],
+        "the author revoked wholly": lambda town: [town.revoke("scc", "scc officer", 0)],
+        "the author revoked at another branch": lambda town: [
+            town.act("scc", Revoke(town.record.key, town.record.seq, EntryId(filler("other")), "lost"))
         ],
-        "of two revocations the lower": lambda t: [
-            t.revoke("scc", "scc officer", 1),
-            t.revoke("scc admin", "scc officer", 2),
+        "of two revocations the lower": lambda town: [
+            town.revoke("scc", "scc officer", 1),
+            town.revoke("scc admin", "scc officer", 2),
         ],
-        "the node revoked wholly": lambda t: [t.revoke("mia", "mia node", 0)],
-        "the admin revoked before the certificate": lambda t: [t.revoke("scc", "scc admin", 0)],
-        "the root key ended before a certificate": lambda t: t.decide(
-            Rekey("scc", signer("scc second").public, 0, t.entries["scc"][0][0].id), "mia", "ncdc"
+        "the node revoked wholly": lambda town: [town.revoke("mia", "mia node", 0)],
+        "the admin revoked before the certificate": lambda town: [town.revoke("scc", "scc admin", 0)],
+        "the root key ended before a certificate": lambda town: town.decide(
+            Rekey("scc", signer("scc second").public, 0, town.entries["scc"][0][0].id), "mia", "ncdc"
         ),
-        "the agency removed, and its keys cut wholly": lambda t: t.decide(
-            Remove("scc", (t.cutoff("scc", 2),)), "mia", "ncdc"
+        "the agency removed, and its keys cut wholly": lambda town: town.decide(
+            Remove("scc", (town.cutoff("scc", 2),)), "mia", "ncdc"
         ),
     }
-    for name, more in cuts.items():
+    for name, write_acts in revocations.items():
         town = Town()
-        found.append(_no(name, "standing", town.sound(*more(town))))
-    return found
+        refused.append(_make_refused_case(name, "standing", town.sound(*write_acts(town))))
+    return refused
 
 
-def _record_cases() -> list[Case]:
+def _make_record_cases() -> list[Case]:
+    """Return cases whose entries are not one record followed by steps on it."""
     town = Town()
     other = town.entries["scc officer"][0][0]
     step = town.write("mia officer", "step", encode_step(town.record.id, "comment", {}), [town.record.id])
-    apart = town.write("mia officer", "step", encode_step(other.id, "comment", {}), [town.record.id])
-    silent = town.write("mia officer", "step", encode_step(town.record.id, "comment", {}), [other.id])
-    empty = town.write("mia officer", "step", b"\x80", [town.record.id])
-    odd = town.write("scc officer", "record", b"\x80")
-    address = town.write("mia officer", "note", encode_step(town.record.id, "comment", {}), [town.record.id])
+    step_on_other = town.write("mia officer", "step", encode_step(other.id, "comment", {}), [town.record.id])
+    step_without_ref = town.write("mia officer", "step", encode_step(town.record.id, "comment", {}), [other.id])
+    empty_step = town.write("mia officer", "step", b"\x80", [town.record.id])
+    empty_record = town.write("scc officer", "record", b"\x80")
+    step_as_note = town.write("mia officer", "note", encode_step(town.record.id, "comment", {}), [town.record.id])
     note = town.write("scc officer", "note", RECORD)
-    nodes = town.both()
+    checkpoints = town.both()
 
-    def with_(*entries: Entry) -> Proof:
-        return town.proof(town.acts, entries, *nodes)
+    def proof_of_entries(*entries: Entry) -> Proof:
+        return town.proof(town.acts, entries, *checkpoints)
 
-    sound = with_(town.record)
-    secret = SealedTown()
-    first = secret.seal("record", RECORD)
-    hidden = secret.seal("step", encode_step(secret.record.id, "comment", {}), [first.id])
-    apart_too = secret.seal("step", encode_step(first.id, "comment", {}), [secret.record.id])
-    closed = secret.shown(first, secret.seal("step", encode_step(first.id, "comment", {}), [first.id]))
+    sound = proof_of_entries(town.record)
+    sealed_town = SealedTown()
+    first = sealed_town.seal("record", RECORD)
+    sealed_on_other = sealed_town.seal("step", encode_step(sealed_town.record.id, "comment", {}), [first.id])
+    sealed_without_ref = sealed_town.seal("step", encode_step(first.id, "comment", {}), [sealed_town.record.id])
+    sealed_proof = sealed_town.shown(first, sealed_town.seal("step", encode_step(first.id, "comment", {}), [first.id]))
     cases = {
         "a sealed step without its key": replace(
-            closed, entries=(closed.entries[0], replace(closed.entries[1], seal=None))
+            sealed_proof, entries=(sealed_proof.entries[0], replace(sealed_proof.entries[1], seal=None))
         ),
-        "a sealed step on another record": secret.shown(first, hidden),
-        "a sealed step that does not name it": secret.shown(first, apart_too),
-        "a sealed step first": secret.shown(hidden),
+        "a sealed step on another record": sealed_town.shown(first, sealed_on_other),
+        "a sealed step that does not name it": sealed_town.shown(first, sealed_without_ref),
+        "a sealed step first": sealed_town.shown(sealed_on_other),
         "another record first": replace(sound, record=other.id),
-        "a record's body in another kind first": with_(note),
-        "a step first": with_(step),
-        "a step on another record": with_(town.record, apart),
-        "a step that does not name it": with_(town.record, silent),
-        "a step whose body is none": with_(town.record, empty),
-        "a record whose body is none": with_(odd),
-        "another record among the steps": with_(town.record, other),
-        "an entry of another kind": with_(town.record, address),
+        "a record's body in another kind first": proof_of_entries(note),
+        "a step first": proof_of_entries(step),
+        "a step on another record": proof_of_entries(town.record, step_on_other),
+        "a step that does not name it": proof_of_entries(town.record, step_without_ref),
+        "a step whose body is none": proof_of_entries(town.record, empty_step),
+        "a record whose body is none": proof_of_entries(empty_record),
+        "another record among the steps": proof_of_entries(town.record, other),
+        "an entry of another kind": proof_of_entries(town.record, step_as_note),
         "the record's body withheld": replace(sound, entries=(replace(sound.entries[0], body=None),)),
     }
-    return [_no(name, "record", proof) for name, proof in cases.items()]
+    return [_make_refused_case(name, "record", proof) for name, proof in cases.items()]
 
 
-def _checkpoint_cases() -> list[Case]:
-    found = []
+def _make_checkpoint_cases() -> list[Case]:
+    """Return cases whose checkpoint is malformed, of the wrong kind, or has an invalid note."""
+    refused = []
     town = Town()
-    found.append(
-        _no(
+    refused.append(
+        _make_refused_case(
             "a note by another node",
             "checkpoint",
             town.proof(town.acts, [town.record], town.attest("scc node", by="mia node")),
         )
     )
     town = Town()
-    kind = town.attest("scc node", kind="address")
-    found.append(_no("an entry of kind address", "checkpoint", town.proof(town.acts, [town.record], kind)))
+    wrong_kind = town.attest("scc node", kind="address")
+    refused.append(
+        _make_refused_case("an entry of kind address", "checkpoint", town.proof(town.acts, [town.record], wrong_kind))
+    )
     town = Town()
-    apart = town.attest("scc node", space=filler("compartment"))
-    found.append(_no("a checkpoint with a space", "checkpoint", town.proof(town.acts, [town.record], apart)))
+    with_space = town.attest("scc node", space=filler("compartment"))
+    refused.append(
+        _make_refused_case("a checkpoint with a space", "checkpoint", town.proof(town.acts, [town.record], with_space))
+    )
     town = Town()
     sound = town.sound()
     first, other = sound.attestations
     withheld = replace(sound, attestations=(first, replace(other, item=replace(other.item, body=None))))
-    found.append(_no("a checkpoint whose body is withheld", "checkpoint", withheld))
+    refused.append(_make_refused_case("a checkpoint whose body is withheld", "checkpoint", withheld))
     body = town.entries["scc node"][-1][0].body or b""
     fields = decode(body, size_max=1 << 20)
     assert isinstance(fields, dict)
@@ -423,17 +451,22 @@ def _checkpoint_cases() -> list[Case]:
         "one field more": fields | {"more": 1},
         "a note of other numbers": fields | {"entries": 99},
     }
-    for name, value in bodies.items():
+    for name, changed_fields in bodies.items():
         town = Town()
         checkpoint = town.attest("mia node")
         path = town.path(checkpoint, town.record, 0)
-        entry = town.write("scc node", "checkpoint", encode(value))  # whose note it has
+        entry = town.write(
+            "scc node", "checkpoint", encode(changed_fields)
+        )  # The note in this body is by the same node.
         proof = town.proof(town.acts, [town.record])
-        found.append(_no(name, "checkpoint", replace(proof, attestations=(Attestation(item(entry), (path,)),))))
-    return found
+        refused.append(
+            _make_refused_case(name, "checkpoint", replace(proof, attestations=(Attestation(item(entry), (path,)),)))
+        )
+    return refused
 
 
-def _path_cases() -> list[Case]:
+def _make_path_cases() -> list[Case]:
+    """Return cases whose Merkle path does not lead to the checkpoint's root."""
     town = Town()
     town.records("scc officer", 3)
     sound = town.sound()
@@ -454,11 +487,17 @@ def _path_cases() -> list[Case]:
         "a hash changed": replace(path, log=(filler("hash"), *path.log[1:])),
         "that of the other node": other.paths[0],
     }
-    found = [
-        _no(f"path: {name}", "path", replace(sound, attestations=(replace(first, paths=(changed,)), other)))
+    refused = [
+        _make_refused_case(
+            f"path: {name}", "path", replace(sound, attestations=(replace(first, paths=(changed,)), other))
+        )
         for name, changed in cases.items()
     ]
     town = Town()
-    lie = town.attest("mia node", filler("a root"))
-    found.append(_no("a checkpoint of another root", "path", town.proof(town.acts, [town.record], lie)))
-    return found
+    false_checkpoint = town.attest("mia node", filler("a root"))
+    refused.append(
+        _make_refused_case(
+            "a checkpoint of another root", "path", town.proof(town.acts, [town.record], false_checkpoint)
+        )
+    )
+    return refused

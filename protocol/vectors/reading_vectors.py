@@ -1,4 +1,4 @@
-"""Readers' signatures on consultations, for `reading.json`."""
+"""Generate `reading.json`: readers' signatures on consultations."""
 
 from collections.abc import Sequence
 from dataclasses import replace
@@ -14,26 +14,31 @@ from protocol.vectors.vector_cast import NETWORK, Case, filler
 READ_MS: Final = 1_800_000_000_000
 
 
-def signed_reading(read: Consultation, *beside: Sequence[EntryId]) -> tuple[bytes, Reading]:
-    """SPEC.md 12: what the reader signs of a consultation in the log of mia's node, and their signature.
+def signed_reading(read: Consultation, *other_batches: Sequence[EntryId]) -> tuple[bytes, Reading]:
+    """Return the statement that the reader signs for a consultation at mia's node, and the reading (SPEC.md 12).
 
-    beside: the other consultations of the batch, which follow this one.
+    `other_batches` holds the record ids of each later consultation that the same signature covers.
     """
-    together = [read.records, *beside]
-    salts = [filler(f"salt {at}")[:16] for at in range(len(together))]
-    root, paths = inclusion_proofs(map(read_leaf, salts, together), [0])
-    said = statement(NETWORK, signer("mia node").public, READ_MS, root, read.command, read.why)
-    return said, Reading(signer("mia officer").sign(said), READ_MS, salts[0], 0, len(together), tuple(paths[0]))
+    record_lists = [read.records, *other_batches]
+    salts = [filler(f"salt {index}")[:16] for index in range(len(record_lists))]
+    root, paths = inclusion_proofs(map(read_leaf, salts, record_lists), [0])
+    signed_text = statement(NETWORK, signer("mia node").public, READ_MS, root, read.command, read.why)
+    return signed_text, Reading(
+        signer("mia officer").sign(signed_text), READ_MS, salts[0], 0, len(record_lists), tuple(paths[0])
+    )
 
 
 def readings() -> tuple[str, list[Case], list[Case]]:
-    """Consultations with the entry before them, as the reader signed them and as something was changed since."""
+    """Return the description, valid cases and refused cases of `reading.json` (SPEC.md 12).
+
+    Valid cases are as the reader signed them. In refused cases something was changed afterwards.
+    """
     ids = tuple(sorted(EntryId(filler(f"record {number}")) for number in range(3)))
     read = Consultation(ids, "show", signer("mia officer").public, "aziza", "tekshiruv 14/26")
-    said, signed = signed_reading(read)
-    of_three, one_of_three = signed_reading(read, ids[:1], ids[1:])
-    nothing = replace(read, records=(), command="find")
-    sought, search = signed_reading(nothing)
+    signed_text, signed = signed_reading(read)
+    batch_text, one_of_three = signed_reading(read, ids[:1], ids[1:])
+    empty_search = replace(read, records=(), command="find")
+    search_text, search = signed_reading(empty_search)
 
     def case(name: str, read: Consultation, signed: Reading, node: str = "mia node") -> Case:
         body = (
@@ -48,10 +53,10 @@ def readings() -> tuple[str, list[Case], list[Case]]:
         }
 
     valid = [
-        case("signed", read, signed) | {"signed": said.hex()},
-        case("the account is the node's word", replace(read, user="root"), signed) | {"signed": said.hex()},
-        case("one of three for which one signature stands", read, one_of_three) | {"signed": of_three.hex()},
-        case("a search that found nothing", nothing, search) | {"signed": sought.hex()},
+        case("signed", read, signed) | {"signed": signed_text.hex()},
+        case("the account is the node's word", replace(read, user="root"), signed) | {"signed": signed_text.hex()},
+        case("one of three for which one signature stands", read, one_of_three) | {"signed": batch_text.hex()},
+        case("a search that found nothing", empty_search, search) | {"signed": search_text.hex()},
     ]
     return (
         "SPEC.md 12",
@@ -67,6 +72,6 @@ def readings() -> tuple[str, list[Case], list[Case]]:
             case("another salt", read, replace(signed, salt=bytes(16))),
             case("another of the three", read, replace(one_of_three, index=1)),
             case("a path that is too short", read, replace(one_of_three, path=one_of_three.path[:1])),
-            case("a search that found something", replace(nothing, records=ids), search),
+            case("a search that found something", replace(empty_search, records=ids), search),
         ],
     )

@@ -1,4 +1,4 @@
-"""What an audit finds of sealed entries (SPEC.md 17), with a reader's key or without: more cases for `audit.json`."""
+"""More cases for `audit.json`: what an audit finds in sealed entries, with or without a reader's key (SPEC.md 17)."""
 
 from collections.abc import Iterator, Sequence
 from typing import Final
@@ -17,8 +17,8 @@ _SPACE: Final = _READERS.space(NETWORK)
 _SECRET, _ANOTHER = Secret(filler("audited key")), Secret(filler("another key"))
 
 
-class _Sealed(Script):
-    """A compartment for mia's ali and bek. scc's dilya does not read there."""
+class _SealedScript(Script):
+    """A ledger with a compartment for mia's officers ali and bek. scc's officer dilya is not a reader."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -26,8 +26,11 @@ class _Sealed(Script):
             self.certify(agency, who, "officer", agency, consenting=True)
         self.write("ali", "readers", encode_readers(_READERS))
 
-    def gives(self, who: str = "ali", to: str = "ali bek", wrong: str = "") -> None:
-        """Make the key, and seal it to these. wrong: whose box holds another key, or "proof"."""
+    def share_key(self, who: str = "ali", to: str = "ali bek", wrong: str = "") -> None:
+        """Let `who` make the key and seal it to the space-separated names in `to`.
+
+        `wrong` names a reader whose box holds another key, or is "proof" for a proof of another key.
+        """
         author, boxes = signer(who).public, {}
         for reader in to.split():
             public = sealing_public(signer(reader).public)
@@ -37,49 +40,49 @@ class _Sealed(Script):
         keys = Keys(epoch_name(_SECRET, _SPACE), boxes, made=(), proof=proof)
         self.write(who, "keys", encode_keys(keys), space=_SPACE)
 
-    def seals(self, refs: Sequence[EntryId] = (), sealed_by: str = "ali") -> None:
-        """A record by ali, sealed under the key for the log of `sealed_by`."""
+    def seal_record(self, refs: Sequence[EntryId] = (), sealed_by: str = "ali") -> None:
+        """Let ali write a record that is sealed under the key for the log of `sealed_by`."""
         context = context_of(NETWORK, signer(sealed_by).public, _SPACE)
-        inside = contents("record", (), encode_record("intel", {"text": "calm"}))
-        self.write("ali", "sealed", seal_content(inside, _SECRET, _SPACE, context, bytes), refs, space=_SPACE)
+        content = contents("record", (), encode_record("intel", {"text": "calm"}))
+        self.write("ali", "sealed", seal_content(content, _SECRET, _SPACE, context, bytes), refs, space=_SPACE)
 
-    def finds(self, name: str, *faults: str, reader: str = "", notes: str = "") -> Case:
-        """The case."""
+    def audit_case(self, name: str, *faults: str, reader: str = "", notes: str = "") -> Case:
+        """Return a case in which an audit, with the key of `reader` if given, reports these faults and notes."""
         case, key = self.case(name, {}, {}), {"reader": signer(reader).seed.hex()} if reader else {}
-        found = {"faults": [*faults], "notes": notes.split()}
-        return {"name": name, "hex": case["hex"], "root": case["root"], **key, **found}
+        findings = {"faults": [*faults], "notes": notes.split()}
+        return {"name": name, "hex": case["hex"], "root": case["root"], **key, **findings}
 
 
 def sealed_audits() -> Iterator[Case]:
-    """The cases."""
-    one = _Sealed()
-    one.gives()
-    one.seals()
-    yield one.finds("all that is sealed opens", reader="bek")
-    one.seals(sealed_by="bek")
-    yield one.finds("a body that does not open", "sealed", reader="bek")
-    yield one.finds("a body that does not open, without a reader's key")
+    """Yield the cases of `audit.json` that have sealed entries."""
+    script = _SealedScript()
+    script.share_key()
+    script.seal_record()
+    yield script.audit_case("all that is sealed opens", reader="bek")
+    script.seal_record(sealed_by="bek")
+    yield script.audit_case("a body that does not open", "sealed", reader="bek")
+    yield script.audit_case("a body that does not open, without a reader's key")
 
-    one = _Sealed()
-    one.gives(wrong="bek")
-    yield one.finds("another reader's box is wrong", "boxes", reader="ali")
-    yield one.finds("the reader's own box is wrong", "boxes", reader="bek")
-    one = _Sealed()
-    one.gives(to="ali bek dilya")
-    yield one.finds("a box is for somebody who never read there", "given", reader="bek")
-    yield one.finds("a box is for somebody who never read there, without a reader's key", notes="given")
+    script = _SealedScript()
+    script.share_key(wrong="bek")
+    yield script.audit_case("another reader's box is wrong", "boxes", reader="ali")
+    yield script.audit_case("the reader's own box is wrong", "boxes", reader="bek")
+    script = _SealedScript()
+    script.share_key(to="ali bek dilya")
+    yield script.audit_case("a box is for somebody who never read there", "given", reader="bek")
+    yield script.audit_case("a box is for somebody who never read there, without a reader's key", notes="given")
 
-    one = _Sealed()
-    one.gives("dilya", wrong="proof")
-    yield one.finds("somebody offers a key that they do not have", reader="bek", notes="boxes")
-    one = _Sealed()
-    one.gives("dilya")
-    one.seals()
-    yield one.finds("a reader seals under an outsider's key", notes="foreign")
+    script = _SealedScript()
+    script.share_key("dilya", wrong="proof")
+    yield script.audit_case("somebody offers a key that they do not have", reader="bek", notes="boxes")
+    script = _SealedScript()
+    script.share_key("dilya")
+    script.seal_record()
+    yield script.audit_case("a reader seals under an outsider's key", notes="foreign")
 
-    one = _Sealed()
-    one.gives()
-    one.seals([one.revoke("mia", "bek", 0)])
-    yield one.finds("a key had ended, and only the sealed entry itself names that act")
-    one.seals()
-    yield one.finds("a key had ended, and an earlier entry names that act", notes="late")
+    script = _SealedScript()
+    script.share_key()
+    script.seal_record([script.revoke("mia", "bek", 0)])
+    yield script.audit_case("a key had ended, and only the sealed entry itself names that act")
+    script.seal_record()
+    yield script.audit_case("a key had ended, and an earlier entry names that act", notes="late")

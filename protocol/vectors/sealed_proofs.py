@@ -1,4 +1,4 @@
-"""Proofs of sealed entries, for `proof.json` (SPEC.md 16, check 8): valid ones, and one for each fault."""
+"""Proofs of sealed entries for `proof.json`: valid ones, and one for each fault (SPEC.md 16, check 8)."""
 
 from collections.abc import Sequence
 from dataclasses import replace
@@ -25,7 +25,7 @@ EPOCH: Final = Secret(filler("epoch"))
 
 
 class SealedTown(Town):
-    """The town, in which some things are sealed; `seals` shows them."""
+    """A `Town` with sealed entries. `seals` holds the key and the definition that disclose each of them."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -43,53 +43,57 @@ class SealedTown(Town):
         author: str = "scc officer",
         first: bytes = b"\x01",
     ) -> Entry:
-        """A sealed entry by scc's officer. text: sealed as it is; network, author: for whose log it was sealed."""
+        """Let scc's officer write a sealed entry, and return it.
+
+        The keyword arguments allow for faults. `readers` is the encoded definition, `text` replaces the padded
+        plaintext, `network` and `author` name the log that it is sealed for, and `first` is the version byte.
+        """
         space = Space(sha256(b"hamkor/space/1\x00" + NETWORK + readers).digest())
         context = context_of(network, signer(author).public, space)
         nonce = filler(f"nonce {len(self.seals)}", NONCE_BYTES)
         if text is None:
             text = padded(encode([kind, sorted(refs), body]))
         start = first + epoch_name(EPOCH, space) + nonce
-        one = Secret(body_key(start + bytes(32), EPOCH, context))
-        sealed = start + derived(one, COMMITMENT) + encrypt(one, nonce, context, text)
+        key = Secret(body_key(start + bytes(32), EPOCH, context))
+        sealed = start + derived(key, COMMITMENT) + encrypt(key, nonce, context, text)
         entry = self.write("scc officer", "sealed", sealed, space=space)
-        self.seals[entry.id] = Seal(one, readers)
+        self.seals[entry.id] = Seal(key, readers)
         return entry
 
-    def seal_alone(self, **how: Any) -> Proof:
-        """The proof of a record that was sealed in some way."""
-        return self.shown(self.seal("record", RECORD, **how))
+    def seal_alone(self, **options: Any) -> Proof:
+        """Seal one record with these options of `seal`, and return its proof."""
+        return self.shown(self.seal("record", RECORD, **options))
 
     def shown(self, *entries: Entry) -> Proof:
-        """The proof of the first of them, with the keys of those that are sealed."""
+        """Return a proof of the record `entries[0]` and its steps, with the keys of those that are sealed."""
         proof = self.proof(self.acts, entries, *self.both())
         items = tuple(replace(item, seal=self.seals.get(item.id)) for item in proof.entries)
         return replace(proof, entries=items)
 
 
 def padded(text: bytes) -> bytes:
-    """The text padded for sealing."""
+    """Return `text` with the end mark and the zeros that sealing requires."""
     return (text + b"\x80").ljust(padded_size(len(text) + 1), b"\x00")
 
 
 def sound_sealed() -> dict[str, Proof]:
-    """Each by scc's officer, and attested by nodes of two agencies."""
+    """Return valid proofs of sealed entries by case name. All are by scc's officer, and attested by two agencies."""
     town = SealedTown()
     first = town.seal("record", RECORD)
-    found = {"a record that was sealed": town.shown(first)}
+    proofs = {"a record that was sealed": town.shown(first)}
     town = SealedTown()
     first = town.seal("record", RECORD)
     steps = [town.seal("step", encode_step(first.id, "comment", {"text": "2" * size}), [first.id]) for size in (1, 999)]
     steps.append(town.write("scc officer", "step", encode_step(first.id, "comment", {}), [first.id]))
-    found["a sealed record, steps on it sealed and plain"] = town.shown(first, *steps)
+    proofs["a sealed record, steps on it sealed and plain"] = town.shown(first, *steps)
     town = SealedTown()
     step = town.seal("step", encode_step(town.record.id, "comment", {}), [town.record.id], readers=OWNED.raw)
-    found["a plain record, a step on it sealed, its readers' list with an owner"] = town.shown(town.record, step)
-    return found
+    proofs["a plain record, a step on it sealed, its readers' list with an owner"] = town.shown(town.record, step)
+    return proofs
 
 
 def refused_sealed() -> dict[str, Proof]:
-    """Refused because of `sealed`."""
+    """Return proofs that must be refused with the reason `sealed`, by case name."""
     town = SealedTown()
     first = town.seal("record", RECORD)
     other = town.seal("step", encode_step(first.id, "comment", {}), [first.id])
@@ -97,16 +101,18 @@ def refused_sealed() -> dict[str, Proof]:
     [item] = good.entries
     seal = town.seals[first.id]
 
-    def but(**changes: Any) -> Proof:
+    def with_item_changed(**changes: Any) -> Proof:
         return replace(good, entries=(replace(item, **changes),))
 
     plain = town.shown(town.record)
-    found = {
-        "the key of another body": but(seal=town.seals[other.id]),
-        "a key with one bit changed": but(seal=replace(seal, key=bytes([seal.key[0] ^ 1]) + seal.key[1:])),
-        "the secret of all bodies instead of one key": but(seal=replace(seal, key=EPOCH)),
-        "for others than it was sealed for": but(seal=replace(seal, definition=OTHERS.raw)),
-        "a sealed body withheld": but(body=None),
+    proofs = {
+        "the key of another body": with_item_changed(seal=town.seals[other.id]),
+        "a key with one bit changed": with_item_changed(
+            seal=replace(seal, key=bytes([seal.key[0] ^ 1]) + seal.key[1:])
+        ),
+        "the secret of all bodies instead of one key": with_item_changed(seal=replace(seal, key=EPOCH)),
+        "for others than it was sealed for": with_item_changed(seal=replace(seal, definition=OTHERS.raw)),
+        "a sealed body withheld": with_item_changed(body=None),
         "a key for what is plain": replace(plain, entries=(replace(plain.entries[0], seal=seal),)),
     }
     text = encode(["record", [], RECORD])
@@ -127,8 +133,8 @@ def refused_sealed() -> dict[str, Proof]:
         "an act that was sealed": padded(encode(["act", [], RECORD])),
         "a kind that nobody knows yet": padded(encode(["later", [], RECORD])),
     }
-    made = {name: SealedTown().seal_alone(text=one) for name, one in texts.items()}
-    made |= {
+    wrongly_sealed = {name: SealedTown().seal_alone(text=plaintext) for name, plaintext in texts.items()}
+    wrongly_sealed |= {
         "sealed in another way": SealedTown().seal_alone(first=b"\x02"),
         "a body of another log": SealedTown().seal_alone(author="mia officer"),
         "a body of another network": SealedTown().seal_alone(network=NetworkId(filler("network"))),
@@ -140,4 +146,4 @@ def refused_sealed() -> dict[str, Proof]:
             readers=encode({"nonce": b"", "owner": None, "readers": [[SCC, "imt-4", "A"]]})
         ),
     }
-    return found | made
+    return proofs | wrongly_sealed

@@ -1,4 +1,4 @@
-"""Ledgers with sealed records, whose boxes and bodies really open."""
+"""A builder for ledgers with sealed records, whose boxes and bodies can really be decrypted."""
 
 from collections.abc import Sequence
 
@@ -19,41 +19,49 @@ _STAFF = {MIA_HQ: ("ali", "bobur", "post", "depot"), SCC_HQ: ("dilya", "erkin", 
 _NODES = ("post", "depot", "gate")
 
 
-def _circle_secret(circle: Grantee) -> Secret:
+def _derive_circle_secret(circle: Grantee) -> Secret:
     return Secret(filler(f"secret of {circle.unit}"))
 
 
 def circle_key(circle: Grantee) -> SealingPublic:
-    """The name of a circle's good key."""
-    return circle_pair(_circle_secret(circle), circle_space(NETWORK, circle.agency, circle.unit)).public
+    """Return the public key, which is also the name, of a circle's good key."""
+    return circle_pair(_derive_circle_secret(circle), circle_space(NETWORK, circle.agency, circle.unit)).public
 
 
 class SealedStory(Story):
-    """mia-hq has the officers ali and bobur and the nodes post and depot; scc-hq dilya, erkin and gate."""
+    """A story with two circles, each of which has a good key.
+
+    mia-hq has the officers ali and bobur and the nodes post and depot. scc-hq has the officers dilya and erkin and the
+    node gate.
+    """
 
     def __init__(self) -> None:
         super().__init__()
-        self._made: set[Space] = set()  # the compartments that have an epoch
+        self._spaces_with_epoch: set[Space] = set()
         self.body_keys: dict[EntryId, bytes] = {}
         for circle, (officer, *others) in _STAFF.items():
             agency, space = circle.unit[:3], circle_space(NETWORK, circle.agency, circle.unit)
             for who in (officer, *others):
                 self.hire(agency, who, "node" if who in _NODES else "officer", agency, unit=circle.unit)
-            secret, author = _circle_secret(circle), signer(officer).public
+            secret, author = _derive_circle_secret(circle), signer(officer).public
             members = [signer(who).public for who in _STAFF[circle]]
-            people = {key: _box(secret, officer, sealing_public(key)) for key in members}
+            people = {key: _seal_box(secret, officer, sealing_public(key)) for key in members}
             keys = Keys(circle_key(circle), people, made=(), proof=proof_of(secret, author))
             self.write(officer, "keys", encode_keys(keys), space=space)
 
-    def _sealed(self, who: str, where: Definition, content: Content, *, states: bool = True) -> tuple[bytes, bytes]:
-        """A sealed body and its key. The first writer in a compartment makes its epoch, and all use that."""
+    def _encrypt(self, who: str, where: Definition, content: Content, *, states: bool = True) -> tuple[bytes, bytes]:
+        """Seal `content` for the compartment `where`, and return the sealed body and its key.
+
+        The first writer in a compartment makes its epoch, which all others use. With `states`, that writer also
+        publishes the compartment's definition.
+        """
         space, author = where.space(NETWORK), signer(who).public
         secret = Secret(filler(f"epoch of {space.hex()}"))
-        if space not in self._made:
-            self._made.add(space)
+        if space not in self._spaces_with_epoch:
+            self._spaces_with_epoch.add(space)
             if states:
                 self.write(who, "readers", encode_readers(where))
-            circles = {name: _box(secret, who, name) for name in map(circle_key, where.readers)}
+            circles = {name: _seal_box(secret, who, name) for name in map(circle_key, where.readers)}
             keys = Keys(epoch_name(secret, space), {}, circles, made=(), proof=proof_of(secret, author))
             self.write(who, "keys", encode_keys(keys), space=space)
         context = context_of(NETWORK, author, space)
@@ -61,22 +69,22 @@ class SealedStory(Story):
         return body, body_key(body, secret, context)
 
     def seal(self, who: str, where: Definition | None, kind: str, body: bytes, refs: Sequence[EntryId] = ()) -> EntryId:
-        """Write an entry. where None: in plain."""
+        """Let `who` write an entry, sealed in `where` or unencrypted if that is None, and return its id."""
         if where is None:
             return self.write(who, kind, body, refs).id
-        sealed, key = self._sealed(who, where, contents(kind, refs, body))
-        known = self.write(who, "sealed", sealed, space=where.space(NETWORK)).id
-        self.body_keys[known] = key
-        return known
+        sealed, key = self._encrypt(who, where, contents(kind, refs, body))
+        entry_id = self.write(who, "sealed", sealed, space=where.space(NETWORK)).id
+        self.body_keys[entry_id] = key
+        return entry_id
 
     def report(self, type_name: str, where: Definition | None = HOME, who: str = "ali", **fields: object) -> EntryId:
-        """Write a record."""
+        """Let `who` write a record, sealed in `where` or unencrypted if that is None, and return its id."""
         return self.seal(who, where, "record", encode_record(type_name, fields))
 
     def step(
         self, record: EntryId, name: str, where: Definition | None = HOME, who: str = "ali", **fields: object
     ) -> EntryId:
-        """Write a step."""
+        """Let `who` write a step on `record`, sealed in `where` or unencrypted if that is None, and return its id."""
         return self.seal(who, where, "step", encode_step(record, name, fields), [record])
 
     def grant(
@@ -88,18 +96,23 @@ class SealedStory(Story):
         tell: EntryId | None = None,
         states: bool = True,
     ) -> EntryId:
-        """Hand on the keys of these entries. states: the audience's definition, too."""
+        """Let `who` give the keys of `entries` to the compartment `to`, and return the grant's id.
+
+        `tell` is the earlier grant that this one continues. With `states`, the definition of `to` is published too if
+        the compartment is new.
+        """
         ids = tuple(sorted(entries))
-        content = contents("grant", (), b"".join(self.body_keys[known] for known in ids))
-        keys, _ = self._sealed(who, to, content, states=states)
+        content = contents("grant", (), b"".join(self.body_keys[entry_id] for entry_id in ids))
+        keys, _ = self._encrypt(who, to, content, states=states)
         return self.write(who, "grant", encode_grant(Grant(record, ids, keys, tell)), space=to.space(NETWORK)).id
 
     def at(self, name: str, who: str) -> Case:
-        """A case's name and bundle, and whose key opens."""
+        """Return a case's name and bundle, with the seed and public key of `who`, who decrypts it."""
         return self.bundle(name) | {"seed": signer(who).seed.hex(), "key": signer(who).public.hex()}
 
 
-def _box(secret: Secret, who: str, reader: SealingPublic | None) -> bytes:
+def _seal_box(secret: Secret, who: str, reader: SealingPublic | None) -> bytes:
+    """Return the box in which `who` seals `secret` to `reader`."""
     box = reader and seal_secret(secret, signer(who).public, reader)
     assert box
     return box

@@ -1,6 +1,6 @@
-"""What a node takes from a stick and what it leaves there (SPEC.md 21.3), for `stop.json`.
+"""Generate `stop.json`: what a node takes from a stick, and what it writes to it (SPEC.md 21.3).
 
-No code decides the outcomes. The files are short ones, without their padding.
+The expected results are written out here, not computed. The stick files are short ones, without their padding.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -22,34 +22,40 @@ from protocol.vectors.vector_cast import T0, Case, filler
 _Part = tuple[int, bytes]
 _HOUR_MS = 3_600_000
 _NOW_MS = T0 + 3 * _HOUR_MS
-_SMALL_BYTES = 68_000  # a stick for the smallest file, and little more
+_SMALL_BYTES = 68_000  # A stick with space for the smallest file, and little more.
 
 
-def _list(content: bytes) -> bytes:
-    """Of a file of one chunk."""
+def _make_chunk_list(content: bytes) -> bytes:
+    """Return the chunk list of a file whose only chunk is `content`."""
     return sha256(content).digest()
 
 
-def _hashes(files: Iterable[bytes]) -> list[bytes]:
-    return [sha256(_list(content)).digest() for content in files]
+def _hash_files(files: Iterable[bytes]) -> list[bytes]:
+    """Return the hash of the chunk list of each of these one-chunk files."""
+    return [sha256(_make_chunk_list(content)).digest() for content in files]
 
 
-def _named(*files: bytes) -> list[str]:
-    return [known.hex() for known in _hashes(files)]
+def _name_files(*files: bytes) -> list[str]:
+    """Return the name of each one-chunk file: the hash of its chunk list, in hexadecimal."""
+    return [list_hash.hex() for list_hash in _hash_files(files)]
 
 
-def _has(*files: bytes) -> Case:
-    """The node has these files. Zeros at their ends are counted."""
-    chunks = [chunk for content in files for chunk in (_list(content), content)]
+def _describe_stored_files(*files: bytes) -> Case:
+    """Return the `chunks` field for a node that stores these files. Trailing zeros are implied by the size."""
+    chunks = [chunk for content in files for chunk in (_make_chunk_list(content), content)]
     return {"chunks": [[chunk.rstrip(b"\0").hex(), len(chunk)] for chunk in chunks]}
 
 
-def _parts(content: bytes) -> tuple[_Part, _Part]:
-    return (PartKind.FILE, _list(content)), (PartKind.CHUNK, content)
+def _make_file_parts(content: bytes) -> tuple[_Part, _Part]:
+    """Return the two stick parts of a one-chunk file: its chunk list and its chunk."""
+    return (PartKind.FILE, _make_chunk_list(content)), (PartKind.CHUNK, content)
 
 
-class _Stop(Story, ProofScript):
-    """The stick is at mia's node "here". "there" is the other node, and the officer ali has written three records."""
+class _StopStory(Story, ProofScript):
+    """A story in which a stick is plugged into mia's node "here".
+
+    The other node is "there", and the officer ali has written three records.
+    """
 
     def __init__(self) -> None:
         super().__init__()
@@ -57,11 +63,11 @@ class _Stop(Story, ProofScript):
         self.hire("mia", "there", "node", "mia")
         self.hire("mia", "ali", "officer", "mia")
         self.records("ali", 3)
-        self.hold()
+        self.store_all()
 
-    def hold(self) -> None:
-        """The node holds all that was signed so far."""
-        self._held = self.bundle("")["hex"]
+    def store_all(self) -> None:
+        """Let the node hold everything that was signed so far."""
+        self._stored_bundle = self.bundle("")["hex"]
 
     def word(
         self,
@@ -73,28 +79,33 @@ class _Stop(Story, ProofScript):
         more: Mapping[str, Any] = {},
         **sizes: int,
     ) -> _Part:
-        """A node says that it holds everything, but of these logs so much. last: its id of each of these.
+        """Return a part with the word of `node`, which claims to hold all entries except as limited by `sizes`.
 
-        more: other fields of the word.
+        `last` replaces the last id of each log in `sizes`. `more` sets other fields of the word.
         """
         holding = {who: (len(log), log[-1][0].id[:]) for who, log in self.entries.items()}
         holding |= {who: (size, last or self.entries[who][size - 1][0].id) for who, size in sizes.items()}
-        heads = pack_heads({signer(who).public: (size, known[:PRINT_BYTES]) for who, (size, known) in holding.items()})
+        heads = pack_heads(
+            {signer(who).public: (size, last_id[:PRINT_BYTES]) for who, (size, last_id) in holding.items()}
+        )
         word = replace(Word(signer(node).public, time_ms, time_ms, signed, heads), **more)
         return PartKind.WORDS, word_part(word, signer(node))
 
     def attach(self, content: bytes, who: str = "ali") -> None:
-        """Attach a file of one chunk to ali's first record."""
-        record, hashes = self.entries["ali"][0][0].id, {"sha256": _list(content).hex(), "chunks": _named(content)[0]}
+        """Let `who` attach a file of one chunk to ali's first record."""
+        record, hashes = (
+            self.entries["ali"][0][0].id,
+            {"sha256": _make_chunk_list(content).hex(), "chunks": _name_files(content)[0]},
+        )
         self.write(who, "step", encode_step(record, "attach", {"name": "a", "size": len(content), **hashes}), [record])
 
     def frame(self, first: int, end: int) -> _Part:
-        """A stretch of ali's log."""
+        """Return a part with ali's entries from seq `first` up to, but not including, `end`."""
         log = self.entries["ali"][first:end]
         run = Run(signer("ali").public, first, log[0][0].prev, tuple(row for _, row in log))
         return PartKind.FRAME, encode_frame([run], compress=False)
 
-    def leaves(
+    def to_case(
         self,
         name: str,
         *files: bytes,
@@ -104,11 +115,15 @@ class _Stop(Story, ProofScript):
         receipts: int = 0,
         **seqs: range,
     ) -> Case:
-        """The case. seqs: what the new file has beside the log of mia, which certifies."""
+        """Return a case in which the stick arrives with `files`, of which those at the indexes in `stay` remain.
+
+        The node imports `takes` entries and signs `receipts` receipts. Its new file has the words of the nodes in
+        `words`, the log of mia, which certifies, the receipts, and the entries in `seqs`.
+        """
         logs: Mapping[str, range] = {"mia": range(len(self.entries["mia"])), "here": range(receipts), **seqs}
         return {
             "name": name,
-            "hex": self._held,
+            "hex": self._stored_bundle,
             "seed": signer("here").seed.hex(),
             "files": [raw.hex() for raw in files],
             "key": signer("here").public.hex(),
@@ -123,188 +138,247 @@ class _Stop(Story, ProofScript):
         }
 
 
-def _says(**lists: bytes) -> Case:
-    """What a word wants, offers or took: these files."""
-    return {name: _hashes([content])[0] for name, content in lists.items()}
+def _make_file_fields(**lists: bytes) -> Case:
+    """Return the fields `wants`, `offers` or `took` of a word, each naming the file with the given content."""
+    return {name: _hash_files([content])[0] for name, content in lists.items()}
 
 
-def _own(serial: int = _NOW_MS, signed: int = 0, bodies: Iterable[object] = (), **lists: bytes) -> Case:
-    """The node's own word."""
-    files = {name: _named(lists[name]) if name in lists else [] for name in ("wants", "offers", "took")}
+def _expect_own_word(serial: int = _NOW_MS, signed: int = 0, bodies: Iterable[object] = (), **lists: bytes) -> Case:
+    """Return the `says` field of a case: what the node's own word must contain."""
+    files = {name: _name_files(lists[name]) if name in lists else [] for name in ("wants", "offers", "took")}
     return {"says": {"time_ms": _NOW_MS, "serial": serial, "signed": signed, "bodies": [*bodies], **files}}
 
 
-def _file(*parts: _Part, reader: str = "here") -> bytes:
+def _make_stick_file(*parts: _Part, reader: str = "here") -> bytes:
     return short_file(parts, signer(reader))
 
 
-def _lacks() -> Iterator[Case]:
-    one = _Stop()
-    yield one.leaves("a node of which nothing is known holds nothing", words="here", ali=range(3))
-    yield one.leaves("nobody lacks anything: the words and the log that certifies", _file(one.word()))
-    yield one.leaves("what a word lacks", _file(one.word(ali=1)), ali=range(1, 3))
-    other = one.word(ali=2, last=filler("another branch"))
-    yield one.leaves("a word with another last id lacks the whole log", _file(other), ali=range(3))
-    one.hire("mia", "third", "node", "mia")
-    one.hold()
-    file = _file(one.word(ali=1), one.word(node="third", ali=2))
-    yield one.leaves("what any node lacks", file, words="here there third", ali=range(1, 3))
+def _make_missing_entry_cases() -> Iterator[Case]:
+    """Yield cases about which entries a node writes to the stick for the nodes that lack them."""
+    stop = _StopStory()
+    yield stop.to_case("a node of which nothing is known holds nothing", words="here", ali=range(3))
+    yield stop.to_case("nobody lacks anything: the words and the log that certifies", _make_stick_file(stop.word()))
+    yield stop.to_case("what a word lacks", _make_stick_file(stop.word(ali=1)), ali=range(1, 3))
+    other = stop.word(ali=2, last=filler("another branch"))
+    yield stop.to_case("a word with another last id lacks the whole log", _make_stick_file(other), ali=range(3))
+    stop.hire("mia", "third", "node", "mia")
+    stop.store_all()
+    file = _make_stick_file(stop.word(ali=1), stop.word(node="third", ali=2))
+    yield stop.to_case("what any node lacks", file, words="here there third", ali=range(1, 3))
 
-    one = _Stop()
-    one.hire("mia", "bek", "officer", "mia")
-    one.records("bek", 2)
-    one.fork("bek", 1)
-    one.hold()
-    yield one.leaves("a fork proof goes though nobody lacks an entry", _file(one.word()))
+    stop = _StopStory()
+    stop.hire("mia", "bek", "officer", "mia")
+    stop.records("bek", 2)
+    stop.fork("bek", 1)
+    stop.store_all()
+    yield stop.to_case("a fork proof goes though nobody lacks an entry", _make_stick_file(stop.word()))
 
-    one = _Stop()
-    one.now_ms = T0 + 2 * _HOUR_MS
-    one.attest("there")
-    one.records("ali", 1)
-    one.hold()
-    yield one.leaves("a checkpoint that is dated later than the word", _file(one.word(ali=1)), ali=range(3, 4))
-    later = one.word(ali=1, time_ms=one.now_ms)
-    yield one.leaves("a checkpoint of the same time as the word", _file(later), ali=range(1, 4))
-    yield one.leaves("a later checkpoint with a seq below `signed`", _file(one.word(ali=1, signed=1)), ali=range(1, 4))
-
-
-def _receipts() -> Iterator[Case]:
-    one = _Stop()
-    one.write("ali", "record", encode_record("alert", {"to": ["post"], "headline": "A white van", "kind": "lookout"}))
-    alert = one.frame(3, 4)
-    yield one.leaves("a new word: the receipt leaves with this stick", _file(one.word(), alert), takes=1, receipts=1)
-    yield one.leaves("no word, no receipt", _file(alert), words="here", takes=1, ali=range(4))
-    ahead = one.word(here=1, last=filler("lost entry"))
-    yield one.leaves("a word names more of the node's own log: no receipt", _file(ahead, alert), takes=1)
+    stop = _StopStory()
+    stop.now_ms = T0 + 2 * _HOUR_MS
+    stop.attest("there")
+    stop.records("ali", 1)
+    stop.store_all()
+    yield stop.to_case(
+        "a checkpoint that is dated later than the word", _make_stick_file(stop.word(ali=1)), ali=range(3, 4)
+    )
+    later = stop.word(ali=1, time_ms=stop.now_ms)
+    yield stop.to_case("a checkpoint of the same time as the word", _make_stick_file(later), ali=range(1, 4))
+    yield stop.to_case(
+        "a later checkpoint with a seq below `signed`", _make_stick_file(stop.word(ali=1, signed=1)), ali=range(1, 4)
+    )
 
 
-def _old_files() -> Iterator[Case]:
-    one = _Stop()
-    one.records("ali", 2)
-    word, fourth, fifth = one.word(), one.frame(3, 4), one.frame(4, 5)
-    yield one.leaves("every file is taken in, and goes", _file(word, fifth), _file(fourth), takes=2)
-    yield one.leaves("a file without a box stays", _file(word), _file(fourth, reader="there"), stay=(1,))
-    yield one.leaves("a damaged file stays", _file(word), _file(fourth)[:-1], stay=(1,))
-    yield one.leaves("a file with an entry after a gap stays", _file(word, fifth), stay=(0,))
-    yield one.leaves("a file that begins with 32 zeros goes unread", _file(word), bytes(32) + _file(fourth)[32:])
+def _make_receipt_cases() -> Iterator[Case]:
+    """Yield cases about when a node signs the receipt for an alert during the same stop."""
+    stop = _StopStory()
+    stop.write("ali", "record", encode_record("alert", {"to": ["post"], "headline": "A white van", "kind": "lookout"}))
+    alert = stop.frame(3, 4)
+    yield stop.to_case(
+        "a new word: the receipt leaves with this stick", _make_stick_file(stop.word(), alert), takes=1, receipts=1
+    )
+    yield stop.to_case("no word, no receipt", _make_stick_file(alert), words="here", takes=1, ali=range(4))
+    ahead = stop.word(here=1, last=filler("lost entry"))
+    yield stop.to_case("a word names more of the node's own log: no receipt", _make_stick_file(ahead, alert), takes=1)
 
-    one = _Stop()
-    one.hire("mia", "chief", "admin", "mia")
+
+def _make_old_file_cases() -> Iterator[Case]:
+    """Yield cases about which of the files on the stick are deleted after they are read."""
+    stop = _StopStory()
+    stop.records("ali", 2)
+    word, fourth, fifth = stop.word(), stop.frame(3, 4), stop.frame(4, 5)
+    yield stop.to_case(
+        "every file is taken in, and goes", _make_stick_file(word, fifth), _make_stick_file(fourth), takes=2
+    )
+    yield stop.to_case(
+        "a file without a box stays", _make_stick_file(word), _make_stick_file(fourth, reader="there"), stay=(1,)
+    )
+    yield stop.to_case("a damaged file stays", _make_stick_file(word), _make_stick_file(fourth)[:-1], stay=(1,))
+    yield stop.to_case("a file with an entry after a gap stays", _make_stick_file(word, fifth), stay=(0,))
+    yield stop.to_case(
+        "a file that begins with 32 zeros goes unread",
+        _make_stick_file(word),
+        bytes(32) + _make_stick_file(fourth)[32:],
+    )
+
+    stop = _StopStory()
+    stop.hire("mia", "chief", "admin", "mia")
     for who in ("mia", "chief"):
-        one.write(who, "erasure", encode_erasure(Erasure((one.entries["ali"][0][0].id,), "court", "as ordered")))
-    one.hold()
-    one.records("ali", 2)
-    file = _file(one.word(), one.frame(0, 1), one.frame(4, 5))
-    yield one.leaves("a file with an erased text goes in spite of a gap", file, chief=range(1))
+        stop.write(who, "erasure", encode_erasure(Erasure((stop.entries["ali"][0][0].id,), "court", "as ordered")))
+    stop.store_all()
+    stop.records("ali", 2)
+    file = _make_stick_file(stop.word(), stop.frame(0, 1), stop.frame(4, 5))
+    yield stop.to_case("a file with an erased text goes in spite of a gap", file, chief=range(1))
 
 
-def _words() -> Iterator[Case]:
-    one, there = _Stop(), signer("there").public.hex()
-    older, newer = one.word(time_ms=T0 + 2, more={"serial": 5}), one.word(ali=1, time_ms=T0 + 1, more={"serial": 6})
-    case = one.leaves("the word with the greatest serial holds", _file(older, newer, older), ali=range(1, 3))
-    yield case | {"serials": {there: 6}} | _own()
-    ahead = one.word(node="here", time_ms=_NOW_MS + 9), one.word(here=2, last=filler("lost entry"))
-    yield one.leaves("the node's own word follows its last one", _file(*ahead)) | _own(_NOW_MS + 10, signed=2)
-    lacks = one.word(more={"bodies": pack_spans([(signer("ali").public, 1, 2)])})
-    yield one.leaves("a stretch in which a word lacks bodies", _file(lacks), ali=range(1, 2))
-    one.without_body(one.records("ali", 1)[0])
-    one.hold()
+def _make_word_cases() -> Iterator[Case]:
+    """Yield cases about which words a node accepts, and what its own word says."""
+    stop, there = _StopStory(), signer("there").public.hex()
+    older, newer = stop.word(time_ms=T0 + 2, more={"serial": 5}), stop.word(ali=1, time_ms=T0 + 1, more={"serial": 6})
+    case = stop.to_case(
+        "the word with the greatest serial holds", _make_stick_file(older, newer, older), ali=range(1, 3)
+    )
+    yield case | {"serials": {there: 6}} | _expect_own_word()
+    ahead = stop.word(node="here", time_ms=_NOW_MS + 9), stop.word(here=2, last=filler("lost entry"))
+    yield stop.to_case("the node's own word follows its last one", _make_stick_file(*ahead)) | _expect_own_word(
+        _NOW_MS + 10, signed=2
+    )
+    lacks = stop.word(more={"bodies": pack_spans([(signer("ali").public, 1, 2)])})
+    yield stop.to_case("a stretch in which a word lacks bodies", _make_stick_file(lacks), ali=range(1, 2))
+    stop.without_body(stop.records("ali", 1)[0])
+    stop.store_all()
     bodies = [[signer("ali").public.hex(), 3, 4]]
-    yield one.leaves("the node names the bodies that it lacks", _file(one.word())) | _own(bodies=bodies)
+    yield stop.to_case("the node names the bodies that it lacks", _make_stick_file(stop.word())) | _expect_own_word(
+        bodies=bodies
+    )
 
-    one = _Stop()
-    one.hire("mia", "lost", "node", "mia")
-    one.revoke("mia", "lost", 0)
-    one.hold()
-    file = _file(one.word(), one.word(node="lost", ali=1), one.word(node="ali", ali=1))
+    stop = _StopStory()
+    stop.hire("mia", "lost", "node", "mia")
+    stop.revoke("mia", "lost", 0)
+    stop.store_all()
+    file = _make_stick_file(stop.word(), stop.word(node="lost", ali=1), stop.word(node="ali", ali=1))
     opens = {signer(who).seed.hex(): who in ("here", "there") for who in ("here", "there", "lost", "ali")}
-    yield one.leaves("no word of a revoked node or an officer, and no box for them", file) | {"opens": opens}
+    yield stop.to_case("no word of a revoked node or an officer, and no box for them", file) | {"opens": opens}
 
 
-def _files_in() -> Iterator[Case]:
-    one, face, other = _Stop(), b"a face", b"a map"
-    one.hire("mia", "thief", "officer", "mia")
-    one.attach(other, "thief")
-    one.revoke("mia", "thief", 0)
-    one.attach(face)
-    one.hold()
-    word, offer = one.word(), one.word(more=_says(offers=other))
-    kept, both = sorted(_list(chunk).hex() for chunk in (face, _list(face))), (*_parts(face), *_parts(other))
-    case = one.leaves("a file is kept if a step that counts attaches it", _file(word, *both))
-    yield case | {"keeps": kept} | _own()
-    case = one.leaves("a chunk is kept only after its list", _file(word, both[1], both[0], both[3]))
-    yield case | {"keeps": _named(face)} | _own(wants=face)
-    kept = sorted(_list(chunk).hex() for _, chunk in both)
-    yield one.leaves("an offered file is kept", _file(offer, *both)) | {"keeps": kept} | _own(took=other)
-    case = one.leaves("an offered file is not kept a second time", _file(offer, *_parts(other)))
-    yield case | {"had": _named(other), "keeps": []} | _own(wants=face, took=other)
+def _make_incoming_file_cases() -> Iterator[Case]:
+    """Yield cases about which attached files a node keeps from the stick."""
+    stop, face, other = _StopStory(), b"a face", b"a map"
+    stop.hire("mia", "thief", "officer", "mia")
+    stop.attach(other, "thief")
+    stop.revoke("mia", "thief", 0)
+    stop.attach(face)
+    stop.store_all()
+    word, offer = stop.word(), stop.word(more=_make_file_fields(offers=other))
+    kept_hashes, both_parts = (
+        sorted(_make_chunk_list(chunk).hex() for chunk in (face, _make_chunk_list(face))),
+        (*_make_file_parts(face), *_make_file_parts(other)),
+    )
+    case = stop.to_case("a file is kept if a step that counts attaches it", _make_stick_file(word, *both_parts))
+    yield case | {"keeps": kept_hashes} | _expect_own_word()
+    case = stop.to_case(
+        "a chunk is kept only after its list", _make_stick_file(word, both_parts[1], both_parts[0], both_parts[3])
+    )
+    yield case | {"keeps": _name_files(face)} | _expect_own_word(wants=face)
+    kept_hashes = sorted(_make_chunk_list(chunk).hex() for _, chunk in both_parts)
+    yield (
+        stop.to_case("an offered file is kept", _make_stick_file(offer, *both_parts))
+        | {"keeps": kept_hashes}
+        | _expect_own_word(took=other)
+    )
+    case = stop.to_case("an offered file is not kept a second time", _make_stick_file(offer, *_make_file_parts(other)))
+    yield case | {"had": _name_files(other), "keeps": []} | _expect_own_word(wants=face, took=other)
 
 
-def _files_out() -> Iterator[Case]:
-    one, old, wanted, new, sealed = _Stop(), b"an old one", b"one that is wanted", b"new", b"a sealed one"
+def _make_outgoing_file_cases() -> Iterator[Case]:
+    """Yield cases about which attached files a node writes to the stick, and in which order."""
+    stop, old, wanted, new, sealed = _StopStory(), b"an old one", b"one that is wanted", b"new", b"a sealed one"
     for content in (old, wanted, new):
-        one.attach(content)
-    one.hire("mia", "bek", "officer", "mia")
-    one.records("bek", 1)
-    one.fork("bek", 0)
-    one.hold()
-    has = _has(old, wanted, new, sealed) | {"attached_here": _named(sealed)}
+        stop.attach(content)
+    stop.hire("mia", "bek", "officer", "mia")
+    stop.records("bek", 1)
+    stop.fork("bek", 0)
+    stop.store_all()
+    stored_files = _describe_stored_files(old, wanted, new, sealed) | {"attached_here": _name_files(sealed)}
     name = "the files of entries that go, wanted and offered ones: last, and the small ones first"
-    case = one.leaves(name, _file(one.word(ali=5, more=_says(wants=wanted))), ali=range(5, 6)) | has
-    yield case | {"attached": _named(new, sealed, wanted), "kinds": [1, 2, 3, 4, 5, 4, 5, 4, 5]} | _own(offers=sealed)
-    yield one.leaves("an offered file that all took stays behind", _file(one.word(more=_says(took=sealed)))) | has
+    case = (
+        stop.to_case(name, _make_stick_file(stop.word(ali=5, more=_make_file_fields(wants=wanted))), ali=range(5, 6))
+        | stored_files
+    )
+    yield (
+        case
+        | {"attached": _name_files(new, sealed, wanted), "kinds": [1, 2, 3, 4, 5, 4, 5, 4, 5]}
+        | _expect_own_word(offers=sealed)
+    )
+    yield (
+        stop.to_case(
+            "an offered file that all took stays behind",
+            _make_stick_file(stop.word(more=_make_file_fields(took=sealed))),
+        )
+        | stored_files
+    )
 
 
-def _order() -> Iterator[Case]:
+def _make_log_order_cases() -> Iterator[Case]:
+    """Yield cases about the order of the logs in the new file."""
     for urgent in ("alert", "rfi", "sop"):
-        one = _Stop()
-        one.hire("mia", "bek", "officer", "mia")
-        one.now_ms = _NOW_MS
-        one.write("bek", "record", encode_record(urgent, {}))
-        one.now_ms = _NOW_MS + 2 * 24 * _HOUR_MS
-        one.write("ali", "record", encode_record(urgent, {}))
-        one.hold()
+        stop = _StopStory()
+        stop.hire("mia", "bek", "officer", "mia")
+        stop.now_ms = _NOW_MS
+        stop.write("bek", "record", encode_record(urgent, {}))
+        stop.now_ms = _NOW_MS + 2 * 24 * _HOUR_MS
+        stop.write("ali", "record", encode_record(urgent, {}))
+        stop.store_all()
         name = f"first who certifies, then who wrote a record of type {urgent} within 7 days"
-        case = one.leaves(name, words="here", ali=range(4), bek=range(1)) | {"now_ms": _NOW_MS + 8 * 24 * _HOUR_MS}
+        case = stop.to_case(name, words="here", ali=range(4), bek=range(1)) | {"now_ms": _NOW_MS + 8 * 24 * _HOUR_MS}
         yield case | {"order": [signer(who).public.hex() for who in ("mia", "ali", "bek")]}
 
 
-def _room() -> Iterator[Case]:
-    one = _Stop()
-    old = _file(one.word(), (9, bytes(3000)))
-    beside = [["whole", "zeros"], ["whole", "whole"], ["zeros", "whole"], ["none", "whole"]]
-    instead = [["zeros", "none"], ["none", "none"], ["none", "zeros"], ["none", "whole"]]
-    yield one.leaves("the new file is whole before an old one goes", old) | {"states": beside, "size_bytes": 65_536}
-    case = one.leaves("where both do not fit, the old one goes first", old)
-    yield case | {"room_bytes": _SMALL_BYTES, "states": instead}
-    case = one.leaves("where no file fits, the old one stays", old, stay=(0,), words="")
+def _make_full_stick_cases() -> Iterator[Case]:
+    """Yield cases about how the new file replaces the old one, and what is left out when space is short."""
+    stop = _StopStory()
+    old = _make_stick_file(stop.word(), (9, bytes(3000)))
+    states_if_both_fit = [["whole", "zeros"], ["whole", "whole"], ["zeros", "whole"], ["none", "whole"]]
+    states_if_one_fits = [["zeros", "none"], ["none", "none"], ["none", "zeros"], ["none", "whole"]]
+    yield stop.to_case("the new file is whole before an old one goes", old) | {
+        "states": states_if_both_fit,
+        "size_bytes": 65_536,
+    }
+    case = stop.to_case("where both do not fit, the old one goes first", old)
+    yield case | {"room_bytes": _SMALL_BYTES, "states": states_if_one_fits}
+    case = stop.to_case("where no file fits, the old one stays", old, stay=(0,), words="")
     yield case | {"room_bytes": 30_000, "states": [], "entries": {}}
-    closed = _Stop()
+    closed = _StopStory()
     closed.write("mia", "erasure", encode_erasure(Erasure((closed.entries["ali"][0][0].id,), "court", "as ordered")))
-    closed.hold()
-    case = closed.leaves("where no file fits and a text was closed, the old one goes", old, words="")
+    closed.store_all()
+    case = closed.to_case("where no file fits and a text was closed, the old one goes", old, words="")
     yield case | {"room_bytes": 30_000, "entries": {}}
     small, large, largest = (b"\1" + bytes(size) for size in (10_000, 30_000, 40_000))
     for content in (largest, small, large):
-        one.attach(content)
-    one.hold()
-    case = one.leaves("where not all files fit, the small ones go", _file(one.word(ali=3)), ali=range(3, 6))
-    yield case | _has(small, large, largest) | {"room_bytes": _SMALL_BYTES, "attached": _named(small, large)}
+        stop.attach(content)
+    stop.store_all()
+    case = stop.to_case(
+        "where not all files fit, the small ones go", _make_stick_file(stop.word(ali=3)), ali=range(3, 6)
+    )
+    yield (
+        case
+        | _describe_stored_files(small, large, largest)
+        | {"room_bytes": _SMALL_BYTES, "attached": _name_files(small, large)}
+    )
 
-    one = _Stop()
-    one.hire("mia", "third", "node", "mia")
-    one.hire("mia", "bek", "officer", "mia")
-    one.write("bek", "note", shake_128(b"more than the stick takes").digest(66_000))
-    one.attach(b"a face", "bek")
-    one.hold()
-    file = _file(one.word(bek=1), one.word(node="third", bek=0))
+    stop = _StopStory()
+    stop.hire("mia", "third", "node", "mia")
+    stop.hire("mia", "bek", "officer", "mia")
+    stop.write("bek", "note", shake_128(b"more than the stick takes").digest(66_000))
+    stop.attach(b"a face", "bek")
+    stop.store_all()
+    file = _make_stick_file(stop.word(bek=1), stop.word(node="third", bek=0))
     name = "where not all entries fit, the node that lacks least is served, and no file goes"
-    case = one.leaves(name, file, words="here there third", bek=range(1, 2))
-    yield case | _has(b"a face") | {"room_bytes": _SMALL_BYTES}
+    case = stop.to_case(name, file, words="here there third", bek=range(1, 2))
+    yield case | _describe_stored_files(b"a face") | {"room_bytes": _SMALL_BYTES}
 
 
 def stops() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 21.3."""
+    """Return the description, valid cases and refused cases of `stop.json` (SPEC.md 21.3)."""
     about = (
         "SPEC.md 21.3. The node of `seed`, in the network of charter.json, holds the bundle `hex`, has heard no word,"
         " and has met no node. A stick has `files`, under names such as a node gives. The node `takes` so many new"
@@ -317,5 +391,14 @@ def stops() -> tuple[str, list[Case], list[Case]]:
         " the `order` of the logs; the `size_bytes`; whether the file `opens` for these seeds; and the `states` of"
         " [old file, new file] that become durable in turn: none, whole, or whole but for 32 zeros."
     )
-    parts = _lacks, _receipts, _old_files, _words, _files_in, _files_out, _order, _room
-    return about, [case for part in parts for case in part()], []
+    groups = (
+        _make_missing_entry_cases,
+        _make_receipt_cases,
+        _make_old_file_cases,
+        _make_word_cases,
+        _make_incoming_file_cases,
+        _make_outgoing_file_cases,
+        _make_log_order_cases,
+        _make_full_stick_cases,
+    )
+    return about, [case for make_cases in groups for case in make_cases()], []

@@ -1,4 +1,4 @@
-"""Which tells hold, and which records are withdrawn (SPEC.md 13.8, 13.10), for `compartment.json`."""
+"""Cases for `compartment.json`: which tells hold, and which records are withdrawn (SPEC.md 13.8, 13.10)."""
 
 from protocol.vectors.vector_cast import Case
 
@@ -17,44 +17,77 @@ _PEOPLE = {
 }
 
 
-def _by(author: str, to: str, continues: int | None = None, *, counts: bool = True) -> Case:
+def _make_grant(author: str, to: str, continues: int | None = None, *, counts: bool = True) -> Case:
+    """Return a scene's grant by `author` to the circle `to`. `continues` is the index of an earlier grant."""
     return {"by": author, "to": to, "continues": continues, "counts": counts}
 
 
 def tells() -> list[Case]:
-    """Scenes of grants."""
-    one, two = "scc/one", "scc/two"
+    """Return cases with several grants, and the audiences whose tells hold."""
+    first_circle, second_circle = "scc/one", "scc/two"
     deserted: Case = {"people": {name: person for name, person in _PEOPLE.items() if name != "author"}}
     scenes: dict[str, tuple[list[Case], list[str], Case]] = {
-        "a reader tells": ([_by("author", one)], [one], {}),
-        "who was told tells on": ([_by("guest", two), _by("author", one)], [one, two], {}),
-        "outsiders tell one another": ([_by("guest", two), _by("stranger", one)], [], {}),
-        "a node does not tell": ([_by("node", one)], [], {}),
-        "a tell from before a key ended": ([_by("retired", one)], [one], {}),
-        "a former reader tells himself": ([_by("moved", "mia/away")], [], {}),
-        "a reader continued it": ([_by("moved", one), _by("node", one, 0)], [one], {}),
-        "continued for other readers": ([_by("moved", one), _by("author", two, 0)], [], {}),
-        "continued by a void entry": ([_by("moved", one), _by("retired", one, 0, counts=False)], [], {}),
-        "a void tell, told anew by its audience": (
-            [_by("retired", one, counts=False), _by("author", one, 0), _by("guest", one)],
+        "a reader tells": ([_make_grant("author", first_circle)], [first_circle], {}),
+        "who was told tells on": (
+            [_make_grant("guest", second_circle), _make_grant("author", first_circle)],
+            [first_circle, second_circle],
+            {},
+        ),
+        "outsiders tell one another": (
+            [_make_grant("guest", second_circle), _make_grant("stranger", first_circle)],
             [],
             {},
         ),
-        "marked H2": ([_by("author", one), _by("guest", two)], [one], {"only_by": "mia"}),
-        "no officer is left at home": ([_by("moved", one), _by("stranger", two)], [one], deserted),
+        "a node does not tell": ([_make_grant("node", first_circle)], [], {}),
+        "a tell from before a key ended": ([_make_grant("retired", first_circle)], [first_circle], {}),
+        "a former reader tells himself": ([_make_grant("moved", "mia/away")], [], {}),
+        "a reader continued it": (
+            [_make_grant("moved", first_circle), _make_grant("node", first_circle, 0)],
+            [first_circle],
+            {},
+        ),
+        "continued for other readers": (
+            [_make_grant("moved", first_circle), _make_grant("author", second_circle, 0)],
+            [],
+            {},
+        ),
+        "continued by a void entry": (
+            [_make_grant("moved", first_circle), _make_grant("retired", first_circle, 0, counts=False)],
+            [],
+            {},
+        ),
+        "a void tell, told anew by its audience": (
+            [
+                _make_grant("retired", first_circle, counts=False),
+                _make_grant("author", first_circle, 0),
+                _make_grant("guest", first_circle),
+            ],
+            [],
+            {},
+        ),
+        "marked H2": (
+            [_make_grant("author", first_circle), _make_grant("guest", second_circle)],
+            [first_circle],
+            {"only_by": "mia"},
+        ),
+        "no officer is left at home": (
+            [_make_grant("moved", first_circle), _make_grant("stranger", second_circle)],
+            [first_circle],
+            deserted,
+        ),
     }
     return [
         {
             "name": name,
             "is": "tells",
-            "scene": {"people": _PEOPLE, "only_by": None, "grants": grants, "holding": holding, **more},
+            "scene": {"people": _PEOPLE, "only_by": None, "grants": grants, "holding": holding, **overrides},
         }
-        for name, (grants, holding, more) in scenes.items()
+        for name, (grants, holding, overrides) in scenes.items()
     ]
 
 
 def withdrawals() -> list[Case]:
-    """Scenes of retractions."""
+    """Return cases with `retract` steps, and whether the record is withdrawn after them."""
     hide: Case = {"agency": "mia", "fields": {"hide": True}, "saw": [], "at_home": True, "counts": True}
     undo = hide | {"fields": {"undo": True}, "saw": [0]}
     scenes: dict[str, tuple[list[Case], bool]] = {

@@ -1,4 +1,4 @@
-"""Vectors of what people hand on: texts as mails and chats bring them, words as they are typed (SPEC.md 19.1, 19.2)."""
+"""Generate `text.json` and `visit.json`: files as mail and chat deliver them, typed words, and visits (SPEC.md 19)."""
 
 from typing import Final
 
@@ -13,7 +13,7 @@ _MARK: Final = "CARD\n"
 
 
 def visits() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 19.3."""
+    """Return the description, valid cases and refused cases of `visit.json` (SPEC.md 19.3)."""
     secret, nonce, guest = filler("secret")[:10], filler("nonce")[:24], filler("guest")[:16]
     card = encode_card_file(CARDS[0], ROOTS[CARDS[0].agency])
     valid: list[Case] = []
@@ -41,12 +41,12 @@ def visits() -> tuple[str, list[Case], list[Case]]:
 
 
 def texts() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 19.1 and 19.2."""
+    """Return the description, valid cases and refused cases of `text.json` (SPEC.md 19.1, 19.2)."""
     first, second = (encode_card_file(card, ROOTS[card.agency]) for card in CARDS[:2])
     text = to_text(first)
     lines = text.splitlines()
     quoted = "".join(f"> > {line}\n" for line in lines)
-    came = {
+    received = {
         "as it is made": text.encode(),
         "line ends of Windows": text.replace("\n", "\r\n").encode(),
         "on one line, small letters": " ".join(lines).lower().encode(),
@@ -63,7 +63,7 @@ def texts() -> tuple[str, list[Case], list[Case]]:
         "twice, as sent and as quoted": (text + "".join(f">{line}\n" for line in lines)).encode(),
     }
     valid: list[Case] = [
-        {"name": name, "kind": "card", "hex": raw.hex(), "files": [first.hex()]} for name, raw in came.items()
+        {"name": name, "kind": "card", "hex": raw.hex(), "files": [first.hex()]} for name, raw in received.items()
     ]
     valid += [
         {
@@ -104,7 +104,7 @@ def texts() -> tuple[str, list[Case], list[Case]]:
         " bytes that they are.",
         valid,
         [
-            bad(name, came.encode(), reason, kind="charter" if "charter" in name else "card")
-            for name, (came, reason) in refused.items()
+            bad(name, damaged.encode(), reason, kind="charter" if "charter" in name else "card")
+            for name, (damaged, reason) in refused.items()
         ],
     )

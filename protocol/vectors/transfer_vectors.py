@@ -1,4 +1,7 @@
-"""How files travel between nodes (SPEC.md 9.4, 13.7, 18.2), for `transfer.json`. No code decides the outcomes."""
+"""Generate `transfer.json`: how attached files travel between nodes (SPEC.md 9.4, 13.7, 18.2).
+
+The expected results are written out here, not computed.
+"""
 
 from collections.abc import Iterator, Sequence
 from hashlib import sha256
@@ -17,101 +20,155 @@ def _hash(content: bytes) -> bytes:
     return sha256(content).digest()
 
 
-def _list(*chunks: bytes) -> bytes:
+def _make_chunk_list(*chunks: bytes) -> bytes:
     return b"".join(map(_hash, chunks))
 
 
-def _wire(messages: Sequence[Message]) -> list[str]:
+def _encode_hex(messages: Sequence[Message]) -> list[str]:
     return [encode_message(message).hex() for message in messages]
 
 
-def _get(content: bytes, start: int = 0) -> Get:
+def _make_get(content: bytes, start: int = 0) -> Get:
+    """Return the request for the chunk `content`, from byte `start` on."""
     return Get(_hash(content), start)
 
 
-def _whole(content: bytes) -> Chunk:
+def _make_chunk(content: bytes) -> Chunk:
     return Chunk(_hash(content), content)
 
 
-def _piece(content: bytes, start: int, end: int) -> Piece:
+def _make_piece(content: bytes, start: int, end: int) -> Piece:
+    """Return the message that carries the bytes `start` to `end` of the chunk `content`."""
     return Piece(_hash(content), start, len(content), content[start:end])
 
 
-def _served(name: str, piece_bytes: int | None, gets: Sequence[Get], *answers: Message) -> Case:
-    held = [_ONE.hex(), _TWO.hex()]
+def _make_serve_case(name: str, piece_bytes: int | None, gets: Sequence[Get], *answers: Message) -> Case:
+    """Return a case in which a node that holds two chunks replies to `gets` with `answers`.
+
+    `piece_bytes` is the size of its pieces, or None if the peer does not support pieces.
+    """
+    stored_chunks = [_ONE.hex(), _TWO.hex()]
     return {
         "name": name,
         "is": "serve",
-        "holds": held,
+        "holds": stored_chunks,
         "piece_bytes": piece_bytes,
-        "gets": _wire(gets),
-        "answers": _wire(answers),
+        "gets": _encode_hex(gets),
+        "answers": _encode_hex(answers),
     }
 
 
-def _serving() -> Iterator[Case]:
+def _make_serving_cases() -> Iterator[Case]:
+    """Yield cases about how a node answers requests for chunks."""
     nil = Chunk(_hash(_ABSENT), None)
-    yield _served("a chunk that is not here is answered with nil", None, [_get(_ABSENT)], nil)
-    gets = [_get(_TWO), _get(_ABSENT), _get(_ONE)]
-    yield _served("answers come in the order of the questions", None, gets, _whole(_TWO), nil, _whole(_ONE))
-    yield _served("a peer without pieces gets the whole chunk", None, [_get(_ONE, 4)], _whole(_ONE))
-    pieces = _piece(_ONE, 0, 4), _piece(_ONE, 4, 8), _piece(_ONE, 8, 10)
-    yield _served("all pieces go before the next answer", 4, [_get(_ONE), _get(_TWO)], *pieces, _whole(_TWO))
-    yield _served("a get with a start is answered from that byte on", 4, [_get(_ONE, 4)], *pieces[1:])
-    yield _served("the last byte shows that a chunk is here", 64, [_get(_ONE, 9)], _piece(_ONE, 9, 10))
-    yield _served("a start past the end is answered with the whole chunk", 4, [_get(_ONE, 10)], _whole(_ONE))
+    yield _make_serve_case("a chunk that is not here is answered with nil", None, [_make_get(_ABSENT)], nil)
+    gets = [_make_get(_TWO), _make_get(_ABSENT), _make_get(_ONE)]
+    yield _make_serve_case(
+        "answers come in the order of the questions", None, gets, _make_chunk(_TWO), nil, _make_chunk(_ONE)
+    )
+    yield _make_serve_case("a peer without pieces gets the whole chunk", None, [_make_get(_ONE, 4)], _make_chunk(_ONE))
+    pieces = _make_piece(_ONE, 0, 4), _make_piece(_ONE, 4, 8), _make_piece(_ONE, 8, 10)
+    yield _make_serve_case(
+        "all pieces go before the next answer", 4, [_make_get(_ONE), _make_get(_TWO)], *pieces, _make_chunk(_TWO)
+    )
+    yield _make_serve_case("a get with a start is answered from that byte on", 4, [_make_get(_ONE, 4)], *pieces[1:])
+    yield _make_serve_case(
+        "the last byte shows that a chunk is here", 64, [_make_get(_ONE, 9)], _make_piece(_ONE, 9, 10)
+    )
+    yield _make_serve_case(
+        "a start past the end is answered with the whole chunk", 4, [_make_get(_ONE, 10)], _make_chunk(_ONE)
+    )
     absent = [bytes([number]) for number in range(64)]
-    nils = [Chunk(_hash(one), None) for one in absent]
-    yield _served("64 open questions are all answered", None, [*map(_get, absent)], *nils)
+    nils = [Chunk(_hash(content), None) for content in absent]
+    yield _make_serve_case("64 open questions are all answered", None, [*map(_make_get, absent)], *nils)
 
 
-def _step(*gets: Get, count: int | None = None, **what: object) -> Case:
-    return {**what, "gets": _wire(gets) if count is None else count}
+def _make_step(*gets: Get, count: int | None = None, **event: object) -> Case:
+    """Return a step in which `event` happens, and the node then sends `gets`, or any `count` requests."""
+    return {**event, "gets": _encode_hex(gets) if count is None else count}
 
 
-def _brings(message: Message, *gets: Get) -> Case:
-    return _step(*gets, message=encode_message(message).hex())
+def _make_message_step(message: Message, *gets: Get) -> Case:
+    """Return a step in which the peer sends `message`, and the node then sends `gets`."""
+    return _make_step(*gets, message=encode_message(message).hex())
 
 
-def _fetched(
+def _make_fetch_case(
     name: str, chunks: Sequence[bytes], *steps: Case, keeps: Sequence[bytes] = (), pieces: bool = True
 ) -> Case:
-    """The node asks for the list first; the steps begin with its coming."""
-    listed = _list(*chunks)
-    first = _step(_get(listed), links=True, pieces=pieces)
-    kept = sorted(_hash(one).hex() for one in (listed, *keeps))
-    return {"name": name, "is": "fetch", "file": _hash(listed).hex(), "steps": [first, *steps], "keeps": kept}
+    """Return a case in which a node fetches the file of `chunks`, and ends up with its list and `keeps`.
+
+    The node's request for the list is added as the first step, so `steps` begin with the list's arrival.
+    """
+    chunk_list = _make_chunk_list(*chunks)
+    first = _make_step(_make_get(chunk_list), links=True, pieces=pieces)
+    kept_hashes = sorted(_hash(chunk).hex() for chunk in (chunk_list, *keeps))
+    return {
+        "name": name,
+        "is": "fetch",
+        "file": _hash(chunk_list).hex(),
+        "steps": [first, *steps],
+        "keeps": kept_hashes,
+    }
 
 
-def _fetching() -> Iterator[Case]:
-    one, listed = [_ONE], _brings(_whole(_list(_ONE)), _get(_ONE))
-    yield _fetched("first the list, then its chunks", one, listed, _brings(_whole(_ONE)), _step(wait_s=30), keeps=one)
-    yield _fetched("a chunk that nobody asked for is not kept", one, listed, _brings(_whole(_TWO)))
-    yield _fetched("a chunk with another hash is not kept", one, listed, _brings(Chunk(_hash(_ONE), _TWO)))
-    nil = _brings(Chunk(_hash(_ONE), None))
-    yield _fetched("after a nil the peer is left alone for 20 seconds", one, listed, nil, _step(wait_s=19))
-    again = _step(wait_s=9), _step(_get(_ONE), wait_s=3)
-    yield _fetched("silence: the question is repeated after 10 seconds", one, listed, *again)
-    six = [bytes([number]) for number in range(6)]
-    four = _step(count=4, message=encode_message(_whole(_list(*six))).hex())
-    yield _fetched("a peer without pieces is asked for four chunks at a time", six, four, pieces=False)
-    begun = listed, _brings(_piece(_ONE, 0, 4))
-    yield _fetched("pieces are joined", one, *begun, _brings(_piece(_ONE, 4, 10)), keeps=one)
-    yield _fetched("pieces that overlap are joined", one, *begun, _brings(_piece(_ONE, 2, 10)), keeps=one)
-    gap = _brings(_piece(_ONE, 6, 10))
-    yield _fetched("a piece after a gap is passed over", one, *begun, gap, _brings(_piece(_ONE, 4, 10)), keeps=one)
-    rest = _step(_get(_ONE, 4), links=True, pieces=True), _brings(_piece(_ONE, 4, 10))
-    yield _fetched("after a cut the rest is asked for", one, *begun, *rest, keeps=one)
-    older = _step(_get(_ONE), links=True, pieces=False)
-    yield _fetched("a peer that comes back without pieces is sent no start", one, *begun, older)
+def _make_fetching_cases() -> Iterator[Case]:
+    """Yield cases about how a node requests chunks and joins their pieces."""
+    chunks, list_arrives = [_ONE], _make_message_step(_make_chunk(_make_chunk_list(_ONE)), _make_get(_ONE))
+    yield _make_fetch_case(
+        "first the list, then its chunks",
+        chunks,
+        list_arrives,
+        _make_message_step(_make_chunk(_ONE)),
+        _make_step(wait_s=30),
+        keeps=chunks,
+    )
+    yield _make_fetch_case(
+        "a chunk that nobody asked for is not kept", chunks, list_arrives, _make_message_step(_make_chunk(_TWO))
+    )
+    yield _make_fetch_case(
+        "a chunk with another hash is not kept", chunks, list_arrives, _make_message_step(Chunk(_hash(_ONE), _TWO))
+    )
+    nil = _make_message_step(Chunk(_hash(_ONE), None))
+    yield _make_fetch_case(
+        "after a nil the peer is left alone for 20 seconds", chunks, list_arrives, nil, _make_step(wait_s=19)
+    )
+    retry_steps = _make_step(wait_s=9), _make_step(_make_get(_ONE), wait_s=3)
+    yield _make_fetch_case("silence: the question is repeated after 10 seconds", chunks, list_arrives, *retry_steps)
+    six_chunks = [bytes([number]) for number in range(6)]
+    four_requests = _make_step(count=4, message=encode_message(_make_chunk(_make_chunk_list(*six_chunks))).hex())
+    yield _make_fetch_case(
+        "a peer without pieces is asked for four chunks at a time", six_chunks, four_requests, pieces=False
+    )
+    begun = list_arrives, _make_message_step(_make_piece(_ONE, 0, 4))
+    yield _make_fetch_case(
+        "pieces are joined", chunks, *begun, _make_message_step(_make_piece(_ONE, 4, 10)), keeps=chunks
+    )
+    yield _make_fetch_case(
+        "pieces that overlap are joined", chunks, *begun, _make_message_step(_make_piece(_ONE, 2, 10)), keeps=chunks
+    )
+    gap = _make_message_step(_make_piece(_ONE, 6, 10))
+    yield _make_fetch_case(
+        "a piece after a gap is passed over",
+        chunks,
+        *begun,
+        gap,
+        _make_message_step(_make_piece(_ONE, 4, 10)),
+        keeps=chunks,
+    )
+    rest = _make_step(_make_get(_ONE, 4), links=True, pieces=True), _make_message_step(_make_piece(_ONE, 4, 10))
+    yield _make_fetch_case("after a cut the rest is asked for", chunks, *begun, *rest, keeps=chunks)
+    older = _make_step(_make_get(_ONE), links=True, pieces=False)
+    yield _make_fetch_case("a peer that comes back without pieces is sent no start", chunks, *begun, older)
 
 
-def _keeping() -> Iterator[Case]:
+def _make_keep_cases() -> Iterator[Case]:
+    """Yield cases about when a `keep` message makes a node fetch a sealed file."""
     story, space = Story(), filler("a compartment")
     story.hire("mia", "ali", "officer", "mia")
     sealed, plain = story.write("ali", "sealed", filler("step"), space=space), story.write("ali", "note", encode({}))
     bare = story.without_body(story.write("ali", "sealed", filler("another step"), space=space))
-    for name, step, here, room, fetches in (
+    for name, step, attached_here, has_room, fetches in (
         ("keep: the file of a sealed entry is fetched", sealed.id, False, True, True),
         ("keep: not of an entry that is not held", EntryId(filler("no entry")), False, True, False),
         ("keep: not of a plain entry", plain.id, False, True, False),
@@ -119,24 +176,25 @@ def _keeping() -> Iterator[Case]:
         ("keep: not at the node where the file was attached", sealed.id, True, True, False),
         ("keep: not without room", sealed.id, False, False, False),
     ):
-        [message] = _wire([Keep(_hash(_list(_ONE)), step)])
+        [message] = _encode_hex([Keep(_hash(_make_chunk_list(_ONE)), step)])
         yield story.bundle(name) | {
             "is": "keep",
             "message": message,
-            "attached_here": here,
-            "has_room": room,
+            "attached_here": attached_here,
+            "has_room": has_room,
             "fetches": fetches,
         }
 
 
-def _offering() -> Iterator[Case]:
-    story, chunks = Story(), [_list(_ONE, _TWO).hex(), _ONE.hex(), _TWO.hex()]
+def _make_offer_cases() -> Iterator[Case]:
+    """Yield cases about when a node offers a sealed file to a peer with `keep`."""
+    story, chunks = Story(), [_make_chunk_list(_ONE, _TWO).hex(), _ONE.hex(), _TWO.hex()]
     for who, rank in (("ali", "officer"), ("giver", "node"), ("lost", "node"), ("peer", "node")):
         story.hire("mia", who, rank, "mia")
     story.revoke("mia", "lost", 0)
     step = story.write("ali", "sealed", filler("step"), space=filler("a compartment")).id
-    file = _hash(_list(_ONE, _TWO))
-    usual: Case = {
+    file = _hash(_make_chunk_list(_ONE, _TWO))
+    defaults: Case = {
         "is": "offer",
         "file": file.hex(),
         "holds": chunks,
@@ -157,11 +215,16 @@ def _offering() -> Iterator[Case]:
         ("by a node that took it from one that is revoked", {"taken_from": signer("lost").public.hex()}, 2),
     )
     for name, change, times in cases:
-        yield story.bundle(f"keep is sent {name}") | usual | change | {"sends": _wire([Keep(file, step)] * times)}
+        yield (
+            story.bundle(f"keep is sent {name}")
+            | defaults
+            | change
+            | {"sends": _encode_hex([Keep(file, step)] * times)}
+        )
 
 
 def transfers() -> tuple[str, list[Case], list[Case]]:
-    """SPEC.md 9.4, 13.7, 18.2."""
+    """Return the description, valid cases and refused cases of `transfer.json` (SPEC.md 9.4, 13.7, 18.2)."""
     about = (
         "SPEC.md 9.4, 13.7, 18.2. A node and one peer; messages are encoded. `is` serve: the node `holds` these chunks,"
         " is sent all `gets` at once and sends the `answers`; its pieces have `piece_bytes`, null: the peer has no"
@@ -174,4 +237,4 @@ def transfers() -> tuple[str, list[Case], list[Case]]:
         " none; it may have `taken_from` a node by `keep`. Its one `peer` has the words `peer_can`, and"
         " `peer_holds` these chunks. `sends`: the `keep` messages that the node ever sends, or the first two."
     )
-    return about, [*_serving(), *_fetching(), *_keeping(), *_offering()], []
+    return about, [*_make_serving_cases(), *_make_fetching_cases(), *_make_keep_cases(), *_make_offer_cases()], []

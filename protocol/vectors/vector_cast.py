@@ -1,6 +1,6 @@
-"""The cast of the test vectors: keys from names, one small network, and how a case is written as JSON.
+"""What all test vectors share: keys derived from names, one small network, and helpers that write a case as JSON.
 
-`protocol/vectors/make_vectors.py` says what a case is, and makes the files.
+`make_vectors.py` describes the format of a case, and writes the files.
 """
 
 from collections.abc import Sequence
@@ -19,17 +19,20 @@ T0: Final = 1_767_225_600_000  # 2026-01-01 00:00 UTC
 
 
 def seeded(name: str) -> SigningKey:
-    """The key of that name: its seed is SHA-256 of the name."""
+    """Return the signing key whose seed is the SHA-256 of `name`."""
     return SigningKey.from_seed(sha256(name.encode()).digest())
 
 
 def filler(name: str, size: int = 32) -> bytes:
-    """Bytes that look random."""
+    """Return `size` (at most 32) bytes that look random, derived from `name`."""
     return sha256(name.encode()).digest()[:size]
 
 
 def plain(value: object) -> object:
-    """`value` as JSON, by the rules at the top."""
+    """Return `value` in a form that JSON can hold.
+
+    Bytes become {"bytes": hex}, and an integer that JSON readers may round becomes {"integer": decimal}.
+    """
     match value:
         case bytes():
             return {"bytes": value.hex()}
@@ -38,14 +41,14 @@ def plain(value: object) -> object:
         case int():
             return value if -(2**53) < value < 2**53 else {"integer": str(value)}
         case list() | tuple():
-            return [plain(item) for item in value]
+            return [plain(element) for element in value]
         case dict():
-            return {key: plain(item) for key, item in value.items()}
+            return {key: plain(element) for key, element in value.items()}
         case _:
             raise TypeError(f"{type(value).__name__} does not occur in vectors")
 
 
-# -- the cast: one small network that all files share ---------------------------------------------
+# -- The small network that all files share --------------------------------------------------------
 
 AGENCIES: Final = ("mia", "ncdc", "scc")
 ROOTS: Final = {name: seeded(f"root of {name}") for name in AGENCIES}
@@ -56,7 +59,7 @@ NODE: Final = seeded("node one")
 
 
 def founded(network: str = "example") -> SignedCharter:
-    """The charter, signed by all three."""
+    """Return the charter of the example network, signed by all three agencies."""
     signed = draft_charter(CARDS, network=network, threshold=2, founded_ms=T0, nonce=filler("nonce", 16))
     for key in ROOTS.values():
         signed = sign_charter(signed, key)
@@ -68,7 +71,7 @@ FIELDS: Final = {"amount": "1.250", "place": "Sariosiyo", "region": "UZ-SU", "su
 
 
 def officer_log() -> list[tuple[Place, bytes]]:
-    """Three entries of one officer: a record, a step on it, a record in a compartment."""
+    """Return (place, row) of three entries by one officer: a record, a step on it, and a record in a compartment."""
     place = Place(OFFICER.public, 0, None)
     rows: list[tuple[Place, bytes]] = []
 
@@ -88,15 +91,15 @@ def officer_log() -> list[tuple[Place, bytes]]:
 
 
 def in_order(value: object) -> object:
-    """`value` as it is read back."""
+    """Return `value` encoded and decoded again, so that its map keys are in canonical order."""
     return decode(encode(value), size_max=1 << 20)
 
 
 def bad(name: str, raw: bytes, reason: str, *, error: str = "format", **more: object) -> Case:
-    """A refused case."""
+    """Return a case in which the bytes `raw` must be refused with `error`, for `reason`."""
     return {"name": name, "hex": raw.hex(), "error": error, "reason": reason, **more}
 
 
 def placed(place: Place) -> Case:
-    """A place as JSON."""
+    """Return the fields `key`, `seq` and `prev` of a case, as JSON values."""
     return {"key": place.key.hex(), "seq": place.seq, "prev": place.prev.hex() if place.prev else None}

@@ -1,4 +1,7 @@
-"""The course of a visit (SPEC.md 19.3), for `visit.json`. No code decides the outcomes."""
+"""Cases for `visit.json` that follow a visit step by step (SPEC.md 19.3).
+
+The expected results are written out here, not computed.
+"""
 
 from collections.abc import Iterator
 from hashlib import sha256
@@ -27,58 +30,103 @@ _ASKS, _ANSWERS = b"hamkor/visit/asks/1\x00", b"hamkor/visit/answers/1\x00"
 _MINUTE_MS: Final = 60_000
 
 
-def _question(guest: str, file: bytes | None = None, secret: bytes = _SECRET, **more: object) -> bytes:
+def _make_question(guest: str, file: bytes | None = None, secret: bytes = _SECRET, **more: object) -> bytes:
+    """Return the encrypted question of `guest`, who brings `file`. `more` adds fields."""
     text = encode({"file": file, "guest": filler(guest, 16), **more})
     return _NONCE + encrypt(derived(secret, _ASKS), _NONCE, _ASKS, text)
 
 
-def _asks(question: bytes, answer: Case | str | None, at_ms: int = 0) -> Case:
+def _make_question_step(question: bytes, answer: Case | str | None, at_ms: int = 0) -> Case:
+    """Return a step in which `question` arrives and gets `answer`: "" for an empty one, None if no visit is open."""
     return {"at_ms": at_ms, "question": question.hex(), "answer": answer}
 
 
-def _told(state: str, file: bytes | None = b"invitation", node: bytes | None = NODE.public) -> Case:
+def _make_answer(state: str, file: bytes | None = b"invitation", node: bytes | None = NODE.public) -> Case:
+    """Return the answer that a guest is expected to get, as JSON values."""
     return {"state": state, "file": file and file.hex(), "node": node and node.hex()}
 
 
-def _decides(state: str, file: bytes = b"invitation", at_ms: int = 0) -> Case:
+def _make_decision_step(state: str, file: bytes = b"invitation", at_ms: int = 0) -> Case:
+    """Return a step in which the host's operator decides on a state and a file."""
     return {"at_ms": at_ms, "decides": state, "file": file.hex()}
 
 
-def _course(name: str, *steps: Case, brought: tuple[bytes, ...] = (), founders: int = 0) -> Case:
+def _make_course_case(name: str, *steps: Case, brought: tuple[bytes, ...] = (), founders: int = 0) -> Case:
+    """Return a case in which the host opens a visit, `steps` follow, and it ends up with the files in `brought`.
+
+    `founders` is the number of places at a meeting of founders, or 0 for an ordinary visit.
+    """
     return {
         "name": name,
         "is": "course",
         "secret": _SECRET.hex(),
         "node": None if founders else NODE.public.hex(),
         "places": founders or 1,
-        "steps": [_decides("open"), *steps],
+        "steps": [_make_decision_step("open"), *steps],
         "brought": sorted(map(bytes.hex, brought)),
     }
 
 
 def courses() -> Iterator[Case]:
-    """Scenes of a host and its guests."""
-    waiting, taken, card = _told("open"), _told("taken", None, None), (b"card",)
-    looks, brings, other = _question("ali"), _question("ali", b"card"), _question("bek", b"another card")
-    yield _course("looking takes no place", _asks(_question("bek"), waiting), _asks(brings, waiting), brought=card)
-    late = _asks(other, taken), _asks(_question("bek"), taken), _asks(looks, waiting)
-    yield _course("a file takes the place: others are told `taken`", _asks(brings, waiting), *late, brought=card)
-    again = _asks(_question("ali", b"draft"), waiting), _asks(brings, waiting)
-    yield _course("a guest's later file replaces the earlier", *again, brought=card)
-    wrong = _asks(_question("bek", b"another card", filler("a guess")[:10]), "")
-    yield _course("a wrong secret spoils nothing", wrong, wrong, wrong, _asks(brings, waiting), brought=card)
-    yield _course("a question with a field more is not answered", _asks(_question("ali", b"card", zone=5), ""))
-    ends = _asks(looks, waiting, 10 * _MINUTE_MS - 1), _asks(looks, None, 10 * _MINUTE_MS)
-    yield _course("a secret is good for ten minutes, whoever asks", _asks(brings, waiting), *ends, brought=card)
+    """Yield cases of a host that answers its guests."""
+    waiting, place_taken, card = _make_answer("open"), _make_answer("taken", None, None), (b"card",)
+    looks, brings, other = _make_question("ali"), _make_question("ali", b"card"), _make_question("bek", b"another card")
+    yield _make_course_case(
+        "looking takes no place",
+        _make_question_step(_make_question("bek"), waiting),
+        _make_question_step(brings, waiting),
+        brought=card,
+    )
+    late = (
+        _make_question_step(other, place_taken),
+        _make_question_step(_make_question("bek"), place_taken),
+        _make_question_step(looks, waiting),
+    )
+    yield _make_course_case(
+        "a file takes the place: others are told `taken`", _make_question_step(brings, waiting), *late, brought=card
+    )
+    again = _make_question_step(_make_question("ali", b"draft"), waiting), _make_question_step(brings, waiting)
+    yield _make_course_case("a guest's later file replaces the earlier", *again, brought=card)
+    wrong = _make_question_step(_make_question("bek", b"another card", filler("a guess")[:10]), "")
+    yield _make_course_case(
+        "a wrong secret spoils nothing", wrong, wrong, wrong, _make_question_step(brings, waiting), brought=card
+    )
+    yield _make_course_case(
+        "a question with a field more is not answered", _make_question_step(_make_question("ali", b"card", zone=5), "")
+    )
+    ends = _make_question_step(looks, waiting, 10 * _MINUTE_MS - 1), _make_question_step(looks, None, 10 * _MINUTE_MS)
+    yield _make_course_case(
+        "a secret is good for ten minutes, whoever asks", _make_question_step(brings, waiting), *ends, brought=card
+    )
     for state in ("done", "refused", "waits"):
-        told, end_ms = _told(state, b"later"), (10 if state == "waits" else 6) * _MINUTE_MS
-        steps = _asks(other, taken, _MINUTE_MS), _asks(looks, told, end_ms - 1), _asks(looks, None, end_ms)
-        decided = _decides(state, b"later", _MINUTE_MS)
-        yield _course(f"the guest hears `{state}`, and how long", _asks(brings, waiting), decided, *steps, brought=card)
-    yield _course("a late decision adds no time", _decides("done", at_ms=9 * _MINUTE_MS), ends[1])
-    met, third = _told("open", node=None), _asks(_question("dilya", b"a third"), taken, 60 * _MINUTE_MS)
-    founders = _asks(brings, met), _asks(brings, met), _asks(other, met, 60 * _MINUTE_MS), third
-    yield _course("two founders have two places, and time", *founders, brought=(b"card", b"another card"), founders=2)
+        answer, end_ms = _make_answer(state, b"later"), (10 if state == "waits" else 6) * _MINUTE_MS
+        steps = (
+            _make_question_step(other, place_taken, _MINUTE_MS),
+            _make_question_step(looks, answer, end_ms - 1),
+            _make_question_step(looks, None, end_ms),
+        )
+        decision = _make_decision_step(state, b"later", _MINUTE_MS)
+        yield _make_course_case(
+            f"the guest hears `{state}`, and how long",
+            _make_question_step(brings, waiting),
+            decision,
+            *steps,
+            brought=card,
+        )
+    yield _make_course_case("a late decision adds no time", _make_decision_step("done", at_ms=9 * _MINUTE_MS), ends[1])
+    founders_answer, third = (
+        _make_answer("open", node=None),
+        _make_question_step(_make_question("dilya", b"a third"), place_taken, 60 * _MINUTE_MS),
+    )
+    founders = (
+        _make_question_step(brings, founders_answer),
+        _make_question_step(brings, founders_answer),
+        _make_question_step(other, founders_answer, 60 * _MINUTE_MS),
+        third,
+    )
+    yield _make_course_case(
+        "two founders have two places, and time", *founders, brought=(b"card", b"another card"), founders=2
+    )
     opening = b"\x13/multistream/1.0.0\n\x10/hamkor/visit/1\n".hex()
     for size, hears in ((131_072, opening + "00000000"), (131_073, "")):
         sends = [opening + size.to_bytes(4, "big").hex(), size]
@@ -86,16 +134,16 @@ def courses() -> Iterator[Case]:
 
 
 def foundings() -> Iterator[Case]:
-    """Mia gathers ncdc and scc."""
+    """Yield cases in which mia founds the network with ncdc and scc as its guests."""
     draft, complete = SignedCharter(founded().charter, {}), encode_charter_file(founded())
     steps: list[Case] = []
-    heard: list[object] = ["open", None, [], [], False]
-    for kind, then in (
+    previous_answer: list[object] = ["open", None, [], [], False]
+    for kind, next_answer in (
         ("card", ["open", "charter", [], [], False]),
         ("charter", ["open", "invitation", [*ROOTS], ["mia"], True]),
         ("invitation", ["done", "invitation", [*ROOTS], [*ROOTS], True]),
     ):
-        for card, hears in zip(CARDS[1:], (heard, then), strict=True):
+        for card, hears in zip(CARDS[1:], (previous_answer, next_answer), strict=True):
             story, root = Story(), ROOTS[card.agency]
             story.hire(card.agency, f"node of {card.agency}", "node", card.agency)
             files = {
@@ -104,23 +152,28 @@ def foundings() -> Iterator[Case]:
                 "invitation": encode_invitation(Invitation(complete, bytes.fromhex(str(story.bundle("")["hex"])), ())),
             }
             steps.append({"guest": card.agency, "brings": files[kind].hex(), "hears": hears})
-        heard = [*then]
+        previous_answer = [*next_answer]
     case: Case = {"is": "founding", "seed": ROOTS["mia"].seed.hex()}
     yield {"name": "a founding in three rounds", **case, "steps": steps}
-    no = {"guest": "scc", "brings": "", "hears": ["refused", "charter", [], [], False]}
-    yield {"name": "a founder who sees other words", **case, "steps": [*steps[:3], no]}
+    refusal = {"guest": "scc", "brings": "", "hears": ["refused", "charter", [], [], False]}
+    yield {"name": "a founder who sees other words", **case, "steps": [*steps[:3], refusal]}
 
 
 def wrong_answers() -> Iterator[Case]:
-    """Answers that a guest refuses."""
-    asked, right = _question("ali"), {"file": None, "node": None, "state": "open"}
+    """Yield cases of answers that a guest must refuse."""
+    own_question, fields = _make_question("ali"), {"file": None, "node": None, "state": "open"}
     changes: dict[str, tuple[bytes, bytes, dict[str, object]]] = {
-        "to another question": (_ANSWERS, _question("bek"), {}),
-        "under the key for questions": (_ASKS, asked, {}),
-        "with an unknown state": (_ANSWERS, asked, {"state": "soon"}),
-        "with a field more": (_ANSWERS, asked, {"zone": 5}),
-        "with a node of 31 bytes": (_ANSWERS, asked, {"node": NODE.public[1:]}),
+        "to another question": (_ANSWERS, _make_question("bek"), {}),
+        "under the key for questions": (_ASKS, own_question, {}),
+        "with an unknown state": (_ANSWERS, own_question, {"state": "soon"}),
+        "with a field more": (_ANSWERS, own_question, {"zone": 5}),
+        "with a node of 31 bytes": (_ANSWERS, own_question, {"node": NODE.public[1:]}),
     }
     for name, (purpose, question, change) in changes.items():
-        answer = _NONCE + encrypt(derived(_SECRET, purpose), _NONCE, sha256(question).digest(), encode(right | change))
-        yield {"name": f"an answer {name}", "secret": _SECRET.hex(), "question": asked.hex(), "answer": answer.hex()}
+        answer = _NONCE + encrypt(derived(_SECRET, purpose), _NONCE, sha256(question).digest(), encode(fields | change))
+        yield {
+            "name": f"an answer {name}",
+            "secret": _SECRET.hex(),
+            "question": own_question.hex(),
+            "answer": answer.hex(),
+        }
