@@ -38,7 +38,8 @@ def answers() -> tuple[str, list[Case], list[Case]]:
     """
     first = [_make_head("v", 4), _make_head("w", 7), _make_head("x", 4), _make_head("y", 2)]
     second = [_make_head("v", 4), _make_head("w", 5), _make_head("x", 5), _make_head("z", 3)]
-    reply, last = Range(b"", ANSWER, heads=(*second[2:],), asked=(b"y" * 8,)), Range(b"", ANSWER, heads=(first[3],))
+    reply = Range(b"", ANSWER, heads=(*second[2:],), asked=(b"y" * 8,))
+    last = Range(b"", ANSWER, heads=(first[3],))
     forked = _make_head("w", 5, forked=True)
     eight_prints = Range(b"", FINGERPRINT, HeadIndex().prints(_SALT, b"", [b""]) * 8)
     twin = replace(first[0], key=PublicKey(b"v" * 31 + b"w"))

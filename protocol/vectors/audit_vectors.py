@@ -58,7 +58,8 @@ def _make_fork_proof(*sides: Sequence[Entry], descending: bool = False) -> Fork:
 
 def _make_fork_cases() -> Iterator[Case]:
     """Yield cases with true and false fork proofs. A false proof is a fault too, but the whole log still counts."""
-    ledger, copy = _AuditedLedger(), _AuditedLedger()
+    ledger = _AuditedLedger()
+    copy = _AuditedLedger()
     _, second, third = ledger.written
     rival = ledger.write("ali", "record", b"\x80", at=1)
     del copy.entries["ali"][1:]
@@ -74,7 +75,7 @@ def _make_fork_cases() -> Iterator[Case]:
         ("no fork: the signed entry follows another", _make_fork_proof([second], [unsigned, third]), 3),
     ):
         ledger.forks = [fork]
-        yield ledger.audit_case(name, "fork", counts=counts, notes="disputed" * (counts == 1))
+        yield ledger.audit_case(name, "fork", counts=counts, notes="disputed" if counts == 1 else "")
 
 
 def _make_checkpoint_cases() -> Iterator[Case]:
@@ -144,7 +145,8 @@ def _make_entry_cases() -> Iterator[Case]:
 
 def _make_run_cases() -> Iterator[Case]:
     """Yield cases in which the bundle's runs, checksum or network id are wrong."""
-    ledger, other = _AuditedLedger(), _AuditedLedger()
+    ledger = _AuditedLedger()
+    other = _AuditedLedger()
     first, last = ledger.run("ali", 0, 1), ledger.run("ali", 2)
     yield ledger.audit_case("an entry is left out", "gap", counts=1) | ledger.bundle_of(first, last)
     garbled = replace(ledger.run("ali", 1), rows=(b"\x90",))
@@ -180,7 +182,8 @@ def _make_second_source_cases() -> Iterator[Case]:
     def second_source(other: _AuditedLedger, *faults: str, notes: str = "") -> Case:
         return {"beside": {"hex": other.audit_case("")["hex"], "faults": [*faults], "notes": notes.split()}}
 
-    ledger, other = _AuditedLedger(), _AuditedLedger()
+    ledger = _AuditedLedger()
+    other = _AuditedLedger()
     yield ledger.audit_case("two sources hold the same") | second_source(other)
     other.records("ali", 1)
     yield ledger.audit_case("one source lacks what another has") | second_source(other, "held-back")

@@ -105,7 +105,8 @@ def _stage_theft(story: Story, *later_voters: str) -> tuple[EntryId, Rekey]:
     Return the id of the thief's vote, and a change of mia's root key whose cutoff lies before that vote.
     """
     story.staff("sss", "ali", "sss")
-    removal, rekey = story.propose("ncdc", story.removal("sss", {})), story.rekey("mia", len(story.entries["mia"]))
+    removal = story.propose("ncdc", story.removal("sss", {}))
+    rekey = story.rekey("mia", len(story.entries["mia"]))
     _delay_next_act(story, "mia", 3)
     return story.approve("mia", removal, *(story.approve(who, removal) for who in later_voters)), rekey
 

@@ -38,8 +38,12 @@ def _to_recipe(raw: bytes) -> list[tuple[str, int]]:
     """Return `raw` as (hex, repeat count) pairs, so that long repetitions take little space."""
     pieces = []
     for index, part in enumerate(_REPEATED.split(raw)):
-        unit = part if index % 2 == 0 else _LINE if part.startswith(_LINE) else part[:1]
-        pieces += [(unit.hex(), len(part) // len(unit))] if part else []
+        if not part:
+            continue
+        unit = part
+        if index % 2 == 1:  # `split` puts the repetitions at the odd indexes.
+            unit = _LINE if part.startswith(_LINE) else part[:1]
+        pieces.append((unit.hex(), len(part) // len(unit)))
     return pieces
 
 
@@ -122,7 +126,8 @@ def _make_frame_cases() -> Iterator[Case]:
         ("rows of one byte more than 512 KiB share no frame", "ali", 256 * _KIB + 1, [1, 1]),
         ("nor do such rows of two logs", "vali", 256 * _KIB + 1, [1, 1]),
     ):
-        script, sizes = _RecipeScript(), (256 * _KIB, row_bytes)
+        script = _RecipeScript()
+        sizes = (256 * _KIB, row_bytes)
         for who, size in zip(("ali", second), sizes, strict=True):
             script.add_unsigned(who, 1, "filler", bytes(size - _ROW_BYTES))
         yield script.recipe_case(name, "frame", wanted=sorted({"ali", second}), row_bytes=sum(sizes), frames=frames)
@@ -198,7 +203,9 @@ def _make_full_record(excess_bytes: int) -> tuple[_RecipeScript, EntryId, EntryI
 
     Return the script, the record's id, and the id of the step that set the field `f0`.
     """
-    script, other_id, tag = _RecipeScript(), filler("another record").hex(), "йўл 🚚"
+    script = _RecipeScript()
+    other_id = filler("another record").hex()
+    tag = "йўл 🚚"
     fields = {"place": "Denov", "tags": [tag], "links": [{"relation": "related", "to": other_id}]}
     record = script.write("ali", "record", encode_record("seizure", fields)).id
     file = {"chunks": other_id, "media": "text/plain", "name": "a.txt", "sha256": other_id, "size": 1}
@@ -296,12 +303,14 @@ def _make_stick_case(name: str, part_bytes: int, exponent: int = 3, place: int =
 
     The file has 2**`exponent` boxes. N's box is at index `place`, and the others are zeros.
     """
-    private, key, reader = filler("ephemeral"), filler("key of the file"), signer("N")
-    ephemeral, secret = public_of(private), agreed_secret(private, public_of(private_of(reader))) or b""
+    private = filler("ephemeral")
+    key = filler("key of the file")
+    reader = signer("N")
+    ephemeral = public_of(private)
+    secret = agreed_secret(private, public_of(private_of(reader))) or b""
     pad = derived(secret, b"hamkor/stick/box/1\x00" + NETWORK + ephemeral + reader.public, 48)
-    box = bytes(
-        plain_byte ^ pad_byte for plain_byte, pad_byte in zip(bytes(15) + bytes([exponent]) + key, pad, strict=True)
-    )
+    box_content = bytes(15) + bytes([exponent]) + key
+    box = bytes(plain_byte ^ pad_byte for plain_byte, pad_byte in zip(box_content, pad, strict=True))
     start = _to_recipe(ephemeral + bytes(48 * place) + box + bytes(48 * (2**exponent - place - 1)))
     text = _to_recipe(part_bytes.to_bytes(4, "big") + b"\x09" + bytes(part_bytes - 1 + 4))
     return {"name": name, "is": "stick", "start": start, "key": key.hex(), "text": text, "part_bytes": part_bytes}

@@ -33,11 +33,9 @@ def checkpoints() -> tuple[str, list[Case], list[Case]]:
         return Attested(keys[index], size, EntryId(filler(f"entry {index} {size}")))
 
     root = filler("a root")
-    first_heads, grown_heads, shrunk_heads = (
-        [head(0, 3), head(1, 1)],
-        [head(0, 3), head(1, 4), head(2, 1)],
-        [head(0, 5), head(2, 1)],
-    )
+    first_heads = [head(0, 3), head(1, 1)]
+    grown_heads = [head(0, 3), head(1, 4), head(2, 1)]
+    shrunk_heads = [head(0, 5), head(2, 1)]
     full = draft(node, NETWORK, root, first_heads, None)
     grown = draft(node, NETWORK, root, grown_heads, _to_state(first_heads))
     shrunk = draft(node, NETWORK, root, shrunk_heads, _to_state(grown_heads))

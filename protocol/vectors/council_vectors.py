@@ -94,10 +94,8 @@ def _make_disowned_vote_cases() -> Iterator[Case]:
         town.staff("ncdc", "officer two", "ncdc")
         kept_count = len(town.entries["mia"])
         cutoffs = town.cutoff("ncdc", 1), town.cutoff("mia", kept_count)
-        of_ncdc, of_mia = (
-            town.propose("mia", Remove("ncdc", cutoffs[:1])),
-            town.propose("ncdc", Remove("mia", cutoffs[1:])),
-        )
+        of_ncdc = town.propose("mia", Remove("ncdc", cutoffs[:1]))
+        of_mia = town.propose("ncdc", Remove("mia", cutoffs[1:]))
         for voter, is_reversed in (("scc", False), ("sss", swapped)):
             for proposal in (of_mia, of_ncdc) if is_reversed else (of_ncdc, of_mia):
                 town.approve(voter, proposal)

@@ -180,7 +180,8 @@ def desk_ledgers() -> Iterator[Case]:
         proof = proof_of_hit(_MIA_KEY.code_name(_FORM), question.tag)
         story.seal_hit("gate", AnswerBody((DeskReply(question_id, Progress.DONE, proof),)), _SHARED_SPACE)
         heard_id = story.seal_hit("post", HeardBody((), (Response(target, "scc", Progress.DONE, mask, bytes(4)),)))
-        yield story.audit_case(name, *[heard_id] * (mask == b"\0"))
+        faults = [heard_id] if mask == b"\0" else []
+        yield story.audit_case(name, *faults)
     for name, who, proves, after_ms, is_fault in (
         ("a reply with the proof", "post", True, 0, False),
         ("a reply without the proof, at the end of 28 days", "post", False, 29 * 86_400_000 - 1, True),
@@ -199,4 +200,5 @@ def desk_ledgers() -> Iterator[Case]:
         reply = DeskReply(story.seal_hit("gate", scc_question, _SHARED_SPACE), Progress.DONE, proof)
         story.now_ms = _NOW_MS + after_ms
         reply_id = story.seal_hit(who, AnswerBody((reply,)), _SHARED_SPACE)
-        yield story.audit_case(name, *[reply_id] * is_fault)
+        faults = [reply_id] if is_fault else []
+        yield story.audit_case(name, *faults)

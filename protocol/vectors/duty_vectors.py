@@ -40,7 +40,7 @@ class Office(Story, ProofScript):
 
     def swap(self) -> None:
         """Swap the last two messages of the bundle."""
-        self._runs[-2:] = self._runs[:-3:-1]
+        self._runs[-2:] = reversed(self._runs[-2:])
 
     def withhold(self, index: int) -> None:
         """Remove the message at `index` from the bundle."""

@@ -249,15 +249,9 @@ def _make_chain_cases() -> _Cases:
         place, rows, ids = _START, [], []
         for seq, kind in enumerate(kinds):
             fields = list(unpack_row(sign_row(OFFICER, NETWORK, place, kind=kind, body=b"", time_ms=0, space=space)))
-            row = bytes(
-                pack(
-                    [
-                        *fields[:4],
-                        [0, sha256().digest()] if bare else b"",
-                        bytes(64) if seq == unsigned else fields[5],
-                    ]
-                )
-            )
+            body = [0, sha256().digest()] if bare else b""
+            signature = bytes(64) if seq == unsigned else fields[5]
+            row = bytes(pack([*fields[:4], body, signature]))
             entry = open_row(row, place)
             rows.append(row.hex())
             ids.append(entry.id.hex())

@@ -56,11 +56,9 @@ def _make_duplicate_cases() -> Iterator[Case]:
     )
 
     story = _SeizureStory()
-    mia_report, second_report, intel = (
-        story.seizure("mia"),
-        story.seizure("mia"),
-        story.record("mia officer", "intel", narrative="a tip"),
-    )
+    mia_report = story.seizure("mia")
+    second_report = story.seizure("mia")
+    intel = story.record("mia officer", "intel", narrative="a tip")
     story.link("mia", mia_report, second_report, "related")
     story.link("mia", mia_report, intel)
     story.link("mia", second_report, intel)

@@ -73,10 +73,11 @@ class _TeamStory(Story):
 
         `made` is given if `who` made the key. `wrong` ("box" or "proof") builds that part from another secret.
         """
-        author, wrong_secret = signer(who).public, Secret(filler("another secret"))
+        author = signer(who).public
+        wrong_secret = Secret(filler("another secret"))
         boxed_secret = wrong_secret if wrong == "box" else key.secret
         people = [signer(name).public for name in to.split() if name != "circle"]
-        circles = [SealingPublic(_CIRCLE_KEY.name)] * ("circle" in to)
+        circles = [SealingPublic(_CIRCLE_KEY.name)] if "circle" in to else []
         keys = Keys(
             key.name,
             {reader: _seal_box(boxed_secret, who, sealing_public(reader)) for reader in people},
@@ -172,7 +173,8 @@ def _sort_by_turn(subject: bytes, *nodes: str) -> list[str]:
 
 def _make_helping_node_cases() -> Iterator[Case]:
     """Yield cases in which nodes take turns to give a key to a reader who lacks it."""
-    team, newcomer = _TeamStory().make_key("ali", _SMALLER_KEY), signer("relay").public
+    team = _TeamStory().make_key("ali", _SMALLER_KEY)
+    newcomer = signer("relay").public
     team.hire("mia", "relay", "node", "mia", unit="imt-4")
     for turn, node in enumerate(_sort_by_turn(newcomer, *_NODES)):
         yield team.to_case(

@@ -56,7 +56,8 @@ def _make_group_operation_cases() -> Iterator[Case]:
             "point": point_of(form.encode()).hex(),
             "hex": key.code_name(form).hex(),
         }
-    good, question = point_of(b"good"), _make_question(_ASKING, TargetBody((_PLATE,), KEEP, "why"))
+    good = point_of(b"good")
+    question = _make_question(_ASKING, TargetBody((_PLATE,), KEEP, "why"))
     for name, point in {
         "a point of the group": good,
         "the identity": (1).to_bytes(32, "little"),
@@ -122,7 +123,8 @@ def _make_question_cases() -> Iterator[Case]:
 def _make_reply_cases() -> Iterator[Case]:
     """Yield cases in which a desk that keeps one target, and has the other desk's points for it, gets a question."""
     queried_target = TargetBody((_PHONE, _PERSON, _PLATE), ONCE, "a stop")
-    kept_target, forms = TargetBody((_PLATE, _PHONE), KEEP, "a case"), list(queried_target.masks())
+    kept_target = TargetBody((_PLATE, _PHONE), KEEP, "a case")
+    forms = list(queried_target.masks())
     question = _make_question(_ASKING, queried_target)
     reversed_question = replace(question, items=question.items[::-1])
     cases: dict[str, tuple[TargetBody, int, QuestionBody, tuple[int, ...]]] = {

@@ -75,7 +75,8 @@ def other(log: str, first: int, branch_seq: int, end: int, *, spoilt: bool = Fal
     story = Script()
     story.now_ms = at_ms
     story.entries[log] = _make_entries()[0].entries[log][:branch_seq]
-    (story.spoilt if spoilt else story.write)(log, "note", encode({"other": True}))
+    write = story.spoilt if spoilt else story.write
+    write(log, "note", encode({"other": True}))
     for _ in range(branch_seq + 1, end):
         story.write(log, "note", encode({}))
     sent = story.entries[log][first:]

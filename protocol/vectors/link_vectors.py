@@ -212,8 +212,12 @@ def _make_overspending_case(
     """
     scene = scene or Scene("")
     scene.name = f"budget: {name}"
-    spend(scene.link("B").at(1), limit * 99 // 100)
-    spend(scene.never("B", "bye end", 44).at(46), -(-limit * 101 // 100))
+    below_limit = limit * 99 // 100
+    above_limit = (limit * 101 + 99) // 100  # Rounded up.
+    scene.link("B").at(1)
+    spend(scene, below_limit)
+    scene.never("B", "bye end", 44).at(46)
+    spend(scene, above_limit)
     return scene.gets("B", "bye", 2).gets("B", "end", 2).case()
 
 

@@ -984,12 +984,12 @@ FILES: Final[dict[str, Callable[[], tuple[str, list[Case], list[Case]]]]] = {
 
 def render(about: str, valid: Iterable[Case], refused: Iterable[Case]) -> str:
     """Return the JSON text of a vector file, with one line for each case."""
-    lines = [
-        f' "{title}": [\n  ' + ",\n  ".join(json.dumps(case, ensure_ascii=False) for case in cases) + "\n ]"
-        for title, cases in (("valid", list(valid)), ("refused", list(refused)))
-        if cases
-    ]
-    return f'{{\n "about": {json.dumps(about)},\n' + ",\n".join(lines) + "\n}\n"
+    sections = []
+    for title, cases in (("valid", valid), ("refused", refused)):
+        lines = [json.dumps(case, ensure_ascii=False) for case in cases]
+        if lines:
+            sections.append(f' "{title}": [\n  ' + ",\n  ".join(lines) + "\n ]")
+    return f'{{\n "about": {json.dumps(about)},\n' + ",\n".join(sections) + "\n}\n"
 
 
 def example() -> str:

@@ -110,7 +110,9 @@ def _make_follow_up_grant_cases() -> Iterator[Case]:
 
 def _make_officer_cases() -> Iterator[Case]:
     """Yield cases about which entries an officer writes to comment on, read or share a sealed record."""
-    story, home, away = _SharedAlertStory(), _to_space_hex(HOME), _to_space_hex(AWAY)
+    story = _SharedAlertStory()
+    home = _to_space_hex(HOME)
+    away = _to_space_hex(AWAY)
     case: Case = {"is": "writes", "record": story.record.hex(), "opened_by": signer("post").seed.hex()}
     comments = {"does": "comment", "writes": [["comment", home], ["grant", away]]}
     yield story.at("a guest's step is sealed in the home, and handed to the audience", "erkin") | case | comments
@@ -145,7 +147,8 @@ def _make_visibility_cases() -> Iterator[Case]:
     yield _make_view_case(story, "only a step in the record's compartment changes it", "post", record, fields, *steps)
 
     shared_story = _SharedAlertStory(handling={"tlp": "GREEN", "recipients": ["scc-hq"]})
-    record, comment = shared_story.record, shared_story.step(shared_story.record, "comment", text="seen")
+    record = shared_story.record
+    comment = shared_story.step(shared_story.record, "comment", text="seen")
     fields = {"kind": "lookout", "headline": "A white van", "to": ["scc-hq"]}
     fields["handling"] = {"tlp": "GREEN", "recipients": ["scc-hq"]}
     yield _make_view_case(
@@ -210,7 +213,8 @@ def _make_node_entry_cases() -> Iterator[Case]:
 def _make_erasure_cases() -> Iterator[Case]:
     """Yield cases about which sealed entries an order to erase a record must name as well."""
     story = SealedStory()
-    record, other = story.report("case", BOTH, title="first"), story.report("case", BOTH, title="other")
+    record = story.report("case", BOTH, title="first")
+    other = story.report("case", BOTH, title="other")
     own_steps = [story.step(record, "comment", where, text="ours") for where in (BOTH, HOME)]
     story.step(record, "comment", BOTH, "dilya", text="theirs")
     story.step(other, "comment", BOTH, text="on another")

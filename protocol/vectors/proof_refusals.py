@@ -455,9 +455,8 @@ def _make_checkpoint_cases() -> list[Case]:
         town = Town()
         checkpoint = town.attest("mia node")
         path = town.path(checkpoint, town.record, 0)
-        entry = town.write(
-            "scc node", "checkpoint", encode(changed_fields)
-        )  # The note in this body is by the same node.
+        # The note in this body is by scc's node, so that node writes it.
+        entry = town.write("scc node", "checkpoint", encode(changed_fields))
         proof = town.proof(town.acts, [town.record])
         refused.append(
             _make_refused_case(name, "checkpoint", replace(proof, attestations=(Attestation(item(entry), (path,)),)))

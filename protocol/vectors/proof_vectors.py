@@ -37,13 +37,16 @@ def _make_valid_case(name: str, proof: Proof, *attested: tuple[str, str], thresh
 
     `attested` has a pair for each entry: its author's agency, and the space-separated agencies that attest it.
     """
-    keys = [_get_author_key(proof_item) for proof_item in proof.entries]
-    rows = [
-        {"id": proof_item.id.hex(), "author": key.hex(), "agency": agency, "agencies": names.split()}
-        | ({"sealed": True} if proof_item.seal else {})
-        | ({"ground": "court", "reason": "as ordered"} if unpack_row(proof_item.header)[5] == "erasure" else {})
-        for proof_item, key, (agency, names) in zip(proof.entries, keys, attested, strict=True)
-    ]
+    rows = []
+    for proof_item, (agency, names) in zip(proof.entries, attested, strict=True):
+        author = _get_author_key(proof_item)
+        row: Case = {"id": proof_item.id.hex(), "author": author.hex(), "agency": agency, "agencies": names.split()}
+        if proof_item.seal:
+            row["sealed"] = True
+        kind = unpack_row(proof_item.header)[5]
+        if kind == "erasure":
+            row |= {"ground": "court", "reason": "as ordered"}
+        rows.append(row)
     proven = len(attested[0][1].split()) >= threshold
     result = {
         "verdict": "proven" if proven else "unproven",

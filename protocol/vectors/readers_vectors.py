@@ -189,11 +189,9 @@ def _make_key_cases() -> Iterator[Case]:
     compartment = _CompartmentStory()
     compartment.forward_key("ali", compartment.make_key("chief", _TEAM), "bek")
     yield compartment.to_case("a key by somebody who does not read", _TEAM)
-    first, second, others = (
-        compartment.make_key("ali", _TEAM),
-        compartment.make_key("ali", "bek"),
-        compartment.make_key("dilya", "ali"),
-    )
+    first = compartment.make_key("ali", _TEAM)
+    second = compartment.make_key("ali", "bek")
+    others = compartment.make_key("dilya", "ali")
     compartment.forward_key("chief", second, "chief")
     yield compartment.to_case("of each maker the last key, whatever an outsider says", _TEAM, second, others)
     compartment.make_key("ali", "chief", carries=[compartment.make_key("bek", "bek", carries=[second])])
@@ -280,10 +278,8 @@ def _make_departure_cases() -> Iterator[Case]:
     compartment.records("bek", 1)
     forked = Known(signer("bek").public, FORKED)
     compartment.make_key("post", _NO_BEK, forked)
-    key, other = (
-        compartment.make_key("ali", _NO_BEK, forked, compartment.last_place("mia")),
-        compartment.make_key("dilya", _NO_BEK, compartment.last_place("mia")),
-    )
+    key = compartment.make_key("ali", _NO_BEK, forked, compartment.last_place("mia"))
+    other = compartment.make_key("dilya", _NO_BEK, compartment.last_place("mia"))
     yield compartment.to_case("a maker names a fork that is not proved here", _TEAM, other)
     compartment.fork("bek", 0)
     yield compartment.to_case("a reader's log is forked: the fork and the certificate", _NO_BEK, key)

@@ -48,7 +48,8 @@ class _SealedScript(Script):
 
     def audit_case(self, name: str, *faults: str, reader: str = "", notes: str = "") -> Case:
         """Return a case in which an audit, with the key of `reader` if given, reports these faults and notes."""
-        case, key = self.case(name, {}, {}), {"reader": signer(reader).seed.hex()} if reader else {}
+        case = self.case(name, {}, {})
+        key = {"reader": signer(reader).seed.hex()} if reader else {}
         findings = {"faults": [*faults], "notes": notes.split()}
         return {"name": name, "hex": case["hex"], "root": case["root"], **key, **findings}
 

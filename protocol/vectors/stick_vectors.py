@@ -121,11 +121,11 @@ def _seal_file(
     puts a copy of it at that offset.
     """
     private, key = filler("ephemeral"), filler("key of the file")
-    ephemeral, secret = public_of(private), agreed_secret(private, public_of(private_of(reader))) or b""
+    ephemeral = public_of(private)
+    secret = agreed_secret(private, public_of(private_of(reader))) or b""
     pad = derived(secret, b"hamkor/stick/box/1\x00" + network + ephemeral + reader.public, 48)
-    box = bytes(
-        plain_byte ^ pad_byte for plain_byte, pad_byte in zip(bytes(15) + bytes([exponent]) + key, pad, strict=True)
-    )
+    box_content = bytes(15) + bytes([exponent]) + key
+    box = bytes(plain_byte ^ pad_byte for plain_byte, pad_byte in zip(box_content, pad, strict=True))
     other_boxes, box_offset = shake_128(b"boxes").digest((48 << exponent) - 48), 96 + shift
     if copy_at is not None:
         other_boxes = other_boxes[:copy_at] + box + other_boxes[copy_at + 48 :]
@@ -153,7 +153,8 @@ def _write_padded_file(parts: Sequence[tuple[int, bytes]]) -> bytes:
 def _make_word_cases() -> tuple[list[Case], list[Case]]:
     """Return the valid and the refused cases of parts that hold words."""
     fields: dict[str, object] = {name: getattr(_WORD, name) for name in Word.__dataclass_fields__}
-    word, empty = _sign_word(encode(fields)), Word(NODE.public, 0, 0, 0)
+    word = _sign_word(encode(fields))
+    empty = Word(NODE.public, 0, 0, 0)
     plain, head = _pack_words(word)[1:], _WORD.heads
     frame = b"\x28\xb5\x2f\xfd\xa0" + len(plain).to_bytes(4, "little") + (len(plain) << 3 | 1).to_bytes(3, "little")
     valid: dict[str, tuple[bytes, list[Word]]] = {
@@ -191,10 +192,11 @@ def _make_word_cases() -> tuple[list[Case], list[Case]]:
         "a skippable frame": b"\x01\x50\x2a\x4d\x18" + bytes(4),
         "an unknown encoding": b"\x02" + plain,
     }
-    return [
+    valid_cases: list[Case] = [
         {"name": name, "is": "words", "hex": raw.hex(), "words": [_describe_word(word) for word in words]}
         for name, (raw, words) in valid.items()
-    ], [{"name": name, "is": "words", "hex": raw.hex()} for name, raw in refused.items()]
+    ]
+    return valid_cases, [{"name": name, "is": "words", "hex": raw.hex()} for name, raw in refused.items()]
 
 
 def _pad_word(fields: dict[str, object], size_bytes: int) -> bytes:

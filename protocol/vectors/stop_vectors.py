@@ -93,10 +93,8 @@ class _StopStory(Story, ProofScript):
 
     def attach(self, content: bytes, who: str = "ali") -> None:
         """Let `who` attach a file of one chunk to ali's first record."""
-        record, hashes = (
-            self.entries["ali"][0][0].id,
-            {"sha256": _make_chunk_list(content).hex(), "chunks": _name_files(content)[0]},
-        )
+        record = self.entries["ali"][0][0].id
+        hashes = {"sha256": _make_chunk_list(content).hex(), "chunks": _name_files(content)[0]}
         self.write(who, "step", encode_step(record, "attach", {"name": "a", "size": len(content), **hashes}), [record])
 
     def frame(self, first: int, end: int) -> _Part:
@@ -205,7 +203,9 @@ def _make_old_file_cases() -> Iterator[Case]:
     """Yield cases about which of the files on the stick are deleted after they are read."""
     stop = _StopStory()
     stop.records("ali", 2)
-    word, fourth, fifth = stop.word(), stop.frame(3, 4), stop.frame(4, 5)
+    word = stop.word()
+    fourth = stop.frame(3, 4)
+    fifth = stop.frame(4, 5)
     yield stop.to_case(
         "every file is taken in, and goes", _make_stick_file(word, fifth), _make_stick_file(fourth), takes=2
     )
@@ -232,8 +232,10 @@ def _make_old_file_cases() -> Iterator[Case]:
 
 def _make_word_cases() -> Iterator[Case]:
     """Yield cases about which words a node accepts, and what its own word says."""
-    stop, there = _StopStory(), signer("there").public.hex()
-    older, newer = stop.word(time_ms=T0 + 2, more={"serial": 5}), stop.word(ali=1, time_ms=T0 + 1, more={"serial": 6})
+    stop = _StopStory()
+    there = signer("there").public.hex()
+    older = stop.word(time_ms=T0 + 2, more={"serial": 5})
+    newer = stop.word(ali=1, time_ms=T0 + 1, more={"serial": 6})
     case = stop.to_case(
         "the word with the greatest serial holds", _make_stick_file(older, newer, older), ali=range(1, 3)
     )
@@ -262,17 +264,18 @@ def _make_word_cases() -> Iterator[Case]:
 
 def _make_incoming_file_cases() -> Iterator[Case]:
     """Yield cases about which attached files a node keeps from the stick."""
-    stop, face, other = _StopStory(), b"a face", b"a map"
+    stop = _StopStory()
+    face = b"a face"
+    other = b"a map"
     stop.hire("mia", "thief", "officer", "mia")
     stop.attach(other, "thief")
     stop.revoke("mia", "thief", 0)
     stop.attach(face)
     stop.store_all()
-    word, offer = stop.word(), stop.word(more=_make_file_fields(offers=other))
-    kept_hashes, both_parts = (
-        sorted(_make_chunk_list(chunk).hex() for chunk in (face, _make_chunk_list(face))),
-        (*_make_file_parts(face), *_make_file_parts(other)),
-    )
+    word = stop.word()
+    offer = stop.word(more=_make_file_fields(offers=other))
+    kept_hashes = sorted(_make_chunk_list(chunk).hex() for chunk in (face, _make_chunk_list(face)))
+    both_parts = (*_make_file_parts(face), *_make_file_parts(other))
     case = stop.to_case("a file is kept if a step that counts attaches it", _make_stick_file(word, *both_parts))
     yield case | {"keeps": kept_hashes} | _expect_own_word()
     case = stop.to_case(
@@ -291,7 +294,11 @@ def _make_incoming_file_cases() -> Iterator[Case]:
 
 def _make_outgoing_file_cases() -> Iterator[Case]:
     """Yield cases about which attached files a node writes to the stick, and in which order."""
-    stop, old, wanted, new, sealed = _StopStory(), b"an old one", b"one that is wanted", b"new", b"a sealed one"
+    stop = _StopStory()
+    old = b"an old one"
+    wanted = b"one that is wanted"
+    new = b"new"
+    sealed = b"a sealed one"
     for content in (old, wanted, new):
         stop.attach(content)
     stop.hire("mia", "bek", "officer", "mia")

@@ -14,7 +14,9 @@ _MARK: Final = "CARD\n"
 
 def visits() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `visit.json` (SPEC.md 19.3)."""
-    secret, nonce, guest = filler("secret")[:10], filler("nonce")[:24], filler("guest")[:16]
+    secret = filler("secret")[:10]
+    nonce = filler("nonce")[:24]
+    guest = filler("guest")[:16]
     card = encode_card_file(CARDS[0], ROOTS[CARDS[0].agency])
     valid: list[Case] = []
     for name, file, answer in (

@@ -114,7 +114,8 @@ def _make_fetch_case(
 
 def _make_fetching_cases() -> Iterator[Case]:
     """Yield cases about how a node requests chunks and joins their pieces."""
-    chunks, list_arrives = [_ONE], _make_message_step(_make_chunk(_make_chunk_list(_ONE)), _make_get(_ONE))
+    chunks = [_ONE]
+    list_arrives = _make_message_step(_make_chunk(_make_chunk_list(_ONE)), _make_get(_ONE))
     yield _make_fetch_case(
         "first the list, then its chunks",
         chunks,
@@ -164,9 +165,11 @@ def _make_fetching_cases() -> Iterator[Case]:
 
 def _make_keep_cases() -> Iterator[Case]:
     """Yield cases about when a `keep` message makes a node fetch a sealed file."""
-    story, space = Story(), filler("a compartment")
+    story = Story()
+    space = filler("a compartment")
     story.hire("mia", "ali", "officer", "mia")
-    sealed, plain = story.write("ali", "sealed", filler("step"), space=space), story.write("ali", "note", encode({}))
+    sealed = story.write("ali", "sealed", filler("step"), space=space)
+    plain = story.write("ali", "note", encode({}))
     bare = story.without_body(story.write("ali", "sealed", filler("another step"), space=space))
     for name, step, attached_here, has_room, fetches in (
         ("keep: the file of a sealed entry is fetched", sealed.id, False, True, True),
@@ -188,7 +191,8 @@ def _make_keep_cases() -> Iterator[Case]:
 
 def _make_offer_cases() -> Iterator[Case]:
     """Yield cases about when a node offers a sealed file to a peer with `keep`."""
-    story, chunks = Story(), [_make_chunk_list(_ONE, _TWO).hex(), _ONE.hex(), _TWO.hex()]
+    story = Story()
+    chunks = [_make_chunk_list(_ONE, _TWO).hex(), _ONE.hex(), _TWO.hex()]
     for who, rank in (("ali", "officer"), ("giver", "node"), ("lost", "node"), ("peer", "node")):
         story.hire("mia", who, rank, "mia")
     story.revoke("mia", "lost", 0)

@@ -54,7 +54,8 @@ class _UnitStory(Story):
 
 def _make_addressing_cases() -> Iterator[Case]:
     """Yield cases about which readers a unit's name stands for."""
-    story, both = _UnitStory(), (_make_circle("mia"), _make_circle("scc"))
+    story = _UnitStory()
+    both = (_make_circle("mia"), _make_circle("scc"))
     yield story.readers_case("nothing was said: all agencies that have people there", _TEAM, *both)
     story.write_team("scc", _TEAM, "scc")
     yield story.readers_case("what another agency says does not bind the writer", _TEAM, *both)

@@ -70,7 +70,9 @@ def _make_course_case(name: str, *steps: Case, brought: tuple[bytes, ...] = (), 
 def courses() -> Iterator[Case]:
     """Yield cases of a host that answers its guests."""
     waiting, place_taken, card = _make_answer("open"), _make_answer("taken", None, None), (b"card",)
-    looks, brings, other = _make_question("ali"), _make_question("ali", b"card"), _make_question("bek", b"another card")
+    looks = _make_question("ali")
+    brings = _make_question("ali", b"card")
+    other = _make_question("bek", b"another card")
     yield _make_course_case(
         "looking takes no place",
         _make_question_step(_make_question("bek"), waiting),
@@ -114,10 +116,8 @@ def courses() -> Iterator[Case]:
             brought=card,
         )
     yield _make_course_case("a late decision adds no time", _make_decision_step("done", at_ms=9 * _MINUTE_MS), ends[1])
-    founders_answer, third = (
-        _make_answer("open", node=None),
-        _make_question_step(_make_question("dilya", b"a third"), place_taken, 60 * _MINUTE_MS),
-    )
+    founders_answer = _make_answer("open", node=None)
+    third = _make_question_step(_make_question("dilya", b"a third"), place_taken, 60 * _MINUTE_MS)
     founders = (
         _make_question_step(brings, founders_answer),
         _make_question_step(brings, founders_answer),
@@ -135,7 +135,8 @@ def courses() -> Iterator[Case]:
 
 def foundings() -> Iterator[Case]:
     """Yield cases in which mia founds the network with ncdc and scc as its guests."""
-    draft, complete = SignedCharter(founded().charter, {}), encode_charter_file(founded())
+    draft = SignedCharter(founded().charter, {})
+    complete = encode_charter_file(founded())
     steps: list[Case] = []
     previous_answer: list[object] = ["open", None, [], [], False]
     for kind, next_answer in (
@@ -144,7 +145,8 @@ def foundings() -> Iterator[Case]:
         ("invitation", ["done", "invitation", [*ROOTS], [*ROOTS], True]),
     ):
         for card, hears in zip(CARDS[1:], (previous_answer, next_answer), strict=True):
-            story, root = Story(), ROOTS[card.agency]
+            story = Story()
+            root = ROOTS[card.agency]
             story.hire(card.agency, f"node of {card.agency}", "node", card.agency)
             files = {
                 "card": encode_card_file(card, root),
