@@ -1,4 +1,4 @@
-"""A released program (b68b5eb or 3799082), from the repository's history, for tests that run it beside today's.
+"""A released program (one of RELEASES), from the repository's history, for tests that run it beside today's.
 
 released = released_program(tmp_path_factory.getbasetemp())     # skips the test where there is no git, no history
 cluster.nodes[1].program = released                             # a node of a cluster that runs it
@@ -16,7 +16,8 @@ import pytest
 
 from node.home import Home
 
-RELEASED = "b68b5eb"
+RELEASES = ("b68b5eb", "3799082", "7219bace")
+RELEASED = RELEASES[0]
 ROOT = Path(__file__).parents[1]
 
 
@@ -48,6 +49,15 @@ def released_store(program: Path, home: Home, *bundles: Path) -> None:
     _run(program, "-c", _CREATE, str(home.path))
     for bundle in bundles:
         _run(program, "-m", "node.cli", "--home", str(home.path), "import", str(bundle))
+
+
+def without_additions(today, then):
+    """Today's answer less the keys that the release did not have."""
+    if isinstance(today, dict) and isinstance(then, dict):
+        return {name: without_additions(value, then[name]) for name, value in today.items() if name in then}
+    if isinstance(today, list) and isinstance(then, list) and len(today) == len(then):
+        return list(map(without_additions, today, then))
+    return today
 
 
 def _run(program: Path, *words: str) -> None:

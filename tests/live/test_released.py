@@ -23,7 +23,7 @@ from sim.hostile import without_body
 from tests.cluster import Cluster, Node, seeded, seizure, sign_run, until
 from tests.ledgers import ids_of
 from tests.live.test_checkpoints import typed
-from tests.released import released_program, released_store
+from tests.released import RELEASES, released_program, released_store
 
 pytestmark = pytest.mark.live
 
@@ -75,9 +75,10 @@ def test_released_node_and_todays_hold_the_same(two: Cluster) -> None:
     until(lambda: new.ask("sent", id=known)["linked"][0]["holds"], 30, "it says that it holds the entry")
 
 
-def test_node_of_the_second_release_and_todays_hold_the_same(two: Cluster, tmp_path_factory) -> None:
+@pytest.mark.parametrize("commit", RELEASES[1:])
+def test_node_of_a_later_release_and_todays_hold_the_same(two: Cluster, tmp_path_factory, commit) -> None:
     new, old = two.nodes
-    old.program = released_program(tmp_path_factory.getbasetemp(), "3799082")
+    old.program = released_program(tmp_path_factory.getbasetemp(), commit)
     released_store(old.program, old.home, bundle(old.home.path / "acts", *certified(new)))
     two.start()
     for number, node in enumerate(two.nodes):

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.released import ROOT, released_program
+from tests.released import RELEASES, ROOT, released_program, without_additions
 
 pytestmark = pytest.mark.live
 
@@ -81,23 +81,14 @@ def run(source: Path, folder: Path, *words: str) -> dict:
     return json.loads(done.stdout)
 
 
-def without_additions(today, then):
-    """Today's answer less the keys that the release did not have."""
-    if isinstance(today, dict) and isinstance(then, dict):
-        return {name: without_additions(value, then[name]) for name, value in today.items() if name in then}
-    if isinstance(today, list) and isinstance(then, list) and len(today) == len(then):
-        return list(map(without_additions, today, then))
-    return today
-
-
-@pytest.mark.parametrize(("commit", "kind"), [("b68b5eb", "plain"), ("3799082", "sealed")])
+@pytest.mark.parametrize(("commit", "kind"), [("b68b5eb", "plain"), ("3799082", "sealed"), ("7219bace", "sealed")])
 def test_what_a_release_stored_gives_the_same_answers_today(commit, kind, tmp_path, tmp_path_factory):
     then = run(released_program(tmp_path_factory.getbasetemp(), commit), tmp_path, "write", kind)
     assert then["titles"] == (["Shamol", "Termiz"] if kind == "sealed" else ["Termiz"])
     assert without_additions(run(ROOT, tmp_path, kind), then) == then
 
 
-@pytest.mark.parametrize("commit", ["b68b5eb", "3799082"])
+@pytest.mark.parametrize("commit", RELEASES)
 def test_rows_that_a_release_imported_are_not_imported_again(commit, tmp_path, tmp_path_factory):
     (tmp_path / "t.toml").write_text('[fields]\ntitle = "Name"\n')
     (tmp_path / "t.csv").write_text("Name,Note\nDenov,a\nDenov,a\n")

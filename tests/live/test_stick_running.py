@@ -18,7 +18,7 @@ from node.client import incoming
 from node.home import open_home, write_settings
 from node.session.store import open_reader
 from tests.cluster import CHEAP, Cluster, Node, until
-from tests.released import released_program
+from tests.released import RELEASES, released_program
 from tests.sealed_town import Town, town  # noqa: F401
 from tests.stick_round import Round
 from tests.unit.test_stick import ALERT
@@ -86,7 +86,7 @@ def test_what_a_node_has_by_link_is_known_from_its_checkpoint(tmp_path: Path) ->
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("commit", ["b68b5eb", "3799082"])
+@pytest.mark.parametrize("commit", RELEASES)
 def test_a_released_node_is_named_and_gets_by_bundle_what_came_by_stick(
     ring: Round, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory, commit: str
 ) -> None:

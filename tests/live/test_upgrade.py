@@ -23,7 +23,7 @@ from protocol.version import THIS
 from tests.cluster import HANGS_S, Cluster, Node, free_ports, seeded, until
 from tests.live.test_dead_disk import keep_files
 from tests.live.test_erased_texts import chunks
-from tests.released import ROOT, released_program
+from tests.released import RELEASES, ROOT, released_program
 
 pytestmark = [pytest.mark.live, pytest.mark.slow]
 AGENCIES = ("mia", "scc", "sss")
@@ -196,11 +196,11 @@ def founded(folder: Path, program: Path) -> Iterator[Fleet]:
         fleet.stop()
 
 
-@pytest.mark.parametrize("commit", ["b68b5eb", "3799082"])
+@pytest.mark.parametrize("commit", RELEASES)
 def test_from_a_release_to_today(commit: str, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory) -> None:
     with founded(tmp_path / "net", released_program(tmp_path_factory.getbasetemp(), commit)) as fleet:
         first, keeper = fleet.nodes[:2]
-        sealed = ("--to", "unit0", "--yes") if commit == "3799082" else ()
+        sealed = ("--to", "unit0", "--yes") if commit != RELEASES[0] else ()
         record = fleet.write(first, "add", "case", "title=with a file", *sealed, key="officer-mia")
         fleet.ok(first, "attach", record, "charter", key="officer-mia")
         with fleet.people_write():
