@@ -1,13 +1,20 @@
-"""What is kept, and what does it mean? A floor of nine rooms; each says in its `__init__` where to begin.
+"""The ledger layer: stores entries, decides which of them count, and derives records and indexes from them.
 
-    storage      the disk: tables, blocks, LMDB            authority    who may write, and up to which entry
-    entries      the ledger, and the one door into it      records      records, merged from their entries
-    search       what an officer finds                     proof        proof of one record, checked without a node
-    compartments  who can read what is sealed              hits         who else is after a target
-    audit        recomputes all from the bytes, and imports `storage` alone: it shares no code with admission
+It has nine packages. The `__init__.py` of each says where to start reading.
 
-Imports `protocol` and `keys`. Begin with `entries/ledger.py` (reading) and `entries/ingest.py` (admission). Only
-`storage/lmdb_store.py` touches LMDB, and only `search` touches SQLite; the rest is pure.
+    storage       sorted tables and transactions on disk (LMDB)
+    authority     who may write, and up to which entry of their log
+    entries       the ledger itself, and admission, which is the only way to add to it
+    records       the current state of a record, merged from its entries
+    search        the search index
+    proof         a proof of one record, which can be verified without a node
+    compartments  who can read sealed entries
+    hits          hit/no-hit queries, which find out whether another agency is interested in the same target
+    audit         recomputes everything from raw bytes; imports only `storage`, so it shares no code with admission
+
+This layer imports `protocol` and `keys`. Start with `ledger/entries/ledger.py` (reading) and `ledger/entries/ingest.py`
+(admission). Only `ledger/storage/lmdb_store.py` uses LMDB and only `search` uses SQLite. The rest does no I/O of its
+own.
 """
 
 import keys.moved  # noqa: F401  # finds modules under their released names

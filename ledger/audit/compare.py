@@ -1,13 +1,14 @@
-"""Compares several sources for `hamkor audit`: which one lacks entries, and who signed two versions.
+"""Compares several sources for `hamkor audit`, to find which one lacks entries and who signed two versions.
 
-Each source was audited alone first. Only proved entries are compared: the unbroken part of each log, up to its last
-valid signature. An id covers all earlier entries, so one id per log shows whether two sources agree. Only if they
-differ does a search for the first difference follow.
+Each source is audited alone first. Only proved entries are compared: the unbroken part of each log, up to its last
+valid signature. An id covers all earlier entries, so one id per log shows whether two sources agree. The first
+difference is searched for only if they do not.
 
-A fault is `held-back` (a source lacks entries that another has, and that would count) or `fork` (two sources hold two
-versions of an entry, both signed: neither alone shows it). A missing entry that would not count is a note, and so is a
+A fault is `held-back` (a source lacks entries that another has and that would count) or `fork` (two sources have two
+signed versions of an entry, which neither shows alone). A missing entry that would not count is a note, and so is a
 fork that a cutoff has settled; a source with the wrong branch then lacks the endorsed one.
-Cost: a few reads a log; of a bundle one pass, and about 20 more where any log parts.
+
+Cost: a few reads per log. A bundle takes one pass, and about 20 more if any log diverges.
 """
 
 from collections.abc import Callable, Sequence
@@ -24,7 +25,7 @@ from protocol.entry import EntryId
 Places: TypeAlias = set[tuple[PublicKey, int]]
 IdsAt: TypeAlias = Callable[[Places], dict[tuple[PublicKey, int], EntryId]]
 
-_NOTHING = VerifiedLog(0, None, None, None)
+_EMPTY_LOG = VerifiedLog(0, None, None, None)
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,161 +48,192 @@ class Comparison:
 
 
 @dataclass(slots=True)
-class _Parting:
+class _Divergence:
     """A log that differs between two sources. The first difference is within low <= seq <= high."""
 
     key: PublicKey
-    one: Compared
-    other: Compared
+    first: Compared
+    second: Compared
     low: int
     high: int
 
 
 def compare(sources: Sequence[Compared]) -> Comparison:
-    """Lay audited sources side by side."""
+    """Compare audited sources, and return the entries that one lacks and the forks that none shows alone."""
     findings = Findings()
-    partings: list[_Parting] = []
-    for longest, others in _by_longest(sources).values():
-        partings += _compare_with(longest, others, findings)
-    for parting in _bisect(partings):
-        cutoff = _cutoff(parting)
+    divergences: list[_Divergence] = []
+    for longest, others in _group_by_longest(sources).values():
+        divergences += _compare_with(longest, others, findings)
+    for divergence in _bisect(divergences):
+        cutoff = _find_cutoff(divergence)
         if cutoff is not None:
-            _say_settled(parting, cutoff, findings)
-        elif not _is_reported(parting.key, parting.low, parting.one, parting.other):
-            _say_parting(parting, findings)
+            _report_settled_fork(divergence, cutoff, findings)
+        elif not _is_reported(divergence.key, divergence.low, divergence.first, divergence.second):
+            _report_fork(divergence, findings)
 
-    def owners(key: bytes | None) -> tuple[str | None, str | None]:
-        found = (source.audited.owners(key) for source in sources)
-        return next((owner for owner in found if owner != (None, None)), (None, None))
+    def find_owner(key: bytes | None) -> tuple[str | None, str | None]:
+        candidates = (source.audited.owners(key) for source in sources)
+        return next((owner for owner in candidates if owner != (None, None)), (None, None))
 
-    faults, notes = findings.named(owners)
+    faults, notes = findings.named(find_owner)
     return Comparison(faults, notes, findings.fault_count, findings.note_count)
 
 
-def _by_longest(sources: Sequence[Compared]) -> dict[int, tuple[Compared, list[tuple[PublicKey, list[Compared]]]]]:
-    """Group the logs, in key order, by the source with the longest copy; list the other sources for each."""
+def _group_by_longest(
+    sources: Sequence[Compared],
+) -> dict[int, tuple[Compared, list[tuple[PublicKey, list[Compared]]]]]:
+    """Group the logs by the source that has the longest copy of each.
+
+    Returns {index of the source: (the source, [(a log's key, the other sources), ...])}, with the logs in key order.
+    """
     keys = sorted({key for source in sources for key in source.audited.held})
-    found: dict[int, tuple[Compared, list[tuple[PublicKey, list[Compared]]]]] = {}
+    groups: dict[int, tuple[Compared, list[tuple[PublicKey, list[Compared]]]]] = {}
     for key in keys:
-        sizes = [_held(source, key).size for source in sources]
-        at = sizes.index(max(sizes))
-        others = [source for source in sources if source is not sources[at]]
-        found.setdefault(at, (sources[at], []))[1].append((key, others))
-    return found
+        sizes = [_get_verified_log(source, key).size for source in sources]
+        index = sizes.index(max(sizes))
+        others = [source for source in sources if source is not sources[index]]
+        groups.setdefault(index, (sources[index], []))[1].append((key, others))
+    return groups
 
 
-def _held(source: Compared, key: PublicKey) -> VerifiedLog:
-    return source.audited.held.get(key, _NOTHING)
+def _get_verified_log(source: Compared, key: PublicKey) -> VerifiedLog:
+    """Return the verified part of `key`'s log in a source, which is empty if the source lacks the log."""
+    return source.audited.held.get(key, _EMPTY_LOG)
 
 
 def _compare_with(
     longest: Compared, logs: list[tuple[PublicKey, list[Compared]]], findings: Findings
-) -> list[_Parting]:
-    """Report what other sources lack of these logs, and return the logs whose ids differ."""
-    asked = {(key, _held(other, key).size - 1) for key, others in logs for other in others if _held(other, key).size}
-    ids = longest.ids_at(asked)
-    partings: list[_Parting] = []
+) -> list[_Divergence]:
+    """Report what the other sources lack of these logs compared with `longest`, and return the logs that diverge."""
+    head_places = {
+        (key, _get_verified_log(other, key).size - 1)
+        for key, others in logs
+        for other in others
+        if _get_verified_log(other, key).size
+    }
+    ids = longest.ids_at(head_places)
+    divergences: list[_Divergence] = []
     for key, others in logs:
-        most = _held(longest, key)
+        longest_log = _get_verified_log(longest, key)
         for other in others:
-            held = _held(other, key)
-            if held.size and ids.get((key, held.size - 1)) != held.id:
-                partings.append(_Parting(key, longest, other, 0, held.size - 1))
-            elif held.size < most.size:
-                _say_lacking(key, longest, other, findings)
-    return partings
+            other_log = _get_verified_log(other, key)
+            if other_log.size and ids.get((key, other_log.size - 1)) != other_log.id:
+                divergences.append(_Divergence(key, longest, other, 0, other_log.size - 1))
+            elif other_log.size < longest_log.size:
+                _report_missing(key, longest, other, findings)
+    return divergences
 
 
-def _say_lacking(key: PublicKey, longest: Compared, other: Compared, findings: Findings) -> None:
-    held, most = _held(other, key), _held(longest, key)
-    limits = [limit for limit in (held.limit, most.limit) if limit is not None]
-    counting = min([most.size, *limits])
-    found = told(
+def _report_missing(key: PublicKey, longest: Compared, other: Compared, findings: Findings) -> None:
+    """Report that `other` has less of a log than `longest`: a fault if the missing entries would count, else a note."""
+    other_log, longest_log = _get_verified_log(other, key), _get_verified_log(longest, key)
+    limits = [limit for limit in (other_log.limit, longest_log.limit) if limit is not None]
+    counting_size = min([longest_log.size, *limits])
+    observed = told(
         "{source} lacks {count} entries from seq {seq} on, which {other} has",
         source=other.name,
-        count=most.size - held.size,
-        seq=held.size,
+        count=longest_log.size - other_log.size,
+        seq=other_log.size,
         other=longest.name,
     )
-    if counting > held.size:
+    if counting_size > other_log.size:
         means = told("they were left out, held back, or had not come there when it was made")
-        expected = told("{count} entries", count=most.size)
-        findings.fault("held-back", key, held.size, None, found, expected, means, source=other.name)
+        expected = told("{count} entries", count=longest_log.size)
+        findings.fault("held-back", key, other_log.size, None, observed, expected, means, source=other.name)
     else:
         means = told("they would not count, and are not passed on")
-        findings.note("held-back", key, held.size, None, found, means, source=other.name)
+        findings.note("held-back", key, other_log.size, None, observed, means, source=other.name)
 
 
 def _is_reported(key: PublicKey, seq: int, *sources: Compared) -> bool:
-    """Whether a source proves a fork at or below `seq`; if so, it is already reported."""
-    forks = (_held(source, key).forked_at for source in sources)
+    """Return True if one of `sources` proves a fork at or below `seq`, which its own audit has already reported."""
+    forks = (_get_verified_log(source, key).forked_at for source in sources)
     return any(fork is not None and fork <= seq for fork in forks)
 
 
-def _bisect(partings: list[_Parting]) -> list[_Parting]:
-    """Look for the first entry that differs, in all logs at once, by halves."""
-    while any(parting.low < parting.high for parting in partings):
-        asked: dict[int, tuple[Compared, Places]] = {}
-        for parting in partings:
-            for source in (parting.one, parting.other):
-                asked.setdefault(id(source), (source, set()))[1].add((parting.key, _middle(parting)))
-        ids = {at: source.ids_at(places) for at, (source, places) in asked.items()}
-        for parting in partings:
-            place = parting.key, _middle(parting)
-            if ids[id(parting.one)].get(place) == ids[id(parting.other)].get(place):
-                parting.low = min(_middle(parting) + 1, parting.high)
+def _bisect(divergences: list[_Divergence]) -> list[_Divergence]:
+    """Narrow each divergence in place to the first seq that differs, by a binary search of all logs at once."""
+    while any(divergence.low < divergence.high for divergence in divergences):
+        lookups: dict[int, tuple[Compared, Places]] = {}
+        for divergence in divergences:
+            for source in (divergence.first, divergence.second):
+                lookups.setdefault(id(source), (source, set()))[1].add((divergence.key, _compute_midpoint(divergence)))
+        ids = {source_id: source.ids_at(places) for source_id, (source, places) in lookups.items()}
+        for divergence in divergences:
+            place = divergence.key, _compute_midpoint(divergence)
+            if ids[id(divergence.first)].get(place) == ids[id(divergence.second)].get(place):
+                divergence.low = min(_compute_midpoint(divergence) + 1, divergence.high)
             else:
-                parting.high = _middle(parting)
-    return partings
+                divergence.high = _compute_midpoint(divergence)
+    return divergences
 
 
-def _middle(parting: _Parting) -> int:
-    return (parting.low + parting.high) // 2
+def _compute_midpoint(divergence: _Divergence) -> int:
+    return (divergence.low + divergence.high) // 2
 
 
-def _cutoff(parting: _Parting) -> Cutoff | None:
-    """The cutoff of the log's key, as far as either source knows of one; the lower of two."""
-    cutoffs = [_held(source, parting.key).cutoff for source in (parting.one, parting.other)]
-    return min((one for one in cutoffs if one is not None), key=lambda one: (one.id is not None, one.seq), default=None)
+def _find_cutoff(divergence: _Divergence) -> Cutoff | None:
+    """Return the lower of the cutoffs that the two sources know for the diverging log, or None if neither has one."""
+    cutoffs = [_get_verified_log(source, divergence.key).cutoff for source in (divergence.first, divergence.second)]
+    return min(
+        (cutoff for cutoff in cutoffs if cutoff is not None),
+        key=lambda cutoff: (cutoff.id is not None, cutoff.seq),
+        default=None,
+    )
 
 
-def _say_settled(parting: _Parting, cutoff: Cutoff, findings: Findings) -> None:
-    key, seq = parting.key, parting.low
-    if not _is_reported(key, seq, parting.one, parting.other):
-        found = told(
-            "{source} and {other} hold two versions of this entry", source=parting.one.name, other=parting.other.name
+def _report_settled_fork(divergence: _Divergence, cutoff: Cutoff, findings: Findings) -> None:
+    """Note a fork that `cutoff` has settled, and report a fault if only one source has the endorsed branch."""
+    key, seq = divergence.key, divergence.low
+    if not _is_reported(key, seq, divergence.first, divergence.second):
+        observed = told(
+            "{source} and {other} hold two versions of this entry",
+            source=divergence.first.name,
+            other=divergence.second.name,
         )
         findings.note(
-            "fork", key, seq, None, found, told("the author signed both; a cutoff of the key says what counts")
+            "fork", key, seq, None, observed, told("the author signed both; a cutoff of the key says what counts")
         )
     if cutoff.id is None or cutoff.seq < seq:
         return
     place = key, cutoff.seq
-    holds = [source.ids_at({place}).get(place) == cutoff.id for source in (parting.one, parting.other)]
-    if holds[0] != holds[1]:
-        has, lacks = (parting.one, parting.other) if holds[0] else (parting.other, parting.one)
-        found = told(
+    has_endorsed = [source.ids_at({place}).get(place) == cutoff.id for source in (divergence.first, divergence.second)]
+    if has_endorsed[0] != has_endorsed[1]:
+        complete, incomplete = (
+            (divergence.first, divergence.second) if has_endorsed[0] else (divergence.second, divergence.first)
+        )
+        observed = told(
             "{source} lacks the branch that the cutoff endorses, from seq {seq} on, which {other} has",
-            source=lacks.name,
+            source=incomplete.name,
             seq=seq,
-            other=has.name,
+            other=complete.name,
         )
         means = told("it counts, and replaces the other where it comes")
         findings.fault(
-            "held-back", key, seq, None, found, told("{count} entries", count=cutoff.seq + 1), means, source=lacks.name
+            "held-back",
+            key,
+            seq,
+            None,
+            observed,
+            told("{count} entries", count=cutoff.seq + 1),
+            means,
+            source=incomplete.name,
         )
 
 
-def _say_parting(parting: _Parting, findings: Findings) -> None:
-    key, seq = parting.key, parting.low
-    one, other = (source.ids_at({(key, seq)}).get((key, seq)) for source in (parting.one, parting.other))
-    found = told(
+def _report_fork(divergence: _Divergence, findings: Findings) -> None:
+    """Report as a fault an unsettled fork of which each source shows only one side."""
+    key, seq = divergence.key, divergence.low
+    first_id, second_id = (
+        source.ids_at({(key, seq)}).get((key, seq)) for source in (divergence.first, divergence.second)
+    )
+    observed = told(
         "{source} has {id} at seq {seq}, {other} has {other_id}",
-        source=parting.one.name,
-        id=short(one),
+        source=divergence.first.name,
+        id=short(first_id),
         seq=seq,
-        other=parting.other.name,
-        other_id=short(other),
+        other=divergence.second.name,
+        other_id=short(second_id),
     )
     means = told("the author signed two versions, and each source shows only one: entries from there on are disputed")
-    findings.fault("fork", key, seq, one, found, told("one entry"), means)
+    findings.fault("fork", key, seq, first_id, observed, told("one entry"), means)

@@ -1,8 +1,9 @@
-"""Opens sealed entries with a reader's key, and reports those that should open and do not (SPEC.md 13.3, 13.4).
+"""Decrypts sealed entries with a reader's key, and reports those that should decrypt and do not (SPEC.md 13.3, 13.4).
 
-With a key open, the audit can recompute all its boxes. That reveals broken boxes, and boxes for people who never were
-readers. It also checks that each body parses, and reads the same for everybody.
-Cost: 100 us for each box, 30 us for each body; the logs with sealed entries are read once more.
+Once it has a secret, the audit can recompute every box that contains it. That reveals broken boxes, and boxes for
+people who never were readers. It also checks that each body parses, and reads the same for everybody.
+
+Cost: 100 us per box and 30 us per body. The logs with sealed entries are read once more.
 """
 
 from collections import Counter
@@ -23,34 +24,42 @@ from protocol.sealed_keys import EPOCH_BYTES, Keys, circle_pair, epoch_name, pro
 
 
 class Opener:
-    """All keys that one reader's key leads to."""
+    """Recovers every secret that one reader's key leads to, and checks `keys` entries and sealed bodies with them."""
 
     def __init__(self, key: SigningKey, sealing: SealedInventory) -> None:
-        self._own = key.public
+        self._reader_key = key.public
         self._sealing = sealing
         self._pairs: dict[bytes, SealingPair] = {key.public: SealingPair.of(key)}
         self._secrets: dict[tuple[Space, bytes], Secret] = {}
-        waiting = [(space, given) for space, listed in sealing.given.items() for given in listed]
-        tried, before = set[tuple[bytes, bytes]](), -1
-        while before != len(self._secrets):
-            before = len(self._secrets)
-            for space, given in waiting:
-                self._open(space, given, tried)
+        keys_entries = [
+            (space, keys_entry) for space, space_entries in sealing.given.items() for keys_entry in space_entries
+        ]
+        tried, previous_count = set[tuple[bytes, bytes]](), -1
+        while previous_count != len(self._secrets):
+            previous_count = len(self._secrets)
+            for space, keys_entry in keys_entries:
+                self._open_keys_entry(space, keys_entry, tried)
 
-    def _open(self, space: Space, given: Given, tried: set[tuple[bytes, bytes]]) -> None:
-        """Open one entry's boxes and carried keys, using the keys that are open so far."""
-        (row, keys), name = given, given.keys.key
+    def _open_keys_entry(self, space: Space, keys_entry: Given, tried: set[tuple[bytes, bytes]]) -> None:
+        """Open the boxes and carried keys of one `keys` entry with the secrets recovered so far.
+
+        `tried` records each (entry id, recipient) whose box was attempted, so that none is attempted twice.
+        """
+        (row, keys), name = keys_entry, keys_entry.keys.key
         if (space, name) not in self._secrets:
             boxes: list[tuple[bytes, bytes]] = [*keys.people.items(), *keys.circles.items()]
-            for one, box in boxes:
-                if one in self._pairs and (row.fact.id, one) not in tried:
-                    tried.add((row.fact.id, one))
-                    self._keep(space, name, self._pairs[one].open(box, row.author))
+            for recipient, box in boxes:
+                if recipient in self._pairs and (row.fact.id, recipient) not in tried:
+                    tried.add((row.fact.id, recipient))
+                    self._store_if_valid(space, name, self._pairs[recipient].open(box, row.author))
         if (space, name) in self._secrets:
-            for older, hidden in keys.carries.items():
-                self._keep(space, older, carry(Secret(hidden), self._secrets[space, name], row.author, older))
+            for older_name, carried in keys.carries.items():
+                self._store_if_valid(
+                    space, older_name, carry(Secret(carried), self._secrets[space, name], row.author, older_name)
+                )
 
-    def _keep(self, space: Space, name: bytes, secret: Secret | None) -> None:
+    def _store_if_valid(self, space: Space, name: bytes, secret: Secret | None) -> None:
+        """Remember `secret` if it really is the secret of the epoch or circle key called `name` in `space`."""
         if secret is None or (space, name) in self._secrets:
             return
         if len(name) == EPOCH_BYTES:
@@ -63,62 +72,71 @@ class Opener:
     # -- keys ---------------------------------------------------------------------------------------------------------
 
     def check_keys(self, findings: Findings) -> None:
-        """Look at every box of every key that is open."""
+        """Check every box of each recovered key, and report boxes for the auditor's own key that do not open."""
         for space in sorted(self._sealing.given):
-            known = self._sealing.keys_of(self._sealing.ever(space))
+            reader_keys = self._sealing.keys_of(self._sealing.ever(space))
             circles = {keys.key for keys in self._sealing.said(space) if len(keys.key) != EPOCH_BYTES}
-            for given in [one for one in self._sealing.given[space] if one.row.counts]:
-                secret = self._secrets.get((space, given.keys.key))
+            for keys_entry in [candidate for candidate in self._sealing.given[space] if candidate.row.counts]:
+                secret = self._secrets.get((space, keys_entry.keys.key))
                 if secret is not None:
-                    self._check(space, secret, given, known, circles, findings)
-                elif self._own in given.keys.people and given.row.author in known:
-                    found = told("the box in it for this key does not open")
-                    _fault(
-                        findings, "boxes", given.row, found, told("one that does"), told("who wrote it sealed wrongly")
+                    self._check_keys_entry(space, secret, keys_entry, reader_keys, circles, findings)
+                elif self._reader_key in keys_entry.keys.people and keys_entry.row.author in reader_keys:
+                    observed = told("the box in it for this key does not open")
+                    _report_fault(
+                        findings,
+                        "boxes",
+                        keys_entry.row,
+                        observed,
+                        told("one that does"),
+                        told("who wrote it sealed wrongly"),
                     )
 
-    def _check(
+    def _check_keys_entry(
         self,
         space: Space,
         secret: Secret,
-        given: Given,
-        known: frozenset[PublicKey],
+        keys_entry: Given,
+        reader_keys: frozenset[PublicKey],
         circles: set[bytes],
         findings: Findings,
     ) -> None:
-        row, keys = given
-        wrong = [*_bad_boxes(secret, row.author, keys)]
-        wrong += [
+        """Report the broken boxes of one `keys` entry, and its boxes for anybody but `reader_keys` and `circles`."""
+        row, keys = keys_entry
+        bad_names = [*_find_bad_boxes(secret, row.author, keys)]
+        bad_names += [
             name
-            for name, hidden in keys.carries.items()
-            if not self._is_open(space, name, carry(Secret(hidden), secret, row.author, name))
+            for name, carried in keys.carries.items()
+            if not self._matches_known_secret(space, name, carry(Secret(carried), secret, row.author, name))
         ]
-        right = (keys.people.keys() | keys.circles.keys() | keys.carries.keys()) - set(wrong)
+        good_names = (keys.people.keys() | keys.circles.keys() | keys.carries.keys()) - set(bad_names)
         if keys.proof != proof_of(secret, row.author):
-            found = told("its author does not have the key that it offers")
-            findings.note("boxes", row.author, row.seq, row.fact.id, found, told("no reader heeds it"))
+            observed = told("its author does not have the key that it offers")
+            findings.note("boxes", row.author, row.seq, row.fact.id, observed, told("no reader heeds it"))
             return
-        if wrong:
-            found = told(
-                "{count} of the keys in it do not open, the first for {one}", count=len(wrong), one=wrong[0].hex()[:12]
+        if bad_names:
+            observed = told(
+                "{count} of the keys in it do not open, the first for {one}",
+                count=len(bad_names),
+                one=bad_names[0].hex()[:12],
             )
             means = told("who wrote it sealed wrongly; others can give these readers the key")
-            _fault(findings, "boxes", row, found, told("keys that all open"), means)
-        others = (right & keys.people.keys()) - known | (right & keys.circles.keys()) - circles
-        if others and known:
-            found = told(
+            _report_fault(findings, "boxes", row, observed, told("keys that all open"), means)
+        outsiders = (good_names & keys.people.keys()) - reader_keys | (good_names & keys.circles.keys()) - circles
+        if outsiders and reader_keys:
+            observed = told(
                 "it gives a key to {count} who were never among its readers, the first {one}",
-                count=len(others),
-                one=min(others).hex()[:12],
+                count=len(outsiders),
+                one=min(outsiders).hex()[:12],
             )
             if row.author in self._sealing.ahead:
                 means = told("or their certificates are not here yet: its author knew acts that are not")
-                findings.note("given", row.author, row.seq, row.fact.id, found, means)
+                findings.note("given", row.author, row.seq, row.fact.id, observed, means)
             else:
                 means = told("they can read what is sealed under it")
-                _fault(findings, "given", row, found, told("readers alone"), means)
+                _report_fault(findings, "given", row, observed, told("readers alone"), means)
 
-    def _is_open(self, space: Space, name: bytes, secret: Secret) -> bool:
+    def _matches_known_secret(self, space: Space, name: bytes, secret: Secret) -> bool:
+        """Return True if `secret` is the one that was recovered for the key called `name` in `space`."""
         return self._secrets.get((space, name)) == secret
 
     # -- bodies -------------------------------------------------------------------------------------------------------
@@ -126,8 +144,11 @@ class Opener:
     def check_bodies(
         self, rows: Iterable[Hidden], findings: Findings, take: Callable[[Hidden, Content], None] | None = None
     ) -> Counter[Space]:
-        """Open every sealed entry that counts, and show it to `take`; how many open in each compartment."""
-        opened, handed = Counter[Space](), self._handed(findings)
+        """Decrypt each sealed entry that counts and has a known key, pass it to `take`, and report failures.
+
+        Returns the number of decrypted entries in each compartment.
+        """
+        decrypted_counts, granted_keys = Counter[Space](), self._open_grants(findings)
         for row in rows:
             fact, space = row.fact, Space(row.fact.space or b"")
             if fact.kind != "sealed" or fact.body is None or not row.counts:
@@ -138,28 +159,28 @@ class Opener:
                 continue  # noted as malformed
             context = context_of(self._sealing.network_id, row.author, space)
             keys = [] if secret is None else [body_key(fact.body, secret, context)]
-            for giver, key in handed.get(fact.id, ()):
+            for grant_row, key in granted_keys.get(fact.id, ()):
                 if is_key_of(fact.body, key):
                     keys.append(key)
                 else:
-                    _wrong_grant(findings, giver)
+                    _report_bad_grant(findings, grant_row)
             if not keys:
                 continue
             try:
                 content = open_content(fact.body, keys[0], context)
             except FormatError as error:
-                found = told("it names a key that opens here, and does not open ({error})", error=error)
+                observed = told("it names a key that opens here, and does not open ({error})", error=error)
                 means = told("no reader can read it, or not all would read the same")
-                _fault(findings, "sealed", row, found, told("a text for its readers"), means)
+                _report_fault(findings, "sealed", row, observed, told("a text for its readers"), means)
             else:
-                opened[space] += 1
+                decrypted_counts[space] += 1
                 if take is not None:
                     take(row, content)
-        return opened
+        return decrypted_counts
 
-    def _handed(self, findings: Findings) -> dict[EntryId, list[tuple[Hidden, bytes]]]:
-        """For each entry the grants that open here, and the key that each gives for it."""
-        handed: dict[EntryId, list[tuple[Hidden, bytes]]] = {}
+    def _open_grants(self, findings: Findings) -> dict[EntryId, list[tuple[Hidden, bytes]]]:
+        """Decrypt the grants whose key is known, and return for each entry id the (grant, body key) pairs."""
+        granted_keys: dict[EntryId, list[tuple[Hidden, bytes]]] = {}
         for row, grant in self._sealing.grants:
             space = Space(row.fact.space or b"")
             secret = self._secrets.get((space, epoch_of(grant.keys)))
@@ -168,20 +189,21 @@ class Opener:
             context = context_of(self._sealing.network_id, row.author, space)
             try:
                 content = open_content(grant.keys, body_key(grant.keys, secret, context), context)
-                for entry, key in handed_keys(grant, content).items():
-                    handed.setdefault(entry, []).append((row, key))
+                for entry_id, key in handed_keys(grant, content).items():
+                    granted_keys.setdefault(entry_id, []).append((row, key))
             except FormatError:
-                _wrong_grant(findings, row)
-        return handed
+                _report_bad_grant(findings, row)
+        return granted_keys
 
 
-def _wrong_grant(findings: Findings, row: Hidden) -> None:
-    found, means = told("a key that it hands on does not open its entry"), told("who wrote it sealed wrongly")
-    _fault(findings, "boxes", row, found, told("keys that all open"), means)
+def _report_bad_grant(findings: Findings, row: Hidden) -> None:
+    """Report that the grant in `row` gives a key that does not decrypt its entry."""
+    observed, means = told("a key that it hands on does not open its entry"), told("who wrote it sealed wrongly")
+    _report_fault(findings, "boxes", row, observed, told("keys that all open"), means)
 
 
-def _bad_boxes(secret: Secret, giver: PublicKey, keys: Keys) -> Iterator[bytes]:
-    """Yield the recipients whose box differs from the one that this giver should have made."""
+def _find_bad_boxes(secret: Secret, giver: PublicKey, keys: Keys) -> Iterator[bytes]:
+    """Yield the recipients whose box differs from the one that `giver` should have made for `secret`."""
     for key, box in keys.people.items():
         public = sealing_public(key)
         if public is None or seal_secret(secret, giver, public) != box:
@@ -191,5 +213,6 @@ def _bad_boxes(secret: Secret, giver: PublicKey, keys: Keys) -> Iterator[bytes]:
             yield circle
 
 
-def _fault(findings: Findings, kind: str, row: Hidden, found: str, expected: str, means: str) -> None:
-    findings.fault(kind, row.author, row.seq, row.fact.id, found, expected, means)
+def _report_fault(findings: Findings, kind: str, row: Hidden, observed: str, expected: str, means: str) -> None:
+    """Report a fault at the entry in `row`."""
+    findings.fault(kind, row.author, row.seq, row.fact.id, observed, expected, means)

@@ -1,6 +1,7 @@
-"""The entries about hits that a reader's key opens, sorted by the table of SPEC.md 20.3.
+"""Collects the decrypted entries about hits, sorted by kind as in the table of SPEC.md 20.3.
 
-Written from the specification; it shares no code with `ledger/hits`. Memory: these entries, without their fill.
+This is written from the specification and shares no code with `ledger/hits`. Memory: all these entries, without their
+padding (`fill`).
 """
 
 from collections import defaultdict
@@ -38,7 +39,10 @@ from protocol.sealed_body import Content
 
 
 class SaidAt(NamedTuple):
-    """Where something was said. by: the agency of a desk's node, or the name of an own officer."""
+    """The author, place, time and readers of an entry about hits.
+
+    `by` is the agency's code if a desk's node wrote it, and the officer's name if an officer of this agency did.
+    """
 
     author: PublicKey
     seq: int
@@ -49,7 +53,7 @@ class SaidAt(NamedTuple):
 
 
 class DeskPapers:
-    """What the agency of the reader's key holds. agency: "" if that has no desk."""
+    """The entries about hits that the desk of one reader's agency can read. `agency` is "" if it has no desk."""
 
     def __init__(self, desks: Mapping[str, AuditedDesk], sealing: SealedInventory, reader: PublicKey) -> None:
         self._sealing, self._people = sealing, sealing.people
@@ -69,7 +73,10 @@ class DeskPapers:
         self._drops: dict[EntryId, list[SaidAt]] = defaultdict(list)
 
     def take(self, findings: Findings, row: Hidden, content: Content) -> None:
-        """Take an entry that counts, opened. One that is malformed is noted."""
+        """File a decrypted entry that counts, if it is about hits and this desk reads it.
+
+        Note it if it is malformed.
+        """
         readers = readers_of(self._sealing, row)
         if content.kind not in HIT_KINDS or self._desk is None or self._desk.circle not in readers:
             return
@@ -78,44 +85,47 @@ class DeskPapers:
         except FormatError as error:
             findings.note("malformed", row.author, row.seq, row.fact.id, error.told, told("it says nothing"))
             return
-        standing, desk = self._people.judgement.standing[row.author], self._agency_of.get(row.author, "")
+        standing, desk_agency = self._people.judgement.standing[row.author], self._agency_of.get(row.author, "")
         is_officer = standing.rank == "officer" and self._people.agencies[row.author] == self._desk.circle.agency
-        at = SaidAt(row.author, row.seq, row.fact.id, row.fact.time_ms, standing.name if is_officer else desk, readers)
+        origin = SaidAt(
+            row.author, row.seq, row.fact.id, row.fact.time_ms, standing.name if is_officer else desk_agency, readers
+        )
         if is_officer and isinstance(body, TargetBody):
-            self.targets[at.id] = at, body
+            self.targets[origin.id] = origin, body
         elif is_officer and isinstance(body, OrderBody):
-            for known in body.agree if row.author in self._people.ever(self._desk.circle) else ():
-                self.agreed[known].add(at.by)
-            for known in body.drop:
-                self._drops[known].append(at)
-        elif desk:
-            self._take_of_desk(at, body)
+            for target_id in body.agree if row.author in self._people.ever(self._desk.circle) else ():
+                self.agreed[target_id].add(origin.by)
+            for target_id in body.drop:
+                self._drops[target_id].append(origin)
+        elif desk_agency:
+            self._take_desk_entry(origin, body)
 
-    def _take_of_desk(self, at: SaidAt, body: HitBody) -> None:
+    def _take_desk_entry(self, origin: SaidAt, body: HitBody) -> None:
+        """File an entry that a desk's node wrote, if its author and readers are the right ones for its kind."""
         match body:
-            case NamingBody() if at.by == self.agency and len(at.readers) == 1:
+            case NamingBody() if origin.by == self.agency and len(origin.readers) == 1:
                 self.keys[DeskKey(body.secret).name] = DeskKey(body.secret)
             case QuestionBody():
-                self.questions[at.id] = at, body
-            case AnswerBody() if len(at.readers) == 2:
+                self.questions[origin.id] = origin, body
+            case AnswerBody() if len(origin.readers) == 2:
                 for reply in body.replies:
-                    self.replies[reply.question].append((at, reply))
+                    self.replies[reply.question].append((origin, reply))
                 for points in body.points:
-                    self.points[points.question].append((at, points))
-            case HeardBody() if at.by == self.agency:
+                    self.points[points.question].append((origin, points))
+            case HeardBody() if origin.by == self.agency:
                 for asking in body.questions:
-                    self.askings[asking.target].append((at, asking))
+                    self.askings[asking.target].append((origin, asking))
                 for response in body.responses:
-                    self.responses[response.target].append((at, response))
+                    self.responses[response.target].append((origin, response))
             case _:
                 return
 
     def until_ms(self, target: EntryId) -> int:
-        """When a target no longer stands."""
-        at, body = self.targets[target]
-        drops = [one.time_ms for one in self._drops.get(target, ()) if one.readers == at.readers]
-        return min([at.time_ms + (ASKED_MS if body.mode == ONCE else KEPT_MS), *drops])
+        """Return the time at which a target expires or was dropped, whichever is earlier."""
+        origin, body = self.targets[target]
+        drop_times = [drop.time_ms for drop in self._drops.get(target, ()) if drop.readers == origin.readers]
+        return min([origin.time_ms + (ASKED_MS if body.mode == ONCE else KEPT_MS), *drop_times])
 
     def seconds(self, target: EntryId) -> list[str]:
-        """Who at the desk, other than its author, has agreed to a target."""
+        """Return the sorted names of the desk's officers, other than its author, who have approved a target."""
         return sorted(self.agreed.get(target, set()) - {self.targets[target][0].by})

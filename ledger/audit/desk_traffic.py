@@ -1,7 +1,8 @@
-"""The agencies' desks (SPEC.md 20.1), and how much each has asked, as far as that is seen without a key.
+"""Finds the agencies' desks (SPEC.md 20.1), and counts their questions as far as is possible without a key.
 
-A question is what a desk's node seals for two or more other desks. What it seals for one other desk is an answer, or a
-question for a desk that is new or is the only other one. Cost: the certifiers' logs are read once more.
+An entry that a desk's node seals for two or more other desks is a question. One that it seals for a single other desk
+is an answer, or a question for a desk that is new or is the only other one. Cost: the logs of root keys and admins are
+read once more.
 """
 
 from collections import Counter
@@ -22,7 +23,8 @@ from protocol.entry import read_row
 from protocol.hit import ITEM_BYTES, QUESTION_BOX_BYTES, TAG_BYTES
 from protocol.limits import ASKED_MS
 
-_BESIDE_ITEMS: Final = QUESTION_BOX_BYTES + 3 * TAG_BYTES + 100  # at least: 100 of names, a time, and the sealing
+# A lower bound on the bytes of a question besides its items; 100 are for field names, a time and the sealing.
+_QUESTION_OVERHEAD_BYTES: Final = QUESTION_BOX_BYTES + 3 * TAG_BYTES + 100
 
 
 class AuditedDesk(NamedTuple):
@@ -33,33 +35,44 @@ class AuditedDesk(NamedTuple):
 
 
 def read_desks(people: Readership, logs: Logs, source: Source) -> dict[str, AuditedDesk]:
-    """The desks of the council's members, by agency."""
+    """Return the desk of each council member that has named one, by agency code."""
     standing, members = people.judgement.standing, people.judgement.members
-    writers = sorted(key for key, one in standing.items() if one.rank in ("agency", "admin") and key in logs.logs)
-    said: list[tuple[int, bytes, str, str]] = []
-    for key, seq, prev, known, row in source.rows(writers):
+    writers = sorted(
+        key for key, key_standing in standing.items() if key_standing.rank in ("agency", "admin") and key in logs.logs
+    )
+    declarations: list[tuple[int, bytes, str, str]] = []
+    for key, seq, prev, entry_id, row in source.rows(writers):
         code, log = standing[key].agency, logs.logs[key]
-        is_members = code in members and people.agencies[key] == people.roots[members[code]]
-        if row[1:6] == b"\xa4desk" and is_members and seq < log.size and known not in log.asides:
-            with suppress(FormatError):  # it says nothing
+        by_member = code in members and people.agencies[key] == people.roots[members[code]]
+        if row[1:6] == b"\xa4desk" and by_member and seq < log.size and entry_id not in log.asides:
+            with suppress(FormatError):  # a malformed entry has no effect
                 desk = parse_desk(read_row(row, key, seq, prev).plain or b"")
-                owners = [one.agency for one in standing.values() if f"{desk.unit}-".startswith(f"{one.agency}-")]
-                said += [(desk.number, known, code, desk.unit)] if max(owners, key=len, default="") == code else []
-    circles = {code: Grantee(people.roots[members[code]], unit) for _, _, code, unit in sorted(said)}
-    nodes = {key for key, one in standing.items() if one.rank == "node"}
+                owners = [
+                    key_standing.agency
+                    for key_standing in standing.values()
+                    if f"{desk.unit}-".startswith(f"{key_standing.agency}-")
+                ]
+                declarations += (
+                    [(desk.number, entry_id, code, desk.unit)] if max(owners, key=len, default="") == code else []
+                )
+    circles = {code: Grantee(people.roots[members[code]], unit) for _, _, code, unit in sorted(declarations)}
+    nodes = {key for key, key_standing in standing.items() if key_standing.rank == "node"}
     return {code: AuditedDesk(circle, people.ever(circle) & nodes) for code, circle in sorted(circles.items())}
 
 
 def readers_of(sealing: SealedInventory, row: Hidden) -> tuple[Grantee, ...]:
-    """For whom an entry is sealed; nobody if that is unknown, or an owner can change it."""
-    where = sealing.definitions.get(Space(row.fact.space or b""))
-    return () if where is None or where.owner is not None else where.readers
+    """Return the readers of a sealed entry, or none if they are unknown or an owner can change them."""
+    definition = sealing.definitions.get(Space(row.fact.space or b""))
+    return () if definition is None or definition.owner is not None else definition.readers
 
 
 def desks_view(
     desks: Mapping[str, AuditedDesk], sealing: SealedInventory, rows: Iterable[Hidden]
 ) -> list[dict[str, object]]:
-    """A row for each desk. Erased questions count too: their headers keep their size."""
+    """Return a report row for each desk, with its number of questions and upper bounds on the items in them.
+
+    Erased questions are included, because their headers still state their size.
+    """
     agency_of = {node: code for code, desk in desks.items() for node in desk.nodes}
     circles = {desk.circle for desk in desks.values()}
     questions, for_one, items = Counter[str](), Counter[str](), {code: Counter[int]() for code in desks}
@@ -69,7 +82,9 @@ def desks_view(
             for_one[code] += len(readers) == 2
             if len(readers) > 2:
                 questions[code] += 1
-                items[code][row.fact.time_ms // ASKED_MS] += max(0, row.fact.body_size - _BESIDE_ITEMS) // ITEM_BYTES
+                items[code][row.fact.time_ms // ASKED_MS] += (
+                    max(0, row.fact.body_size - _QUESTION_OVERHEAD_BYTES) // ITEM_BYTES
+                )
     return [
         {
             "agency": code,

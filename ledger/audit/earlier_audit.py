@@ -11,16 +11,16 @@ from ledger.audit.checkpoint import read_chain
 from protocol.checkpoint import Note, check_note, parse_checkpoint
 from protocol.entry import EntryId, NetworkId
 
-ID_DIGITS_MIN: Final = 12  # of a checkpoint's id: fewer could be met by another
+ID_DIGITS_MIN: Final = 12  # hexadecimal digits of a checkpoint's id; a shorter prefix could match another checkpoint
 
-CheckpointName: TypeAlias = str | Note  # the beginning of an id, hexadecimal, or a signed note
+CheckpointName: TypeAlias = str | Note  # a hexadecimal prefix of a checkpoint's id, or its signed note
 
 
 @dataclass(frozen=True, slots=True)
 class AuditedBefore:
-    """A checkpoint up to whose state everything was audited."""
+    """A checkpoint whose whole state an earlier audit has covered."""
 
-    key: PublicKey  # the node's
+    key: PublicKey  # the node that signed it
     seq: int
     id: EntryId
     root: bytes
@@ -30,10 +30,10 @@ class AuditedBefore:
 def find_mark(
     mark: CheckpointName, network_id: NetworkId, entries: Iterator[tuple[PublicKey, int, EntryId, bytes]]
 ) -> AuditedBefore:
-    """The checkpoint that `mark` names, among the checkpoint entries of a source, log by log in order.
+    """Return the checkpoint that `mark` names. `entries` are a source's checkpoint entries, log by log in order.
 
-    The checkpoint is not trusted: the audit compares its state with the source. Raises UsageError when
-    there is none, NetworkMismatchError when the note is of another network.
+    The checkpoint is not trusted: the audit compares its state with the source. Raises UsageError if there is no such
+    checkpoint or the prefix is short or ambiguous, and NetworkMismatchError if the note is of another network.
     """
     if isinstance(mark, Note) and mark.network_id != network_id:
         raise NetworkMismatchError("the note after --since is of another network than the charter")
@@ -43,19 +43,21 @@ def find_mark(
         )
     matches: list[AuditedBefore] = []
     for key, group in groupby(entries, key=lambda entry: entry[0]):
-        last: tuple[EntryId, bytes] | None = None
+        last_read: tuple[EntryId, bytes] | None = None
 
-        def bodies(entries: Iterator[tuple[PublicKey, int, EntryId, bytes]] = group) -> Iterator[tuple[int, bytes]]:
-            nonlocal last
-            for _, seq, known, body in entries:
-                last = known, body
+        def iter_bodies(
+            entries: Iterator[tuple[PublicKey, int, EntryId, bytes]] = group,
+        ) -> Iterator[tuple[int, bytes]]:
+            nonlocal last_read
+            for _, seq, entry_id, body in entries:
+                last_read = entry_id, body
                 yield seq, body
 
-        for seq, whole, _, chain in read_chain(bodies()):
+        for seq, checkpoint, _, chain in read_chain(iter_bodies()):
             if isinstance(mark, Note) and mark.log is not None and mark.log[0] != seq + 1:
                 continue
-            if whole is not None and last is not None and _is_meant(mark, key, *last):
-                matches.append(AuditedBefore(key, seq, last[0], whole.root, dict(chain.state)))
+            if checkpoint is not None and last_read is not None and _matches_name(mark, key, *last_read):
+                matches.append(AuditedBefore(key, seq, last_read[0], checkpoint.root, dict(chain.state)))
     if not matches:
         raise UsageError("there is no checkpoint here such as --since names; audit without it")
     if isinstance(mark, str) and len(matches) > 1:
@@ -63,12 +65,19 @@ def find_mark(
     return matches[-1]
 
 
-def _is_meant(mark: CheckpointName, key: PublicKey, entry_id: EntryId, body: bytes) -> bool:
+def _matches_name(mark: CheckpointName, key: PublicKey, entry_id: EntryId, body: bytes) -> bool:
+    """Return True if `mark` is a prefix of this checkpoint entry's id, or a note of it that `key` validly signed."""
     if isinstance(mark, str):
         return entry_id.hex().startswith(mark)
-    read = parse_checkpoint(body)
-    signature = mark.signature if mark.log is None else read.note  # one that witnesses follow has its own
-    if (read.note, read.root, read.logs, read.entries) != (signature, mark.root, mark.logs, mark.entries):
+    checkpoint = parse_checkpoint(body)
+    # a note for witnesses has a signature of its own
+    signature = mark.signature if mark.log is None else checkpoint.note
+    if (checkpoint.note, checkpoint.root, checkpoint.logs, checkpoint.entries) != (
+        signature,
+        mark.root,
+        mark.logs,
+        mark.entries,
+    ):
         return False
     try:
         check_note(mark, key)

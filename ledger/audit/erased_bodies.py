@@ -1,6 +1,6 @@
-"""Explains absent bodies: erased by two keys of their agency, or missing without a reason (SPEC.md 17, 14).
+"""Checks each absent body: either two keys of its agency erased it, or it is missing (SPEC.md 14 and 17).
 
-Runs only if a body is absent, because finding the erasures means reading all entries again.
+This runs only if a body is absent, because finding the erasures means reading all entries again.
 """
 
 from collections.abc import Callable, Iterable, Mapping
@@ -18,7 +18,7 @@ from protocol.erasure import ERASABLE, Erasure, parse_erasure
 
 
 class Hole(NamedTuple):
-    """An entry whose body is not here. sealed: it may travel without, so it is no fault."""
+    """An entry whose body is absent. A `sealed` entry may travel without its body, so there it is no fault."""
 
     key: PublicKey
     seq: int
@@ -29,11 +29,11 @@ class Hole(NamedTuple):
     sealed: bool = False
 
 
-_Row: TypeAlias = tuple[PublicKey, int, EntryId | None, EntryId, bytes]  # as `Source.rows` gives it
+_Row: TypeAlias = tuple[PublicKey, int, EntryId | None, EntryId, bytes]  # as `Source.rows` yields it
 
 
 def without(fact: Facts) -> Told:
-    """The finding's text for an entry without its body."""
+    """Return the message which says that an entry's body is absent, with its size and hash."""
     return told("the body ({size} bytes, SHA-256 {hash}) is not here", size=fact.body_size, hash=fact.body_hash.hex())
 
 
@@ -44,58 +44,72 @@ def judge_holes(
     findings: Findings,
     is_owner: Callable[[PublicKey, PublicKey], bool] | None = None,
 ) -> None:
-    """Note erased bodies, and report other missing ones as faults. Even a void erasure explains a missing body.
+    """Note the erased bodies, and report other missing ones as faults. Even a void erasure explains a missing body.
 
-    is_owner: whether a key is of an agency that owns an author's texts; by default their codes are compared.
-    Memory: 200 bytes for each entry that an erasure names.
+    `rows` are all rows of the source. `is_owner(key, author)` returns True if `key` belongs to an agency that owns the
+    author's texts; by default their agency codes are compared. Memory: 200 bytes per entry that an erasure names.
     """
     if not holes:
         return
-    said: dict[EntryId, dict[PublicKey, Erasure]] = {}
+    erasures: dict[EntryId, dict[PublicKey, Erasure]] = {}
     for key, _, _, _, row in rows:
-        if row[1:9] == b"\xa7erasure" and (erasure := _read(row)) is not None and erasure.ground is not None:
-            for known in erasure.entries:
-                said.setdefault(known, {})[key] = erasure
+        if (
+            row[1:9] == b"\xa7erasure"
+            and (erasure := _parse_erasure_row(row)) is not None
+            and erasure.ground is not None
+        ):
+            for erased_id in erasure.entries:
+                erasures.setdefault(erased_id, {})[key] = erasure
     owns = cache(is_owner or (lambda key, author: standing[key].agency == standing[author].agency))
-    erased = {hole.id: found for hole in holes if (found := _erasure_note(hole, said.get(hole.id, {}), standing, owns))}
-    records = {hole.id for hole in holes if hole.kind == "record" and hole.id in erased}
+    explanations = {
+        hole.id: explanation
+        for hole in holes
+        if (explanation := _explain_erasure(hole, erasures.get(hole.id, {}), standing, owns))
+    }
+    erased_records = {hole.id for hole in holes if hole.kind == "record" and hole.id in explanations}
     for hole in holes:
-        why = erased.get(hole.id)
-        if why is None and hole.kind == "step" and not (hole.key in standing and standing[hole.key].rank == "node"):
-            why = next((erased[ref] for ref in hole.refs if ref in records), None)
-        if why is None and hole.sealed:
-            why = told("it was erased or is withheld")
-        if why is not None:
-            findings.note("erased", hole.key, hole.seq, hole.id, hole.found, why)
+        reason = explanations.get(hole.id)
+        if reason is None and hole.kind == "step" and not (hole.key in standing and standing[hole.key].rank == "node"):
+            reason = next((explanations[ref] for ref in hole.refs if ref in erased_records), None)
+        if reason is None and hole.sealed:
+            reason = told("it was erased or is withheld")
+        if reason is not None:
+            findings.note("erased", hole.key, hole.seq, hole.id, hole.found, reason)
             continue
         expected = told("the body, or erasures by two keys of its author's agency")
         means = told("it was lost or is kept back; other nodes may have it")
         findings.fault("missing", hole.key, hole.seq, hole.id, hole.found, expected, means)
 
 
-def _erasure_note(
+def _explain_erasure(
     hole: Hole,
-    said: Mapping[PublicKey, Erasure],
+    erasures: Mapping[PublicKey, Erasure],
     standing: Mapping[PublicKey, AuditedStanding],
     is_owner: Callable[[PublicKey, PublicKey], bool],
 ) -> Told | None:
-    """A sentence on who erased a text and why; None if it was not erased."""
+    """Return a message on who erased a text and why, or None unless two authorized keys have `erasures` of it."""
     if hole.key not in standing or hole.kind not in ERASABLE:
         return None
-    able = [key for key in sorted(said) if key in standing and _may_order(standing[key]) and is_owner(key, hole.key)]
-    if len(able) < 2:
+    authorized_keys = [
+        key
+        for key in sorted(erasures)
+        if key in standing and _may_order_erasure(standing[key]) and is_owner(key, hole.key)
+    ]
+    if len(authorized_keys) < 2:
         return None
-    names = ", ".join(standing[key].name for key in able)
-    return told("erased by {names}: {why}", names=names, why=said[able[0]].reason)
+    names = ", ".join(standing[key].name for key in authorized_keys)
+    return told("erased by {names}: {why}", names=names, why=erasures[authorized_keys[0]].reason)
 
 
-def _may_order(one: AuditedStanding) -> bool:
-    return one.rank in ("agency", "admin") or (one.rank == "officer" and "coordinator" in one.roles)
+def _may_order_erasure(standing: AuditedStanding) -> bool:
+    """Return True for a root key, an admin or a coordinator, which are the keys that may order an erasure."""
+    return standing.rank in ("agency", "admin") or (standing.rank == "officer" and "coordinator" in standing.roles)
 
 
-def _read(row: bytes) -> Erasure | None:
+def _parse_erasure_row(row: bytes) -> Erasure | None:
+    """Return the erasure in a row of kind `erasure`, or None if it is sealed, has no body or is malformed."""
     space, body = unpack_row(row)[3:5]
     try:
         return parse_erasure(body) if space is None and isinstance(body, bytes) else None
     except FormatError:
-        return None  # it says nothing
+        return None

@@ -9,25 +9,25 @@ from typing import Final, TypeAlias
 
 from keys.translatable import Told, told
 
-LISTED_MAX: Final = 10_000  # faults, and notes, that are listed; more are counted
+LISTED_MAX: Final = 10_000  # the most faults that are listed, and the most notes; further ones are only counted
 
 Owners: TypeAlias = "Callable[[bytes | None], tuple[str | None, str | None]]"  # key -> name and agency
 
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """One fault or note. key, seq and id say where, owner and agency whose log it is, as far as that is known."""
+    """One fault or note. `key`, `seq` and `id` locate it, and `owner` and `agency` say whose log it is, if known."""
 
     kind: str
     key: bytes | None
     seq: int | None
     id: bytes | None
     found: str
-    expected: str  # "" where nothing certain is expected
-    means: str  # what follows from it, for a person
-    owner: str | None = None  # the name in the certificate; of a root key, the agency's title
+    expected: str  # "" if nothing specific is expected
+    means: str  # an explanation of the consequences, for the reader
+    owner: str | None = None  # the name in the certificate, or for a root key the agency's title
     agency: str | None = None
-    source: str | None = None  # which of several files or homes; None: of all, or there is only one
+    source: str | None = None  # which of several files or homes; None if it concerns all, or there is only one
 
     @property
     def detail(self) -> str:
@@ -37,15 +37,15 @@ class Finding:
         return told("{found}, expected {expected}: {means}", found=self.found, expected=self.expected, means=self.means)
 
     def to_json(self) -> dict[str, str | int | None]:
-        """The finding with bytes as hexadecimal."""
-        key, known = (None if raw is None else raw.hex() for raw in (self.key, self.id))
+        """Return the finding as a JSON map, with bytes in hexadecimal."""
+        key, entry_id = (None if raw is None else raw.hex() for raw in (self.key, self.id))
         return {
             "kind": self.kind,
             "key": key,
             "owner": self.owner,
             "agency": self.agency,
             "seq": self.seq,
-            "id": known,
+            "id": entry_id,
             "found": self.found,
             "expected": self.expected,
             "means": self.means,
@@ -61,22 +61,24 @@ class Report:
     network: bytes
     root: bytes  # the ledger root over everything that counts
     logs: int
-    entries: int  # rows that could be read, those that do not count included
-    signatures: int  # that hold: of entries, and two for each fork proof; those checked before an interruption included
-    checkpoints: int  # whose state is held here and has the root that they attest
+    entries: int  # readable rows, including those that do not count
+    # valid signatures of entries, plus two per fork proof; includes those checked before an interruption
+    signatures: int
+    checkpoints: int  # checkpoints whose whole state is in the source and has the attested root
     faults: tuple[Finding, ...]
     notes: tuple[Finding, ...]
     fault_count: int
     note_count: int
-    sealed: Mapping[str, object] | None = None  # what is sealed, and for whom; None: nothing is
+    # the inventory of sealed entries and their readers; None if nothing is sealed
+    sealed: Mapping[str, object] | None = None
 
     @property
     def sound(self) -> bool:
-        """Whether there is no fault."""
+        """True if the audit found no fault."""
         return self.fault_count == 0
 
     def to_json(self) -> dict[str, object]:
-        """The report as plain values."""
+        """Return the report as a JSON map."""
         return {
             "verdict": "sound" if self.sound else "faulty",
             "network": self.network.hex(),
@@ -93,7 +95,7 @@ class Report:
 
 
 class Findings:
-    """Faults and notes as they come up: the first LISTED_MAX of each, and how many there are."""
+    """Collects faults and notes. It keeps the first LISTED_MAX of each, and counts all."""
 
     def __init__(self) -> None:
         self.faults: list[Finding] = []
@@ -113,7 +115,7 @@ class Findings:
         *,
         source: str | None = None,
     ) -> None:
-        """Record a fault."""
+        """Record a fault at the entry with `key`, `seq` and id `known`. `Finding` describes the other arguments."""
         self.fault_count += 1
         if len(self.faults) < LISTED_MAX:
             self.faults.append(Finding(kind, key, seq, known, found, expected, means, source=source))
@@ -129,30 +131,34 @@ class Findings:
         *,
         source: str | None = None,
     ) -> None:
-        """Record a note: not a fault, but the auditor must see it."""
+        """Record a note, which is no fault but must be shown, at the entry with `key`, `seq` and id `known`."""
         self.note_count += 1
         if len(self.notes) < LISTED_MAX:
             self.notes.append(Finding(kind, key, seq, known, found, "", means, source=source))
 
     def more_faults(self, count: int) -> None:
-        """Count faults that are not listed one by one."""
+        """Add `count` faults to the total without listing them."""
         self.fault_count += count
 
     def named(self, owners: Owners) -> tuple[tuple[Finding, ...], tuple[Finding, ...]]:
-        """Faults and notes, each with its owner."""
+        """Return the faults and the notes, with the owner and agency of each filled in from `owners`."""
         faults, notes = (
-            tuple(replace(item, owner=owner, agency=agency) for item in found for owner, agency in [owners(item.key)])
-            for found in (self.faults, self.notes)
+            tuple(
+                replace(finding, owner=owner, agency=agency)
+                for finding in findings
+                for owner, agency in [owners(finding.key)]
+            )
+            for findings in (self.faults, self.notes)
         )
         return faults, notes
 
 
 def lasting(time_ms: int) -> Told:
-    """A length of time: in minutes, of two days and more in days."""
+    """Format a duration for a message: in minutes, or in days if it is two days or more."""
     minutes = time_ms // 60_000
     return told("{days} days", days=minutes // 1440) if minutes >= 2880 else told("{minutes} minutes", minutes=minutes)
 
 
 def short(known: bytes | None) -> str:
-    """The beginning of an id or key, for a person."""
+    """Return the first 12 hexadecimal digits of an id or key for a message, or "none" for None."""
     return told("none") if known is None else known.hex()[:12]

@@ -1,8 +1,10 @@
-"""With a key of an agency's desk: whether it asked what its officers wanted, and answered what it knew (SPEC.md 20.4).
+"""Checks, with a key of an agency's desk, that the desk asked what its officers wanted and reported every hit.
 
-A fault is shown by entries that are here: a question that is not its target's, or a hit that a node knew of and left
-out. What rests on an entry being absent is a note, since it may be erased or not have reached this copy yet.
-Cost: 0.4 ms for each form that was asked; for each code name of another desk as much, and 1 us with each salt.
+See SPEC.md 20.4. A fault must be shown by entries that are present: a question that differs from its target, or a hit
+that a node knew of and left out. A finding that rests on an absent entry is only a note, because the entry may have
+been erased or may not have reached this copy yet.
+
+Cost: 0.4 ms for each form that was asked about. Each code name of another desk costs the same, plus 1 us per salt.
 """
 
 from collections import Counter, defaultdict
@@ -31,204 +33,286 @@ from protocol.hit import (
 from protocol.limits import ASKED_MS
 from protocol.question import DeskKey, item_tagger, open_box, proof_of_hit
 
-_OFFICER_MEASURE: Final = 200  # selectors a day
-_TOLD_MS: Final = 28 * ASKED_MS  # so long after the end of a question or target, a hit is owed
+_OFFICER_QUOTA: Final = 200  # selectors per day that an officer may ask about without a second person
+# a hit must be reported until this long after the question or target has ended
+_REPORT_WINDOW_MS: Final = 28 * ASKED_MS
 
 
-class _Meeting(NamedTuple):
-    """Another desk's question has an item for a kept target. stood: both did at one time."""
+class _Match(NamedTuple):
+    """An item in another desk's question that matches a kept target. `overlapped`: both were active at one time."""
 
     target: EntryId
     proof: bytes
     caller: Inquirer
-    stood: bool
+    overlapped: bool
 
 
 def check_hits(papers: DeskPapers, findings: Findings) -> dict[str, object]:
-    """Report what is wrong, and return the report's part: who asked what and why, and at the desk all counts."""
-    check, view = _Check(papers, findings), dict[str, object]()
+    """Report the desk's faults, and return the report's section on hits.
+
+    It lists the targets, with who asked and why. The checks and the counts need a key of the desk itself.
+    """
+    audit, view = _DeskAudit(papers, findings), dict[str, object]()
     if papers.is_at_desk:
-        check.questions()
-        check.measures()
-        check.responses()
-        view |= {"replies": check.replies(), "asked": _asked(papers)}
-    order = sorted(papers.targets, key=lambda known: (papers.targets[known][0].time_ms, known))
-    return view | ({"targets": [check.row(known) for known in order]} if order else {})
+        audit.check_questions()
+        audit.check_approvals()
+        audit.check_responses()
+        view |= {"replies": audit.check_replies(), "asked": _count_questions(papers)}
+    target_ids = sorted(papers.targets, key=lambda target_id: (papers.targets[target_id][0].time_ms, target_id))
+    return view | ({"targets": [audit.describe_target(target_id) for target_id in target_ids]} if target_ids else {})
 
 
-class _Check:
+class _DeskAudit:
+    """The checks of one desk. Call `check_questions` first: the others use the questions that it matches to targets."""
+
     def __init__(self, papers: DeskPapers, findings: Findings) -> None:
         self._papers, self._findings = papers, findings
-        self._made: dict[EntryId, list[tuple[SaidAt, QuestionBody]]] = defaultdict(list)  # own questions, by target
+        # this desk's questions, by target
+        self._own_questions: dict[EntryId, list[tuple[SaidAt, QuestionBody]]] = defaultdict(list)
         self._askers: dict[EntryId, set[str]] = defaultdict(set)
 
-    def questions(self) -> None:
-        """Each question of the desk is made again from its target."""
+    def check_questions(self) -> None:
+        """Rebuild each of the desk's questions from its target, and report those that differ or have no target."""
         papers = self._papers
-        by_tag = {(name, key.tag(known)): known for name, key in papers.keys.items() for known in papers.targets}
-        for at, question in papers.questions.values():
-            known = by_tag.get((question.key, question.tag))
-            if at.by != papers.agency:
+        by_tag = {
+            (name, key.tag(target_id)): target_id for name, key in papers.keys.items() for target_id in papers.targets
+        }
+        for origin, question in papers.questions.values():
+            target_id = by_tag.get((question.key, question.tag))
+            if origin.by != papers.agency:
                 continue
-            if known is None:
-                self._unfounded(at, told("a question for which no officer's target is here"))
-            elif _is_made_of(question, papers.keys[question.key], *papers.targets[known]):
-                self._made[known].append((at, question))
+            if target_id is None:
+                self._note_unfounded(origin, told("a question for which no officer's target is here"))
+            elif _matches_target(question, papers.keys[question.key], *papers.targets[target_id]):
+                self._own_questions[target_id].append((origin, question))
             else:
-                found = told("a question that differs from its target {target}", target=short(known))
-                self._fault(at, found, told("the desk asked something else than its officer did"))
+                observed = told("a question that differs from its target {target}", target=short(target_id))
+                self._report_fault(origin, observed, told("the desk asked something else than its officer did"))
 
-    def measures(self) -> None:
-        """What takes a second person has had one."""
-        spent = Counter[tuple[str, int]]()
-        for known, made in sorted(self._made.items()):
-            (written, target), first = self._papers.targets[known], min((at for at, _ in made), key=_time_of)
-            if not self._papers.seconds(known):
-                spent[written.by, first.time_ms // ASKED_MS] += len(target.selectors)
-                if target.mode == SILENT or spent[written.by, first.time_ms // ASKED_MS] > _OFFICER_MEASURE:
-                    found = told("a question about {target} that needs a second person", target=short(known))
-                    self._unfounded(first, found)
+    def check_approvals(self) -> None:
+        """Note each target that was asked about without a second person although it is silent or over the quota."""
+        selector_counts = Counter[tuple[str, int]]()
+        for target_id, questions in sorted(self._own_questions.items()):
+            (target_origin, target), first_question = (
+                self._papers.targets[target_id],
+                min((origin for origin, _ in questions), key=_get_time_ms),
+            )
+            if not self._papers.seconds(target_id):
+                selector_counts[target_origin.by, first_question.time_ms // ASKED_MS] += len(target.selectors)
+                if (
+                    target.mode == SILENT
+                    or selector_counts[target_origin.by, first_question.time_ms // ASKED_MS] > _OFFICER_QUOTA
+                ):
+                    observed = told("a question about {target} that needs a second person", target=short(target_id))
+                    self._note_unfounded(first_question, observed)
 
-    def responses(self) -> None:
-        """A unit is told to call whoever has proved a hit, and nobody else."""
-        for known in sorted(self._made):
-            for at, row in self._papers.responses.get(known, ()):
-                if row.agency != self._papers.agency:
-                    self._response(at, row)
+    def check_responses(self) -> None:
+        """Check that the desk told its units to call each agency that proved a hit, and no other."""
+        for target_id in sorted(self._own_questions):
+            for origin, response in self._papers.responses.get(target_id, ()):
+                if response.agency != self._papers.agency:
+                    self._check_response(origin, response)
 
-    def _response(self, at: SaidAt, row: Response) -> None:
-        mask, proved = int.from_bytes(row.mask, "little"), [*self._proved(row.target, row.agency)]
+    def _check_response(self, origin: SaidAt, response: Response) -> None:
+        """Check one response to a unit against the proofs in the other agency's replies."""
+        mask, proved = (
+            int.from_bytes(response.mask, "little"),
+            [*self._iter_proved_hits(response.target, response.agency)],
+        )
         if mask & ~reduce(or_, (bits for _, bits in proved), 0):
-            self._unfounded(at, told("it says to call {agency}, whose proof is not here", agency=row.agency))
-        done = [bits for progress, bits in proved if progress == row.progress == Progress.DONE]
-        if len(self._made[row.target]) == 1 and done and all(bits & ~mask for bits in done):
-            found = told("it leaves out that {agency} has a hit on {id}", agency=row.agency, id=short(row.target))
-            self._fault(at, found, told("the desk hid a hit"))
+            self._note_unfounded(
+                origin, told("it says to call {agency}, whose proof is not here", agency=response.agency)
+            )
+        final_hits = [bits for progress, bits in proved if progress == response.progress == Progress.DONE]
+        if len(self._own_questions[response.target]) == 1 and final_hits and all(bits & ~mask for bits in final_hits):
+            observed = told(
+                "it leaves out that {agency} has a hit on {id}", agency=response.agency, id=short(response.target)
+            )
+            self._report_fault(origin, observed, told("the desk hid a hit"))
 
-    def replies(self) -> dict[str, int]:
-        """The desk's proofs are those of the targets that it kept. Returns how many questions it answered, and hit."""
-        papers, meetings, count, hits = self._papers, self._meetings(), 0, 0
-        for known, (asked, question) in sorted(papers.questions.items()):
-            rows = [(at, row) for at, row in papers.replies.get(known, ()) if at.by == papers.agency != asked.by]
-            met = [one for one in meetings.get(known, ()) if papers.targets[one.target][1].mode == KEEP]
-            given = {proof: at for at, row in rows for proof in cut(row.proofs, PROOF_BYTES) if any(proof)}
-            count, hits = count + any(row.progress >= Progress.PARTLY for _, row in rows), hits + bool(given)
-            for at in sorted({given[proof] for proof in given.keys() - {one.proof for one in met}}):
-                self._unfounded(at, told("it claims a hit on {id} with no target that is here", id=short(known)))
-            done = [at for at, row in rows if row.progress == Progress.DONE]
-            for target in sorted({one.target for one in met if one.stood and one.proof not in given}) if done else ():
-                end_ms = min(papers.until_ms(target), question.until_ms) + _TOLD_MS
-                if in_time := [at for at in done if at.time_ms < end_ms]:
-                    self._untold(in_time, known, target)
-        return {"count": count, "hits": hits}
+    def check_replies(self) -> dict[str, int]:
+        """Check that the proofs in the desk's replies are exactly those of its kept targets.
 
-    def row(self, known: EntryId) -> dict[str, object]:
-        """A target, as the report has it."""
-        at, target = self._papers.targets[known]
+        Returns how many questions the desk answered ("count"), and on how many it claimed a hit ("hits").
+        """
+        papers, matches, answered_count, hit_count = self._papers, self._find_matches(), 0, 0
+        for question_id, (question_origin, question) in sorted(papers.questions.items()):
+            replies = [
+                (origin, reply)
+                for origin, reply in papers.replies.get(question_id, ())
+                if origin.by == papers.agency != question_origin.by
+            ]
+            kept_matches = [
+                match for match in matches.get(question_id, ()) if papers.targets[match.target][1].mode == KEEP
+            ]
+            claimed_proofs = {
+                proof: origin for origin, reply in replies for proof in cut(reply.proofs, PROOF_BYTES) if any(proof)
+            }
+            answered_count, hit_count = (
+                answered_count + any(reply.progress >= Progress.PARTLY for _, reply in replies),
+                hit_count + bool(claimed_proofs),
+            )
+            for origin in sorted(
+                {claimed_proofs[proof] for proof in claimed_proofs.keys() - {match.proof for match in kept_matches}}
+            ):
+                self._note_unfounded(
+                    origin, told("it claims a hit on {id} with no target that is here", id=short(question_id))
+                )
+            final_replies = [origin for origin, reply in replies if reply.progress == Progress.DONE]
+            for target in (
+                sorted(
+                    {match.target for match in kept_matches if match.overlapped and match.proof not in claimed_proofs}
+                )
+                if final_replies
+                else ()
+            ):
+                end_ms = min(papers.until_ms(target), question.until_ms) + _REPORT_WINDOW_MS
+                if in_time := [origin for origin in final_replies if origin.time_ms < end_ms]:
+                    self._report_omitted_hit(in_time, question_id, target)
+        return {"count": answered_count, "hits": hit_count}
+
+    def describe_target(self, target_id: EntryId) -> dict[str, object]:
+        """Return the report's row for one target."""
+        origin, target = self._papers.targets[target_id]
         return {
-            "id": known.hex(),
-            "time_ms": at.time_ms,
-            "by": at.by,
-            "selectors": [one.text for one in target.selectors],
+            "id": target_id.hex(),
+            "time_ms": origin.time_ms,
+            "by": origin.by,
+            "selectors": [selector.text for selector in target.selectors],
             "forms": list(target.masks()),
             "mode": "silent" if target.mode == SILENT else target.mode,
             "why": target.why,
             "record": target.record and target.record.hex(),
-            "until_ms": self._papers.until_ms(known),
-            "agreed": self._papers.seconds(known),
-            "askers": sorted(self._askers.get(known, ())),
-            "calls": sorted({row.agency for _, row in self._papers.responses.get(known, ()) if any(row.mask)}),
+            "until_ms": self._papers.until_ms(target_id),
+            "agreed": self._papers.seconds(target_id),
+            "askers": sorted(self._askers.get(target_id, ())),
+            "calls": sorted(
+                {response.agency for _, response in self._papers.responses.get(target_id, ()) if any(response.mask)}
+            ),
         }
 
-    def _proved(self, known: EntryId, agency: str) -> Iterator[tuple[Progress, int]]:
-        """Each reply of that agency about a target, with the selectors that it proves."""
-        target = self._papers.targets[known][1]
-        for asked, question in self._made[known]:
+    def _iter_proved_hits(self, target_id: EntryId, agency: str) -> Iterator[tuple[Progress, int]]:
+        """Yield (progress, bit mask of the selectors with a proved hit) for each reply of `agency` about a target."""
+        target = self._papers.targets[target_id][1]
+        for question_origin, question in self._own_questions[target_id]:
             key = self._papers.keys[question.key]
-            for row in (row for at, row in self._papers.replies.get(asked.id, ()) if at.by == agency):
-                bits, proofs = 0, set(cut(row.proofs, PROOF_BYTES))
-                for form, mask in target.masks().items() if any(row.proofs) and target.mode != SILENT else ():
+            for reply in (
+                reply for origin, reply in self._papers.replies.get(question_origin.id, ()) if origin.by == agency
+            ):
+                bits, proofs = 0, set(cut(reply.proofs, PROOF_BYTES))
+                for form, mask in target.masks().items() if any(reply.proofs) and target.mode != SILENT else ():
                     bits |= mask if proof_of_hit(key.code_name(form), question.tag) in proofs else 0
-                yield row.progress, bits
+                yield reply.progress, bits
 
-    def _code_names(self) -> dict[tuple[str, bytes], list[tuple[bytes, EntryId]]]:
-        """By other desk and key, the code names of the kept targets. Where its points disagree, none is sure."""
-        found = defaultdict[tuple[str, bytes, EntryId, int], set[bytes | None]](set)
-        for known, made in self._made.items():
-            forms = list(self._papers.targets[known][1].masks())
-            for asked, question in made:
-                key, rows = self._papers.keys[question.key], self._papers.points.get(asked.id, ())
-                for agency, name, points in {(at.by, row.key, row.points) for at, row in rows if question.blinds}:
+    def _compute_code_names(self) -> dict[tuple[str, bytes], list[tuple[bytes, EntryId]]]:
+        """Return (code name, target id) for the kept targets, by the other desk's agency and key name.
+
+        A form for which that desk sent conflicting points gets no code name.
+        """
+        candidates = defaultdict[tuple[str, bytes, EntryId, int], set[bytes | None]](set)
+        for target_id, questions in self._own_questions.items():
+            forms = list(self._papers.targets[target_id][1].masks())
+            for question_origin, question in questions:
+                key, evaluations = self._papers.keys[question.key], self._papers.points.get(question_origin.id, ())
+                for agency, key_name, points in {
+                    (origin.by, evaluation.key, evaluation.points)
+                    for origin, evaluation in evaluations
+                    if question.blinds
+                }:
                     for index, (form, point) in enumerate(zip(forms, cut(points, POINT_BYTES), strict=False)):
-                        found[agency, name, known, index].add(key.unblind(question.tag, index, form, point))
-        names = defaultdict[tuple[str, bytes], list[tuple[bytes, EntryId]]](list)
-        for (agency, name, known, _), said in found.items():
-            names[agency, name] += [(one, known) for one in said if one is not None and len(said) == 1]
-        return names
+                        candidates[agency, key_name, target_id, index].add(
+                            key.unblind(question.tag, index, form, point)
+                        )
+        code_names = defaultdict[tuple[str, bytes], list[tuple[bytes, EntryId]]](list)
+        for (agency, key_name, target_id, _), unblinded in candidates.items():
+            code_names[agency, key_name] += [
+                (code_name, target_id) for code_name in unblinded if code_name is not None and len(unblinded) == 1
+            ]
+        return code_names
 
-    def _meetings(self) -> dict[EntryId, list[_Meeting]]:
-        """By question of another desk, the kept targets that it asks about."""
-        papers, names, meetings = self._papers, self._code_names(), defaultdict[EntryId, list[_Meeting]](list)
-        salted = defaultdict[tuple[str, bytes, bytes], defaultdict[bytes, list[tuple[EntryId, int]]]](
+    def _find_matches(self) -> dict[EntryId, list[_Match]]:
+        """Return the matches with this desk's kept targets, by the id of the other desk's question.
+
+        Also records who asked about each target, for the report.
+        """
+        papers, code_names, matches = self._papers, self._compute_code_names(), defaultdict[EntryId, list[_Match]](list)
+        items_by_salt = defaultdict[tuple[str, bytes, bytes], defaultdict[bytes, list[tuple[EntryId, int]]]](
             lambda: defaultdict(list)
         )
-        for known, (at, question) in papers.questions.items():
+        for question_id, (origin, question) in papers.questions.items():
             for index, item in enumerate(question.items):
-                salted[at.by, question.key, question.salt][item[:TAG_BYTES]].append((known, index))
-        for (agency, key, salt), items in salted.items():
-            tagged = item_tagger(salt)
-            for name, target in names.get((agency, key), ()):
-                for known, index in items.get(tagged(name), ()):
-                    question, from_ms = papers.questions[known][1], papers.targets[target][0].time_ms
-                    stood = max(from_ms, question.from_ms) < min(papers.until_ms(target), question.until_ms)
-                    if (caller := open_box(question, index, name)) is not None:
-                        meetings[known].append(_Meeting(target, proof_of_hit(name, question.tag), caller, stood))
-                        self._askers[target].update([f"{caller.name} ({agency})"] if stood else [])
-        return meetings
+                items_by_salt[origin.by, question.key, question.salt][item[:TAG_BYTES]].append((question_id, index))
+        for (agency, key_name, salt), items in items_by_salt.items():
+            tag_of = item_tagger(salt)
+            for code_name, target in code_names.get((agency, key_name), ()):
+                for question_id, index in items.get(tag_of(code_name), ()):
+                    question, from_ms = papers.questions[question_id][1], papers.targets[target][0].time_ms
+                    overlapped = max(from_ms, question.from_ms) < min(papers.until_ms(target), question.until_ms)
+                    if (caller := open_box(question, index, code_name)) is not None:
+                        matches[question_id].append(
+                            _Match(target, proof_of_hit(code_name, question.tag), caller, overlapped)
+                        )
+                        self._askers[target].update([f"{caller.name} ({agency})"] if overlapped else [])
+        return matches
 
-    def _untold(self, done: list[SaidAt], question: EntryId, target: EntryId) -> None:
-        """A node that says "done" has the code names of all targets whose questions it wrote or named before."""
-        knew = [at for at, _ in (*self._made[target], *self._papers.askings.get(target, ()))]
-        hiding = [at for at in done if any(one.author == at.author and one.seq < at.seq for one in knew)]
-        found = told(
+    def _report_omitted_hit(self, final_replies: list[SaidAt], question: EntryId, target: EntryId) -> None:
+        """Report that the desk's `final_replies` to `question` left out a hit on `target`.
+
+        It is a fault if the replying node had earlier written or named a question for the target, because a node that
+        says "done" has the code names of all such targets. Otherwise it is a note.
+        """
+        evidence = [origin for origin, _ in (*self._own_questions[target], *self._papers.askings.get(target, ()))]
+        knowing_replies = [
+            origin
+            for origin in final_replies
+            if any(earlier.author == origin.author and earlier.seq < origin.seq for earlier in evidence)
+        ]
+        observed = told(
             "it leaves out that {question} asks about the kept target {target}",
             question=short(question),
             target=short(target),
         )
-        if hiding:
-            self._fault(hiding[0], found, told("the desk hid a hit"))
+        if knowing_replies:
+            self._report_fault(knowing_replies[0], observed, told("the desk hid a hit"))
         else:
             means = told("the desk may have learnt of the target later; its next round must tell")
-            self._findings.note("hit", done[0].author, done[0].seq, done[0].id, found, means)
+            self._findings.note(
+                "hit", final_replies[0].author, final_replies[0].seq, final_replies[0].id, observed, means
+            )
 
-    def _fault(self, at: SaidAt, found: str, means: str) -> None:
-        self._findings.fault("hit", at.author, at.seq, at.id, found, "", means)
+    def _report_fault(self, origin: SaidAt, observed: str, means: str) -> None:
+        """Report a fault of kind `hit` at the entry `origin`."""
+        self._findings.fault("hit", origin.author, origin.seq, origin.id, observed, "", means)
 
-    def _unfounded(self, at: SaidAt, found: str) -> None:
+    def _note_unfounded(self, origin: SaidAt, observed: str) -> None:
+        """Note that the entry `origin` depends on another entry that is not in the source."""
         means = told("what it rests on was erased or has not come; if not, the desk acted on its own")
-        self._findings.note("hit", at.author, at.seq, at.id, found, means)
+        self._findings.note("hit", origin.author, origin.seq, origin.id, observed, means)
 
 
-def _is_made_of(question: QuestionBody, key: DeskKey, at: SaidAt, target: TargetBody) -> bool:
-    """Whether it has the target's time, forms and reason. The officer's name and unit may have changed since."""
+def _matches_target(question: QuestionBody, key: DeskKey, origin: SaidAt, target: TargetBody) -> bool:
+    """Return True if `question` is what the desk should have made of `target`, with its time, forms and reason.
+
+    The officer's name and unit are not compared, because they may have changed since.
+    """
     caller = open_box(question, 0, key.code_name(next(iter(target.masks())))) or Inquirer("-", "", "", "", b"")
-    said = caller._replace(phone=target.phone, why=target.why, words=key.words(question.tag))
-    made = key.question(target, said, question.tag, question.salt, at.time_ms)
-    if target.mode == SILENT:  # nobody opens its box
-        tags = [[item[:TAG_BYTES] for item in one.items] for one in (made, question)]
-        return tags[0] == tags[1] and (made.blinds, made.from_ms) == (question.blinds, question.from_ms)
-    return made == question
+    inquirer = caller._replace(phone=target.phone, why=target.why, words=key.words(question.tag))
+    rebuilt = key.question(target, inquirer, question.tag, question.salt, origin.time_ms)
+    if target.mode == SILENT:  # nobody can open a silent question's box
+        tags = [[item[:TAG_BYTES] for item in body.items] for body in (rebuilt, question)]
+        return tags[0] == tags[1] and (rebuilt.blinds, rebuilt.from_ms) == (question.blinds, question.from_ms)
+    return rebuilt == question
 
 
-def _asked(papers: DeskPapers) -> dict[str, dict[str, int]]:
-    """By agency: its questions that are open here, and their items."""
-    found: dict[str, dict[str, int]] = {}
-    for at, question in papers.questions.values():
-        counts = found.setdefault(at.by, {"questions": 0, "once": 0, "kept": 0})
+def _count_questions(papers: DeskPapers) -> dict[str, dict[str, int]]:
+    """Return, per agency, how many of its questions were decrypted, and their numbers of one-time and kept items."""
+    totals: dict[str, dict[str, int]] = {}
+    for origin, question in papers.questions.values():
+        counts = totals.setdefault(origin.by, {"questions": 0, "once": 0, "kept": 0})
         counts["questions"] += 1
         counts["kept" if question.blinds else "once"] += len(question.items)
-    return found
+    return totals
 
 
-def _time_of(at: SaidAt) -> int:
-    return at.time_ms
+def _get_time_ms(origin: SaidAt) -> int:
+    return origin.time_ms

@@ -1,8 +1,8 @@
-"""Finds entries that a reader sealed so that outsiders can open them (SPEC.md 13.5).
+"""Finds entries that a reader sealed so that outsiders can decrypt them (SPEC.md 13.5).
 
 There are two ways: the author used a key that an outsider offered, or sealed for a key that they knew had ended.
 Authors name the acts that they know, so this check needs no key. Entries signed together with the author's first
-mention of an act prove nothing: the act may have arrived during the sealing.
+mention of an act prove nothing, because the act may have arrived during the sealing.
 """
 
 from collections.abc import Iterable, Mapping
@@ -26,27 +26,32 @@ def note_late(
     owners: Owners,
     findings: Findings,
 ) -> None:
-    """Note both for each entry. rows, named: see `hidden_rows`. Cost: O(boxes) for each key in use, 2 us an entry."""
-    places = {act.id: (act.key, act.seq) for act in sealing.people.acts}
-    ended = {
-        key: places[by]
-        for key, by in sealing.people.judgement.settled_by.items()
-        if by in places and key in sealing.people.judgement.cutoffs
+    """Note each entry sealed under an outsider's key (`foreign`), or for a key that its author knew had ended (`late`).
+
+    `rows` is the iterator from `hidden_rows`, which fills `named` while it runs. Cost: O(boxes) for each key in use,
+    and 2 us per entry.
+    """
+    act_places = {act.id: (act.key, act.seq) for act in sealing.people.acts}
+    ending_places = {
+        key: act_places[act_id]
+        for key, act_id in sealing.people.judgement.settled_by.items()
+        if act_id in act_places and key in sealing.people.judgement.cutoffs
     }
 
     @cache
-    def others(space: Space, epoch: bytes) -> list[PublicKey]:
-        return sorted(sealing.holders(space, (epoch,)) & ended.keys()) if space in sealing.definitions else []
+    def find_ended_holders(space: Space, epoch: bytes) -> list[PublicKey]:
+        return sorted(sealing.holders(space, (epoch,)) & ending_places.keys()) if space in sealing.definitions else []
 
-    heard: dict[PublicKey, tuple[int, dict[PublicKey, int]]] = {}  # when it last wrote; how far it knew which logs
+    # author -> (the time of their latest entry, the highest seq that they knew of each log)
+    knowledge: dict[PublicKey, tuple[int, dict[PublicKey, int]]] = {}
     for row in rows:
         fact = row.fact
-        if heard.get(row.author, (-1, {}))[0] != fact.time_ms:  # entries signed together share a time
-            known: dict[PublicKey, int] = {}
-            for act in named.get(row.author, set()) - set(fact.refs):
-                log, seq = places.get(act, (row.author, -1))
-                known[log] = max(seq, known.get(log, -1))
-            heard[row.author] = fact.time_ms, known
+        if knowledge.get(row.author, (-1, {}))[0] != fact.time_ms:  # entries signed together share a time
+            known_seqs: dict[PublicKey, int] = {}
+            for act_id in named.get(row.author, set()) - set(fact.refs):
+                log_key, seq = act_places.get(act_id, (row.author, -1))
+                known_seqs[log_key] = max(seq, known_seqs.get(log_key, -1))
+            knowledge[row.author] = fact.time_ms, known_seqs
         if fact.kind != "sealed" or fact.body is None or not row.counts:
             continue
         space = Space(fact.space or b"")
@@ -55,17 +60,19 @@ def note_late(
         except FormatError:
             continue  # noted as malformed
         if (space, epoch) in sealing.foreign and row.author in sealing.keys_of(sealing.ever(space)):
-            found = told("it is sealed under a key that nobody made who reads there")
-            findings.note("foreign", row.author, row.seq, fact.id, found, told("whoever made that key can read it"))
-        holding = others(space, epoch)
-        known = heard[row.author][1]
-        late = [key for key in holding if known.get(ended[key][0], -1) >= ended[key][1]]
-        if late:
-            name, agency = owners(late[0])
-            found = told(
+            observed = told("it is sealed under a key that nobody made who reads there")
+            findings.note("foreign", row.author, row.seq, fact.id, observed, told("whoever made that key can read it"))
+        ended_holders = find_ended_holders(space, epoch)
+        known_seqs = knowledge[row.author][1]
+        known_ended = [
+            key for key in ended_holders if known_seqs.get(ending_places[key][0], -1) >= ending_places[key][1]
+        ]
+        if known_ended:
+            name, agency = owners(known_ended[0])
+            observed = told(
                 "it opens with {count} keys that had ended, as its author had heard; one is that of {name} ({agency})",
-                count=len(late),
+                count=len(known_ended),
                 name=name,
                 agency=agency,
             )
-            findings.note("late", row.author, row.seq, fact.id, found, told("whoever has such a key can read it"))
+            findings.note("late", row.author, row.seq, fact.id, observed, told("whoever has such a key can read it"))

@@ -1,7 +1,7 @@
-"""The auditor's own reading of SPEC.md 13.1 and 13.2: the present and former readers of each compartment.
+"""The auditor's own implementation of SPEC.md 13.1 and 13.2: the present and former readers of each compartment.
 
-Written from the specification; it shares no code with `ledger/compartments`. Slow and obvious: a rule about all
-certificates is a loop over all of them.
+It is written from the specification and shares no code with `ledger/compartments`. It is meant to be obvious, not fast:
+a rule about all certificates is a loop over all of them.
 """
 
 from collections.abc import Collection, Iterable, Mapping
@@ -33,118 +33,126 @@ class Readership:
     judgement: Judgement
     acts: Collection[HeldAct]
     forked: Collection[PublicKey]
-    _now: dict[Grantee, frozenset[PublicKey]] = field(default_factory=dict, repr=False)  # answers that were given
+    # the caches of `now` and `ever`
+    _now: dict[Grantee, frozenset[PublicKey]] = field(default_factory=dict, repr=False)
     _ever: dict[Grantee, frozenset[PublicKey]] = field(default_factory=dict, repr=False)
 
     @cached_property
     def roots(self) -> dict[PublicKey, PublicKey]:
-        """Every root key that ever was -> the first one of its agency, which is its name for readers."""
-        first = {agency.key: agency.key for agency in self.charter.agencies}
-        now = {agency.name: agency.key for agency in self.charter.agencies}
+        """Maps each past or present root key to its agency's first root key, by which readers name the agency."""
+        first_roots = {agency.key: agency.key for agency in self.charter.agencies}
+        current_roots = {agency.name: agency.key for agency in self.charter.agencies}
         bodies = {act.id: act.body for act in self.acts}
         for proposal in self.judgement.passed:
-            said = parse_act(bodies[proposal])
-            match said.change if isinstance(said, Propose) else None:
+            act_body = parse_act(bodies[proposal])
+            match act_body.change if isinstance(act_body, Propose) else None:
                 case Admit(agency):
-                    first[agency.key] = now[agency.name] = agency.key
+                    first_roots[agency.key] = current_roots[agency.name] = agency.key
                 case Rekey(name=name, key=key):
-                    first[key], now[name] = first[now[name]], key
+                    first_roots[key], current_roots[name] = first_roots[current_roots[name]], key
                 case Remove(name=name):
-                    del now[name]
+                    del current_roots[name]
                 case _:
                     continue
-        return first
+        return first_roots
 
     @cached_property
     def agencies(self) -> dict[PublicKey, PublicKey | None]:
         """For each key with standing, the first root key of the agency that its certificates lead to."""
-        found = {}
+        first_roots = {}
         for key in self.judgement.standing:
             root = key
             while (certifier := self.judgement.standing[root].certifier) is not None:
                 root = certifier
-            found[key] = self.roots.get(root)
-        return found
+            first_roots[key] = self.roots.get(root)
+        return first_roots
 
     def now(self, reader: Grantee) -> frozenset[PublicKey]:
-        """The keys that belong to a circle or person now. Cost: O(keys), once."""
+        """Return the keys that belong to a circle or person now, without ended or forked ones.
+
+        Cost: O(keys), cached.
+        """
         if reader not in self._now:
             self._now[reader] = frozenset(
                 key
-                for key, one in self.judgement.standing.items()
+                for key, standing in self.judgement.standing.items()
                 if key not in self.judgement.cutoffs
                 and key not in self.forked
                 and self.agencies[key] == reader.agency
-                and _is(reader, one.rank, one.agency, one.unit, one.name)
+                and _matches_reader(reader, standing.rank, standing.agency, standing.unit, standing.name)
             )
         return self._now[reader]
 
     def ever(self, reader: Grantee) -> frozenset[PublicKey]:
-        """The keys that their agency ever certified for a reader, whatever became of it. Cost: O(acts), once."""
+        """Return the keys that the reader's agency ever certified for it, even ended ones. Cost: O(acts), cached."""
         if reader not in self._ever:
             self._ever[reader] = frozenset(
-                one.subject
-                for by, one in self._certificates
-                if self.agencies[by] == reader.agency
-                and self.judgement.standing[by].agency == one.agency
-                and _is(reader, one.rank, one.agency, one.unit, one.name)
+                certificate.subject
+                for signer, certificate in self._certificates
+                if self.agencies[signer] == reader.agency
+                and self.judgement.standing[signer].agency == certificate.agency
+                and _matches_reader(reader, certificate.rank, certificate.agency, certificate.unit, certificate.name)
             )
         return self._ever[reader]
 
     @cached_property
     def _certificates(self) -> list[tuple[PublicKey, Certify]]:
-        found = [(act.key, read_act(act)) for act in self.acts]
-        return [(key, act) for key, act in found if isinstance(act, Certify) and key in self.judgement.standing]
+        """(signer, certificate) for every certificate whose signer has standing, including void certificates."""
+        parsed_acts = [(act.key, read_act(act)) for act in self.acts]
+        return [(key, act) for key, act in parsed_acts if isinstance(act, Certify) and key in self.judgement.standing]
 
     def text(self, reader: Grantee) -> str:
-        """A reader as people write them: scc, mia/imt-4, mia Karimov."""
+        """Format a reader as users write it: "scc", "mia/imt-4" or "mia Karimov"."""
         root = self.judgement.standing.get(reader.agency)
         agency = reader.agency.hex()[:12] if root is None else root.agency
         return f"{agency} {reader.name}" if reader.name else f"{agency}/{reader.unit}" if reader.unit else agency
 
 
-def _is(reader: Grantee, rank: str, agency: str, unit: str, name: str) -> bool:
-    """The table of 13.1, of a key that is certified so by the reader's agency."""
+def _matches_reader(reader: Grantee, rank: str, agency: str, unit: str, name: str) -> bool:
+    """Return True if a key that the reader's agency certified with these values belongs to `reader` (SPEC.md 13.1)."""
     if rank == "agency":
         return False
     if reader.name:
         return rank != "node" and name == reader.name
     if reader.unit:
         return unit == reader.unit
-    where = unit or name
-    return rank != "node" or where == agency or where.startswith(f"{agency}-")
+    serving_unit = unit or name
+    return rank != "node" or serving_unit == agency or serving_unit.startswith(f"{agency}-")
 
 
 def readers_now(people: Readership, definition: Definition, changes: Iterable[Changed]) -> list[Grantee]:
-    """A compartment's readers now. Each needs one addition that names all their removals (13.2)."""
+    """Return a compartment's present readers. Each needs an addition that saw all their removals (SPEC.md 13.2)."""
     if definition.owner is None:
         return list(definition.readers)
-    said = list(changes)
+    all_changes = list(changes)
     granted = [(reader, frozenset[EntryId]()) for reader in definition.readers]
-    for one in said:
-        if isinstance(one.change, Addition) and _is_owners(people, definition, one.author):
-            granted += [(reader, frozenset(one.change.saw)) for reader in one.change.readers]
+    for change_entry in all_changes:
+        if isinstance(change_entry.change, Addition) and _acts_for_owner(people, definition, change_entry.author):
+            granted += [(reader, frozenset(change_entry.change.saw)) for reader in change_entry.change.readers]
     removals: Mapping[Grantee, set[EntryId]] = {
-        reader: {one.id for one in said if _removes(people, definition, one, reader)} for reader, _ in granted
+        reader: {change_entry.id for change_entry in all_changes if _removes(people, definition, change_entry, reader)}
+        for reader, _ in granted
     }
     return sorted({reader for reader, saw in granted if removals[reader] <= saw})
 
 
 def readers_ever(definition: Definition, changes: Iterable[Changed]) -> set[Grantee]:
-    """Every reader that the definition or any change ever named."""
-    return {*definition.readers, *(reader for one in changes for reader in one.change.readers)}
+    """Return every reader that the definition or any change ever named."""
+    return {*definition.readers, *(reader for change_entry in changes for reader in change_entry.change.readers)}
 
 
-def _is_owners(people: Readership, definition: Definition, author: PublicKey) -> bool:
+def _acts_for_owner(people: Readership, definition: Definition, author: PublicKey) -> bool:
+    """Return True if `author` is a root key, admin or officer of the agency that owns the compartment."""
     standing = people.judgement.standing.get(author)
     return standing is not None and standing.rank != "node" and people.agencies[author] == definition.owner
 
 
-def _removes(people: Readership, definition: Definition, said: Changed, reader: Grantee) -> bool:
-    standing = people.judgement.standing.get(said.author)
-    if standing is None or not isinstance(said.change, Removal) or reader not in said.change.readers:
+def _removes(people: Readership, definition: Definition, change_entry: Changed, reader: Grantee) -> bool:
+    """Return True if the entry removes `reader`, and is by the owner, the reader's admins or the reader in person."""
+    standing = people.judgement.standing.get(change_entry.author)
+    if standing is None or not isinstance(change_entry.change, Removal) or reader not in change_entry.change.readers:
         return False
     by_admin = standing.rank in ("agency", "admin")
-    itself = standing.rank == "officer" and standing.name == reader.name
-    own = people.agencies[said.author] == reader.agency and (by_admin or itself)
-    return own or _is_owners(people, definition, said.author)
+    by_reader = standing.rank == "officer" and standing.name == reader.name
+    by_own_side = people.agencies[change_entry.author] == reader.agency and (by_admin or by_reader)
+    return by_own_side or _acts_for_owner(people, definition, change_entry.author)

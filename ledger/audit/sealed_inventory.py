@@ -1,10 +1,10 @@
-"""An inventory of sealed entries that needs no key: how many, for whom, since when, granted by whom (SPEC.md 13).
+"""Takes an inventory of sealed entries without any key: how many, for whom, since when, and granted by whom.
 
-Nothing is opened here; `decryption.py` does that with a reader's key. Anybody can make claims about a key, so only the
-claims of present and former readers are used.
+See SPEC.md 13. Nothing is decrypted here; `decryption.py` does that with a reader's key. Anybody can make claims about
+a key, so only the claims of present and former readers are used.
 
-Once it is known which entries count, the logs with such entries are read again.
-Memory: the content of `readers` and `keys` entries; only counts for sealed ones.
+The logs with such entries are read again once it is known which entries count. Memory: the content of `readers` and
+`keys` entries, but only counts for sealed ones.
 """
 
 from collections import defaultdict
@@ -38,7 +38,7 @@ class Given(NamedTuple):
 
 @dataclass(slots=True)
 class Used:
-    """The use of a compartment by sealed entries that count."""
+    """How many sealed entries that count are in a compartment, when the first was written, and under which epochs."""
 
     entries: int = 0
     first_ms: int = 0
@@ -54,71 +54,85 @@ class SealedInventory:
     definitions: Mapping[Space, Definition]
     stated: Mapping[Space, Hidden]  # the first entry that counts and states each definition
     changes: Mapping[Space, Sequence[Changed]]
-    given: Mapping[Space, Sequence[Given]]  # keys of circles and compartments, also by entries that do not count
+    # the `keys` entries of circles and compartments, including those that do not count
+    given: Mapping[Space, Sequence[Given]]
     used: Mapping[Space, Used]
-    ahead: frozenset[PublicKey]  # authors who knew acts that are missing here, so may know more readers
-    grants: Sequence[tuple[Hidden, Grant]] = ()  # those that count
+    ahead: frozenset[PublicKey]  # authors who knew acts that are missing here, and so may know more readers
+    grants: Sequence[tuple[Hidden, Grant]] = ()  # the grants that count
 
     @cached_property
     def circles(self) -> dict[Space, Grantee]:
         """The circles that read or once read any compartment, by their space."""
-        found = {reader for space in self.definitions for reader in self.ever(space) if not reader.name}
-        return {circle_space(self.network_id, one.agency, one.unit): one for one in found}
+        circles = {reader for space in self.definitions for reader in self.ever(space) if not reader.name}
+        return {circle_space(self.network_id, circle.agency, circle.unit): circle for circle in circles}
 
     @cached_property
     def foreign(self) -> frozenset[tuple[Space, bytes]]:
-        """The compartment keys whose claimed makers include no present or former reader."""
+        """The (space, key name) of each compartment key that no present or former reader claims to have made."""
         makers: dict[tuple[Space, bytes], set[PublicKey]] = defaultdict(set)
         for space in self.definitions:
             for row, keys in self.given.get(space, ()):
                 if row.counts and keys.made is not None:
                     makers[space, keys.key].add(row.author)
-        return frozenset(place for place, by in makers.items() if by.isdisjoint(self.keys_of(self.ever(place[0]))))
+        return frozenset(
+            place for place, maker_keys in makers.items() if maker_keys.isdisjoint(self.keys_of(self.ever(place[0])))
+        )
 
     def now(self, space: Space) -> list[Grantee]:
-        """Who reads a compartment."""
+        """Return the present readers of a compartment."""
         return readers_now(self.people, self.definitions[space], self.changes.get(space, ()))
 
     def ever(self, space: Space) -> set[Grantee]:
-        """Who reads a compartment or a circle's keys, or once did."""
+        """Return the present and former readers of a compartment. For a circle's space, that is the circle itself."""
         if space in self.definitions:
             return readers_ever(self.definitions[space], self.changes.get(space, ()))
         return {self.circles[space]} if space in self.circles else set()
 
     def keys_of(self, readers: Iterable[Grantee]) -> frozenset[PublicKey]:
-        """The keys that belong or once belonged to these readers."""
-        return frozenset[PublicKey]().union(*(self.people.ever(one) | self.people.now(one) for one in readers))
+        """Return the keys that belong or once belonged to `readers`."""
+        return frozenset[PublicKey]().union(*(self.people.ever(reader) | self.people.now(reader) for reader in readers))
 
     def said(self, space: Space) -> list[Keys]:
-        """The `keys` bodies for a compartment and its circles, written by present or former readers."""
-        ever = self.ever(space)
-        places = [circle_space(self.network_id, one.agency, one.unit) for one in ever if not one.name]
-        known = self.keys_of(ever)
-        found = [one for place in (space, *places) for one in self.given.get(place, ())]
-        return [one.keys for one in found if one.row.counts and one.row.author in known]
+        """Return the `keys` bodies that count for a compartment and its circles, by present or former readers."""
+        readers = self.ever(space)
+        circle_spaces = [
+            circle_space(self.network_id, reader.agency, reader.unit) for reader in readers if not reader.name
+        ]
+        reader_keys = self.keys_of(readers)
+        keys_entries = [
+            keys_entry for key_space in (space, *circle_spaces) for keys_entry in self.given.get(key_space, ())
+        ]
+        return [
+            keys_entry.keys
+            for keys_entry in keys_entries
+            if keys_entry.row.counts and keys_entry.row.author in reader_keys
+        ]
 
     def holders(self, space: Space, epochs: Collection[bytes]) -> frozenset[PublicKey]:
-        """The keys that can open any of these epochs, going by the entries: by a box, or through another key."""
-        said, wanted, before = self.said(space), set(epochs), -1
-        while before != len(wanted):  # a key that opens a wanted key is wanted too
-            before = len(wanted)
-            for keys in said:
+        """Return the keys that can open any of `epochs` according to the entries, by a box or through another key."""
+        bodies, wanted, previous_count = self.said(space), set(epochs), -1
+        while previous_count != len(wanted):  # a key that opens a wanted key is wanted too
+            previous_count = len(wanted)
+            for keys in bodies:
                 if not wanted.isdisjoint(keys.carries):
                     wanted.add(keys.key)
                 if keys.key in wanted:
                     wanted |= keys.circles.keys()
-        return frozenset[PublicKey]().union(*(keys.people.keys() for keys in said if keys.key in wanted))
+        return frozenset[PublicKey]().union(*(keys.people.keys() for keys in bodies if keys.key in wanted))
 
 
 def hidden_rows(logs: Logs, source: Source, named: dict[PublicKey, set[EntryId]]) -> Iterator[Hidden]:
-    """Yield the entries of these kinds on the branch that counts. named: filled with the acts each author names."""
-    wanted = [key for key in sorted(logs.logs) if logs.logs[key].has_sealing]
-    ends: dict[PublicKey, int] = {}
-    for key, seq, prev, known, row in source.rows(wanted) if wanted else ():
+    """Yield the entries of the kinds in SEALING, from the branch of each log that counts.
+
+    While it runs, it adds to `named` the ids of the acts that each author has named so far.
+    """
+    keys = [key for key in sorted(logs.logs) if logs.logs[key].has_sealing]
+    next_seqs: dict[PublicKey, int] = {}
+    for key, seq, prev, entry_id, row in source.rows(keys) if keys else ():
         log = logs.logs[key]
-        if seq < ends.get(key, 0) or known in log.asides or (log.branch and seq >= log.branch[0].seq):
+        if seq < next_seqs.get(key, 0) or entry_id in log.asides or (log.branch and seq >= log.branch[0].seq):
             continue
-        ends[key] = seq + 1
+        next_seqs[key] = seq + 1
         try:
             fact = read_row(row, key, seq, prev)
             acts = parse_step(fact.body or b"").acts if fact.kind == "step" and fact.space is None else ()
@@ -128,54 +142,56 @@ def hidden_rows(logs: Logs, source: Source, named: dict[PublicKey, set[EntryId]]
         if fact.kind in SEALING:
             named[key].update(fact.refs)
             yield Hidden(key, seq, fact, counts=seq < log.size)
-    for key in wanted:
-        for one in logs.logs[key].branch:
-            if isinstance(one.said, Hidden):
-                yield Hidden(key, one.seq, one.said.fact, counts=one.seq < logs.logs[key].size)
+    for key in keys:
+        for aside in logs.logs[key].branch:
+            if isinstance(aside.said, Hidden):
+                yield Hidden(key, aside.seq, aside.said.fact, counts=aside.seq < logs.logs[key].size)
 
 
 def read_sealing(
     network_id: NetworkId, people: Readership, logs: Logs, source: Source, findings: Findings
 ) -> SealedInventory:
-    """Take the inventory of compartments, and note malformed entries."""
+    """Read the source's entries about sealing and return the inventory of compartments. Malformed ones are noted."""
     named: dict[PublicKey, set[EntryId]] = {}
     definitions, stated = dict[Space, Definition](), dict[Space, Hidden]()
-    changes, given = defaultdict[Space, list[Changed]](list), defaultdict[Space, list[Given]](list)
+    changes, keys_entries = defaultdict[Space, list[Changed]](list), defaultdict[Space, list[Given]](list)
     used, grants = defaultdict[Space, Used](Used), list[tuple[Hidden, Grant]]()
     for row in hidden_rows(logs, source, named):
         fact, space = row.fact, Space(row.fact.space or b"")
         if fact.body is None:
             continue  # noted as erased
         try:
-            content = _parse(row)
+            content = _parse_sealing_entry(row)
         except FormatError as error:
             findings.note("malformed", row.author, row.seq, fact.id, error.told, told("it says nothing"))
             continue
         if isinstance(content, Definition):
-            place = content.space(network_id)
-            definitions[place] = content
-            if row.counts and (place not in stated or fact.time_ms < stated[place].fact.time_ms):
-                stated[place] = row
+            defined_space = content.space(network_id)
+            definitions[defined_space] = content
+            if row.counts and (defined_space not in stated or fact.time_ms < stated[defined_space].fact.time_ms):
+                stated[defined_space] = row
         elif isinstance(content, Keys):
-            given[space].append(Given(row, content))
+            keys_entries[space].append(Given(row, content))
         elif not row.counts:
             continue
         elif isinstance(content, Grant):
             grants.append((row, content))
         elif isinstance(content, bytes):
-            one = used[space]
-            one.first_ms = min(one.first_ms, fact.time_ms) if one.entries else fact.time_ms
-            one.entries += 1
-            one.epochs.add(content)
+            usage = used[space]
+            usage.first_ms = min(usage.first_ms, fact.time_ms) if usage.entries else fact.time_ms
+            usage.entries += 1
+            usage.epochs.add(content)
         else:
             changes[content.space].append(Changed(fact.id, row.author, content))
-    here = {act.id for act in people.acts} | {one.id for listed in changes.values() for one in listed}
-    ahead = frozenset(key for key, acts in named.items() if not acts <= here)
-    return SealedInventory(network_id, people, definitions, stated, changes, given, used, ahead, grants)
+    present_ids = {act.id for act in people.acts} | {
+        change.id for space_changes in changes.values() for change in space_changes
+    }
+    ahead = frozenset(key for key, acts in named.items() if not acts <= present_ids)
+    return SealedInventory(network_id, people, definitions, stated, changes, keys_entries, used, ahead, grants)
 
 
-def _parse(row: Hidden) -> Definition | Change | Keys | Grant | bytes:
-    """Parse the body, or the key name of a sealed one. Raises FormatError if it is malformed."""
+def _parse_sealing_entry(row: Hidden) -> Definition | Change | Keys | Grant | bytes:
+    """Parse the body of a `readers`, `keys` or `grant` entry, or the epoch name of a sealed one. Raises FormatError."""
     fact = row.fact
     if (fact.space is None) != (fact.kind == "readers"):
         raise FormatError("an entry of kind {kind} has a space, or lacks one", kind=fact.kind)
@@ -191,43 +207,46 @@ def _parse(row: Hidden) -> Definition | Change | Keys | Grant | bytes:
 
 
 def note_strangers(sealing: SealedInventory, findings: Findings) -> None:
-    """Note readers' entries that list boxes for outsiders. Only a reader's key can confirm that these open."""
+    """Note readers' `keys` entries that list boxes for outsiders. Only a reader's key can confirm that these open."""
     for space in sorted(sealing.given):
-        known = sealing.keys_of(sealing.ever(space))
-        for row, keys in sealing.given[space] if known else ():
-            others = keys.people.keys() - known
-            if others and row.counts and row.author in known:
-                found = told(
-                    "it says that it gives a key to {count} who were never among its readers", count=len(others)
+        reader_keys = sealing.keys_of(sealing.ever(space))
+        for row, keys in sealing.given[space] if reader_keys else ():
+            outsiders = keys.people.keys() - reader_keys
+            if outsiders and row.counts and row.author in reader_keys:
+                observed = told(
+                    "it says that it gives a key to {count} who were never among its readers", count=len(outsiders)
                 )
                 means = told("audit with a reader's key (--key), which shows whether it does")
-                findings.note("given", row.author, row.seq, row.fact.id, found, means)
+                findings.note("given", row.author, row.seq, row.fact.id, observed, means)
 
 
 def sealing_view(sealing: SealedInventory, owners: Owners, opened: Mapping[Space, int] | None) -> dict[str, object]:
-    """How much is sealed, in which compartments, for whom. opened: how much a reader's key opens."""
+    """Return the report's section on sealed entries: their number, and each compartment with its readers.
+
+    `opened` has the number of entries that a reader's key decrypted in each compartment, or is None without a key.
+    """
     rows: list[dict[str, object]] = []
-    for space, used in sorted(sealing.used.items(), key=lambda item: (item[1].first_ms, item[0])):
+    for space, used in sorted(sealing.used.items(), key=lambda pair: (pair[1].first_ms, pair[0])):
         row: dict[str, object] = {"space": space.hex(), "entries": used.entries, "first_ms": used.first_ms}
         if space in sealing.definitions:
             readers, holders = sealing.now(space), sealing.holders(space, used.epochs)
-            now = frozenset[PublicKey]().union(*map(sealing.people.now, readers))
+            current_keys = frozenset[PublicKey]().union(*map(sealing.people.now, readers))
             stated = sealing.stated.get(space)
             row |= {
-                "readers": [sealing.people.text(one) for one in readers],
+                "readers": [sealing.people.text(reader) for reader in readers],
                 "since_ms": None if stated is None else stated.fact.time_ms,
-                "by": None if stated is None else _name(owners, stated.author),
-                "people": _names(owners, now),
-                "once": _names(owners, holders - now),
-                "without_key": _names(owners, now - holders),
+                "by": None if stated is None else _format_owner(owners, stated.author),
+                "people": _format_owners(owners, current_keys),
+                "once": _format_owners(owners, holders - current_keys),
+                "without_key": _format_owners(owners, current_keys - holders),
             }
         rows.append(row if opened is None else row | {"opened": opened.get(space, 0)})
     tells = [
         {
             "record": grant.record.hex(),
-            "by": _name(owners, entry.author),
+            "by": _format_owner(owners, entry.author),
             "time_ms": entry.fact.time_ms,
-            "readers": [sealing.people.text(one) for one in sealing.now(Space(entry.fact.space or b""))],
+            "readers": [sealing.people.text(reader) for reader in sealing.now(Space(entry.fact.space or b""))],
         }
         for entry, grant in sealing.grants
         if grant.tell is None and entry.fact.space in sealing.definitions
@@ -236,10 +255,11 @@ def sealing_view(sealing: SealedInventory, owners: Owners, opened: Mapping[Space
     return view | ({"tells": tells} if tells else {})
 
 
-def _names(owners: Owners, keys: Iterable[PublicKey]) -> list[str]:
-    return sorted(_name(owners, key) for key in keys)
+def _format_owners(owners: Owners, keys: Iterable[PublicKey]) -> list[str]:
+    return sorted(_format_owner(owners, key) for key in keys)
 
 
-def _name(owners: Owners, key: PublicKey) -> str:
+def _format_owner(owners: Owners, key: PublicKey) -> str:
+    """Return "name (agency)" for a key, or its first digits if the owner is unknown."""
     name, agency = owners(key)
     return f"{name} ({agency})" if name else key.hex()[:12]

@@ -1,7 +1,7 @@
-"""Audits a store's bookkeeping: does every table match the rows?
+"""Audits a store's bookkeeping, by checking that every table matches the rows.
 
-The rows are the ledger; all other tables follow from them. A difference is never a forgery by itself, since no
-signature covers these tables, but a node that trusts a wrong one shows, sends or counts the wrong thing.
+The rows are the ledger, and all other tables are derived from them. A difference is never a forgery by itself, since no
+signature covers these tables. But a node that trusts a wrong table shows, sends or counts the wrong thing.
 """
 
 from collections.abc import Iterator, Sequence
@@ -19,7 +19,7 @@ from protocol.entry import EntryId
 from protocol.limits import MESSAGE_BYTES_MAX
 
 _STATE_BYTES_MAX: Final = 8192
-_SHOWN: Final = 64  # digits
+_DISPLAY_DIGITS_MAX: Final = 64
 _MEANING: Final = told(
     "the node's own bookkeeping is wrong; stop it, put its folder store/ aside, and start it: the others give all back"
 )
@@ -39,41 +39,42 @@ class Recomputed:
 
 
 class IndexAudit:
-    """Compares the tables of one store with its rows, branches among them. Memory: a few hundred bytes a log."""
+    """Compares the tables of one store with its rows and branches. Memory: a few hundred bytes per log."""
 
     def __init__(self, view: Undamaged, findings: Findings) -> None:
         self._view = view
-        self._fault = findings.fault
+        self._report_fault = findings.fault
         self.keys: dict[int, PublicKey] = {}  # a log's number -> its key
         self._states: dict[PublicKey, LogState] = {}
-        self._rows = 0
-        self._branches = 0
-        self._kinds = 0
+        self._row_count = 0
+        self._branch_count = 0
+        self._kind_count = 0
         self._read_logs()
 
     def places(self, key: PublicKey, number: int, seq: int, ids: Sequence[bytes]) -> None:
-        """Check that rows of log `number`, from `seq` on, are found under their ids. Cost: 1 us a row."""
-        self._rows += len(ids)
-        found = self._view.plain.get_many("ids", ids)  # they are in no blocks
-        expected = [PLACE.pack(number, at) for at in range(seq, seq + len(ids))]
-        if list(map(found.get, ids)) == expected:
+        """Check that table `ids` maps `ids` to the rows of log `number` from `seq` on. Cost: 1 us per row."""
+        self._row_count += len(ids)
+        # table `ids` has no blocks, so there is no damage to skip
+        stored_places = self._view.plain.get_many("ids", ids)
+        expected = [PLACE.pack(number, row_seq) for row_seq in range(seq, seq + len(ids))]
+        if list(map(stored_places.get, ids)) == expected:
             return
-        for at, (entry_id, place) in enumerate(zip(ids, expected, strict=True), seq):
-            if (stored := found.get(entry_id)) != place:
-                shown = told("nothing") if stored is None else told("place {place}", place=stored.hex())
-                self._index(
+        for row_seq, (entry_id, place) in enumerate(zip(ids, expected, strict=True), seq):
+            if (stored := stored_places.get(entry_id)) != place:
+                stored_text = told("nothing") if stored is None else told("place {place}", place=stored.hex())
+                self._report_index_fault(
                     key,
-                    at,
+                    row_seq,
                     entry_id,
-                    told("table ids has {shown} under this id", shown=shown),
+                    told("table ids has {shown} under this id", shown=stored_text),
                     told("place {place}", place=place.hex()),
                 )
 
     def kind(self, key: PublicKey, number: int, seq: int, entry_id: bytes, kind: str) -> None:
-        """Check that an entry of an indexed kind is listed."""
-        self._kinds += 1
+        """Check that table `kinds` lists this entry, which is of an indexed kind."""
+        self._kind_count += 1
         if self._view.get("kinds", kind_key(kind, PLACE.pack(number, seq))) is None:
-            self._index(
+            self._report_index_fault(
                 key,
                 seq,
                 entry_id,
@@ -82,75 +83,80 @@ class IndexAudit:
             )
 
     def branch(self, key: PublicKey, seq: int, entry_id: bytes, prev: bytes | None) -> None:
-        """Check that an entry beside the log is found under its id, is in no row, and follows one that is kept."""
-        self._branches += 1
+        """Check that an entry of table `branches` is in table `ids`, is not in `rows`, and follows a stored entry."""
+        self._branch_count += 1
         place = PLACE.pack(self._states[key].number if key in self._states else 0, seq)
         if self._view.get("ids", entry_id) != place:
-            self._index(
+            self._report_index_fault(
                 key,
                 seq,
                 entry_id,
                 told("table ids does not lead to the place of this entry, which is kept beside the log"),
             )
         if self.id_at(key, seq) == entry_id:
-            self._index(key, seq, entry_id, told("tables rows and branches both hold this entry"))
-        before = None if seq == 0 else prev
+            self._report_index_fault(key, seq, entry_id, told("tables rows and branches both hold this entry"))
+        expected_prev = None if seq == 0 else prev
         follows = seq == 0 or (
             prev is not None and (self.id_at(key, seq - 1) == prev or self._is_branch(prev, seq - 1))
         )
-        if not follows or before != prev:
-            self._index(
+        if not follows or expected_prev != prev:
+            self._report_index_fault(
                 key, seq, entry_id, told("this entry is kept beside the log, and the one before it is not kept")
             )
 
     def lost(self) -> None:
-        """Name the entries that cannot be read, once all rows were looked for: one fault for each damaged block."""
+        """Report one fault for each damaged block, naming the lost entries. Call this after all rows were scanned."""
         for first, beyond in self._view.lost:
-            place, after = read_place(first), None if beyond is None else read_place(beyond)
+            place, next_place = read_place(first), None if beyond is None else read_place(beyond)
             if place is None or place[0] not in self.keys:
-                found = told("a block of rows, from {place} on, is damaged and cannot be read", place=first.hex()[:64])
-                self._fault(
+                observed = told(
+                    "a block of rows, from {place} on, is damaged and cannot be read", place=first.hex()[:64]
+                )
+                self._report_fault(
                     "format",
                     None,
                     None,
                     None,
-                    found,
+                    observed,
                     told("a whole block of a known log"),
                     told("it cannot be checked"),
                 )
                 continue
             number, seq = place
             key = self.keys[number]
-            held = self._states[key].held if key in self._states else 0
-            end = after[1] if after is not None and after[0] == number else max(held, seq + 1)
-            which = told("entry {seq}", seq=seq)
+            row_count = self._states[key].held if key in self._states else 0
+            end = next_place[1] if next_place is not None and next_place[0] == number else max(row_count, seq + 1)
+            description = told("entry {seq}", seq=seq)
             if end > seq + 1:
-                which = told("entries {first} to {last}", first=seq, last=end - 1)
-            found = told("the block that holds {which} of the log is damaged and cannot be read", which=which)
+                description = told("entries {first} to {last}", first=seq, last=end - 1)
+            observed = told("the block that holds {which} of the log is damaged and cannot be read", which=description)
             means = told("they are lost here; other nodes may have them")
-            self._fault("format", key, seq, None, found, told("a whole block, whose checksum holds"), means)
+            self._report_fault("format", key, seq, None, observed, told("a whole block, whose checksum holds"), means)
 
     def id_at(self, key: PublicKey, seq: int) -> bytes | None:
-        """The id of the row at a place of a log."""
+        """Return the id of the row at `seq` of `key`'s log, or None if there is no readable row."""
         state = self._states.get(key)
         raw = None if state is None else self._view.get("rows", PLACE.pack(state.number, seq))
         return None if raw is None else raw[:32]
 
     def rows(self, key: PublicKey, stop: int) -> Iterator[tuple[int, bytes, bytes]]:
-        """The rows of a log below `stop`: seq, id, row."""
+        """Yield (seq, id, row) for the rows of `key`'s log with a seq below `stop`."""
         number = self._states[key].number if key in self._states else 0
         for place, raw in self._view.scan("rows", PLACE.pack(number, 0), PLACE.pack(number, stop)):
             yield PLACE.unpack(place)[1], raw[:32], raw[32:]
 
     def finish(self, logs: dict[PublicKey, Recomputed]) -> None:
-        """Check everything that can only be known once all rows were seen."""
+        """Check the tables against the recomputed `logs`, once all rows were seen."""
         for key, state in self._states.items():
             self._check_state(state, logs.get(key) or Recomputed(key, 0, None, 0, (), 0, None))
         for key, log in logs.items():
             if key not in self._states:
-                which = told("{count} rows", count=log.held) if log.held else told("a fork proof")
-                self._index(
-                    key, None, None, told("there are {which} of this log, which table logs does not list", which=which)
+                description = told("{count} rows", count=log.held) if log.held else told("a fork proof")
+                self._report_index_fault(
+                    key,
+                    None,
+                    None,
+                    told("there are {which} of this log, which table logs does not list", which=description),
                 )
         self._check_ids()
         self._check_kinds()
@@ -159,15 +165,18 @@ class IndexAudit:
     # -- logs and numbers -------------------------------------------------------------------------
 
     def _read_logs(self) -> None:
+        """Load tables `logs` and `numbers`, and report pairs that are malformed or contradict each other."""
         for raw_key, raw in self._view.scan("logs"):
-            state = _state(raw_key, raw)
+            state = _decode_log_state(raw_key, raw)
             if state is None:
-                self._index(raw_key, None, None, told("the state of this log in table logs cannot be read"))
+                self._report_index_fault(
+                    raw_key, None, None, told("the state of this log in table logs cannot be read")
+                )
             else:
                 self._states[state.key] = state
         for raw_number, raw_key in self._view.scan("numbers"):
             if len(raw_number) != U32.size or len(raw_key) != 32:
-                self._index(
+                self._report_index_fault(
                     None,
                     None,
                     None,
@@ -175,23 +184,25 @@ class IndexAudit:
                 )
                 continue
             number, key = U32.unpack(raw_number)[0], PublicKey(raw_key)
-            known = self._states.get(key)
-            if known is None or known.number != number:
-                shown = told("no state") if known is None else told("number {number}", number=known.number)
-                self._index(
+            logged_state = self._states.get(key)
+            if logged_state is None or logged_state.number != number:
+                stored_text = (
+                    told("no state") if logged_state is None else told("number {number}", number=logged_state.number)
+                )
+                self._report_index_fault(
                     key,
                     None,
                     None,
                     told(
                         "table numbers gives this log number {number}, table logs has {shown}",
                         number=number,
-                        shown=shown,
+                        shown=stored_text,
                     ),
                 )
             self.keys[number] = key
         for key, state in self._states.items():
             if self.keys.get(state.number) != key:
-                self._index(
+                self._report_index_fault(
                     key,
                     None,
                     None,
@@ -199,10 +210,10 @@ class IndexAudit:
                 )
 
     def _check_state(self, state: LogState, log: Recomputed) -> None:
-        """One fault for each field that the rows contradict."""
+        """Report one fault for each field of a log's stored `state` that differs from the recomputed `log`."""
         head = told("no entry") if log.id is None else log.id.hex()
         stated_head = told("no entry") if state.id is None else state.id.hex()
-        peaks, stated_peaks = (b"".join(found).hex() for found in (log.peaks, state.peaks))
+        peaks, stated_peaks = (b"".join(hashes).hex() for hashes in (log.peaks, state.peaks))
         for name, stated, expected in (
             (told("size"), f"{state.size}", f"{log.size}"),
             ("head", stated_head, head),
@@ -212,26 +223,27 @@ class IndexAudit:
             (told("fork"), f"{state.forked_at}", f"{log.forked_at}"),
         ):
             if stated != expected:
-                found = told("the log's {name} is stored as {value}", name=name, value=_begin(stated))
-                self._index(
+                observed = told("the log's {name} is stored as {value}", name=name, value=_truncate(stated))
+                self._report_index_fault(
                     state.key,
                     None,
                     state.id,
-                    found,
-                    told("{value}, as the rows and fork proofs give", value=_begin(expected)),
+                    observed,
+                    told("{value}, as the rows and fork proofs give", value=_truncate(expected)),
                 )
 
     # -- ids, kinds, arrivals ---------------------------------------------------------------------
 
     def _check_ids(self) -> None:
-        if self._has_only("ids", self._rows + self._branches):
+        """Report the ids in table `ids` that lead to no stored entry."""
+        if self._has_only("ids", self._row_count + self._branch_count):
             return  # every entry was found under its id, and there are no more
         for entry_id, place in self._view.scan("ids"):
             if self._view.has_lost(place):
-                continue  # reported: the block is damaged
+                continue  # already reported as a damaged block
             row = self._view.get("rows", place)
             if (row is None or row[:32] != entry_id) and self._view.get("branches", entry_id) is None:
-                self._index(
+                self._report_index_fault(
                     None,
                     None,
                     entry_id,
@@ -239,11 +251,12 @@ class IndexAudit:
                 )
 
     def _has_only(self, table: str, expected: int) -> bool:
-        """Whether a table has exactly `expected` pairs. The caller has already found that many in it."""
+        """Return True if a table has exactly `expected` pairs. The caller has already found that many in it."""
         return self._view.plain.count_max(table) == expected or sum(1 for _ in self._view.scan(table)) == expected
 
     def _check_kinds(self) -> None:
-        if self._has_only("kinds", self._kinds):
+        """Report the keys in table `kinds` that lead to no entry of that kind."""
+        if self._has_only("kinds", self._kind_count):
             return
         for index_key, _ in self._view.scan("kinds"):
             kind, _, place = index_key.partition(b"\x00")
@@ -251,7 +264,7 @@ class IndexAudit:
                 continue
             row = self._view.get("rows", place)
             if row is None or kind.decode("ascii", "replace") not in INDEXED_KINDS or not _is_kind(row[32:], kind):
-                self._index(
+                self._report_index_fault(
                     None,
                     None,
                     None,
@@ -259,15 +272,16 @@ class IndexAudit:
                 )
 
     def _check_arrivals(self, logs: dict[PublicKey, Recomputed]) -> None:
-        """The stretches follow one another, and cover each log from its first entry to its last.
+        """Check that the ranges in table `arrivals` are in order, and cover each log from its first entry to its last.
 
-        Numbers are left out only where entries made way; an entry takes one each time that it comes into the log.
+        Arrival numbers may be skipped only where another branch replaced entries. An entry takes a new number each time
+        that it enters the log.
         """
-        arrival = left_out = 0
-        reached: dict[int, int] = {}
+        arrival = skipped_count = 0
+        next_seqs: dict[int, int] = {}
         for raw_key, value in self._view.scan("arrivals"):
             if len(raw_key) != U64.size or len(value) != ARRIVAL.size:
-                self._index(
+                self._report_index_fault(
                     None,
                     None,
                     None,
@@ -277,49 +291,55 @@ class IndexAudit:
             number, first, count = ARRIVAL.unpack(value)
             start = U64.unpack(raw_key)[0]
             if start < arrival:
-                self._index(None, None, None, told("table arrivals goes on at {start}", start=start), f"{arrival}")
-            if first != reached.get(number, 0):
-                expected = reached.get(number, 0)
+                self._report_index_fault(
+                    None, None, None, told("table arrivals goes on at {start}", start=start), f"{arrival}"
+                )
+            if first != next_seqs.get(number, 0):
+                expected = next_seqs.get(number, 0)
                 detail = told("arrival {start} starts at entry {seq} of the log", start=start, seq=first)
-                self._index(self.keys.get(number), first, None, detail, f"{expected}")
-            left_out += max(0, start - arrival)
-            arrival, reached[number] = start + count, first + count
+                self._report_index_fault(self.keys.get(number), first, None, detail, f"{expected}")
+            skipped_count += max(0, start - arrival)
+            arrival, next_seqs[number] = start + count, first + count
         for number, key in self.keys.items():
-            held = logs[key].held if key in logs else 0
-            if reached.get(number, 0) != held:
-                detail = told("table arrivals tells of {count} entries of this log", count=reached.get(number, 0))
-                self._index(key, None, None, detail, told("{count}, as are held", count=held))
+            row_count = logs[key].held if key in logs else 0
+            if next_seqs.get(number, 0) != row_count:
+                detail = told("table arrivals tells of {count} entries of this log", count=next_seqs.get(number, 0))
+                self._report_index_fault(key, None, None, detail, told("{count}, as are held", count=row_count))
         stated = self._view.get("meta", b"arrival") or b""
         total = U64.unpack(stated)[0] if len(stated) == U64.size else -1
-        left_out += total - arrival
+        skipped_count += total - arrival
         forked = any(log.forked_at is not None for log in logs.values())
-        if total < arrival or (left_out > 0 and not forked):
+        if total < arrival or (skipped_count > 0 and not forked):
             detail = told(
                 "the arrival counter is {total}, the arrivals end at {end} and leave out {count} numbers",
                 total=total,
                 end=arrival,
-                count=left_out,
+                count=skipped_count,
             )
-            self._index(None, None, None, detail, told("numbers to be left out only where entries made way"))
+            self._report_index_fault(
+                None, None, None, detail, told("numbers to be left out only where entries made way")
+            )
 
     def _is_branch(self, entry_id: bytes, seq: int) -> bool:
+        """Return True if table `branches` has the entry `entry_id` at `seq`."""
         raw = self._view.get("branches", entry_id)
-        read = None if raw is None else read_branch(raw)
-        return read is not None and read[1] == seq
+        fields = None if raw is None else read_branch(raw)
+        return fields is not None and fields[1] == seq
 
-    def _index(
-        self, key: bytes | None, seq: int | None, entry_id: bytes | None, found: str, expected: str = ""
+    def _report_index_fault(
+        self, key: bytes | None, seq: int | None, entry_id: bytes | None, observed: str, expected: str = ""
     ) -> None:
-        self._fault("index", key, seq, entry_id, found, expected, _MEANING)
+        """Report a fault of kind `index`, with the standard advice on how to repair the store."""
+        self._report_fault("index", key, seq, entry_id, observed, expected, _MEANING)
 
 
 def read_place(raw: bytes) -> tuple[int, int] | None:
-    """The log number and seq in a key of table `rows`; None if it is malformed."""
+    """Return the log number and seq in a key of table `rows`, or None if it is malformed."""
     return PLACE.unpack(raw) if len(raw) == PLACE.size else None
 
 
 def read_branch(raw: bytes) -> tuple[int, int, bytes | None, bytes] | None:
-    """Number, seq, id before it and row of a value in table branches, or None when it is damaged."""
+    """Return (log number, seq, prev, row) from a value of table `branches`, or None if it is damaged."""
     try:
         fields = decode(raw, size_max=MESSAGE_BYTES_MAX)
     except FormatError:
@@ -332,18 +352,18 @@ def read_branch(raw: bytes) -> tuple[int, int, bytes | None, bytes] | None:
             return None
 
 
-def _begin(text: str) -> str:
-    """Shorten a text for display. A short sentence is returned as it is, and so stays translatable."""
-    return text if len(text) <= _SHOWN else text[:_SHOWN]
+def _truncate(text: str) -> str:
+    """Shorten a text for display. A short text is returned as it is, and so stays translatable."""
+    return text if len(text) <= _DISPLAY_DIGITS_MAX else text[:_DISPLAY_DIGITS_MAX]
 
 
 def _is_kind(row: bytes, kind: bytes) -> bool:
-    """Whether a row says that kind: it is the first of its six fields, text of at most 24 bytes."""
+    """Return True if a row's kind is `kind`. The kind is the first of its six fields, a text of at most 24 bytes."""
     return row[:1] == b"\x96" and row[2 : 2 + len(kind)] == kind and row[1] == 0xA0 | len(kind)
 
 
-def _state(key: bytes, raw: bytes) -> LogState | None:
-    """The value of table logs, every type checked; None when it is damaged."""
+def _decode_log_state(key: bytes, raw: bytes) -> LogState | None:
+    """Decode a pair of table `logs`, checking every type. Return None if it is damaged."""
     try:
         fields = decode(raw, size_max=_STATE_BYTES_MAX)
     except FormatError:
@@ -352,16 +372,16 @@ def _state(key: bytes, raw: bytes) -> LogState | None:
         case [
             int(number),
             int(size),
-            bytes() | None as last,
+            bytes() | None as last_id,
             int(time_ms),
             list(peaks),
-            int(held),
+            int(row_count),
             int() | None as fork,
         ]:
             hashes = tuple(peak for peak in peaks if isinstance(peak, bytes))
             if len(hashes) != len(peaks) or len(key) != 32:
                 return None
-            head = None if last is None else EntryId(last)
-            return LogState(PublicKey(key), number, size, head, time_ms, hashes, held, fork)
+            head = None if last_id is None else EntryId(last_id)
+            return LogState(PublicKey(key), number, size, head, time_ms, hashes, row_count, fork)
         case _:
             return None

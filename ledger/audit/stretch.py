@@ -1,16 +1,17 @@
-"""The costly part of an audit, as tasks for any process: each checks one stretch of one log.
+"""The expensive part of an audit, as tasks that any process can run. Each checks one stretch of one log.
 
     checker = Checker(network_id)
-    checked = checker.check(Stretch(key, seq, prev, rows))      # None: something is wrong, look at each row
+    checked = checker.check(Stretch(key, seq, prev, rows))      # None if anything is wrong
     for task, result in spread(checker, tasks): ...             # in order; `one_by_one`, or on all cores
 
 For a sound stretch only a summary is returned: the ids, the first and last dates, and the few entries that the audit
-itself must read. For a faulty stretch the answer is None. `log.py` then reads it again row by row and names the faults.
+itself must read. For a faulty stretch the result is None, and `log.py` reads it again row by row to name the faults.
 
-Signatures are not checked again where they were before: in stretches whose digest is in `known` (an audit that was
-interrupted wrote it down), and below the sizes in `sizes` (an earlier audit covered them: `--since`). Everything else
-is checked all the same, so a stretch that was altered has another digest.
-Cost: 56 us an entry for the signature, 4 us beside it; 4 us where it was checked before.
+Signatures that were verified before are skipped: in stretches whose digest is in `known` (recorded by an interrupted
+audit), and below the sizes in `sizes` (covered by an earlier audit, with `--since`). Everything else is still checked,
+so a stretch that was altered has a different digest.
+
+Cost per entry: 56 us for the signature, and 4 us for the rest.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
@@ -37,24 +38,24 @@ STRETCH: Final = 1000  # rows of a store that are checked together: 60 ms of wor
 
 @dataclass(frozen=True, slots=True)
 class Stretch:
-    """Rows of one log, one after another."""
+    """Consecutive rows of one log."""
 
     key: PublicKey
     seq: int  # of the first row
-    prev: EntryId | None  # the entry before it, as far as anybody says
+    prev: EntryId | None  # the id of the entry before the first row, as the source claims it
     rows: Sequence[bytes]
     number: int | None = None  # the log's number in a store, where each row is prefixed with its id
 
 
 class Special(NamedTuple):
-    """An entry that says something to the audit: of an indexed kind, without its body, or with a time in it."""
+    """An entry that the audit must look at itself: it is of an indexed kind, lacks its body, or states its own time."""
 
     seq: int
-    fact: Facts  # of a checkpoint without its body
+    fact: Facts  # in a stretch's summary, only acts and alarms keep their body
     erased: bool
-    note: bool | None  # of a checkpoint: whether its note holds; None: not looked at
-    malformed: str  # why its body is not one of its kind, "" where it is; checkpoints are read elsewhere
-    early_ms: int = 0  # by how much it says to have been written before its header's time
+    note: bool | None  # whether a checkpoint's note is validly signed; None if it was not checked
+    malformed: str  # why the body is invalid for its kind, or ""; checkpoints are parsed elsewhere
+    early_ms: int = 0  # how much earlier than its header's time the body says that it was written
 
 
 class Checked(NamedTuple):
@@ -63,10 +64,10 @@ class Checked(NamedTuple):
     ids: Sequence[EntryId]
     first_ms: int
     last_ms: int
-    signatures: int  # that were checked, now or before an interruption
+    signatures: int  # the number that were verified, now or before an interruption
     special: tuple[Special, ...]
     digest: bytes  # covers the whole stretch, signatures included
-    sealing: bool = False  # whether anything in it is sealed, or says who reads
+    sealing: bool = False  # whether it has an entry of a kind in SEALING
 
 
 class CheckedRun(NamedTuple):
@@ -78,13 +79,14 @@ class CheckedRun(NamedTuple):
     checked: Checked | None
 
 
-Task: TypeAlias = Stretch | bytes  # of a store; a frame of a bundle
-Result: TypeAlias = Checked | list[CheckedRun] | None  # of a frame: of each of its runs; None: look closer
+Task: TypeAlias = Stretch | bytes  # a stretch of a store, or a frame of a bundle
+# a frame has one result per run; None means that something is wrong
+Result: TypeAlias = Checked | list[CheckedRun] | None
 
 
 @dataclass(frozen=True, slots=True)
 class Checker:
-    """Checks stretches and frames of one network. Sent to other processes as it is."""
+    """Checks the stretches and frames of one network. It is pickled and sent to the worker processes."""
 
     network_id: NetworkId
     known: frozenset[bytes] = frozenset()
@@ -95,7 +97,7 @@ class Checker:
         return self.check(task) if isinstance(task, Stretch) else self.check_frame(task)
 
     def check_frame(self, frame: bytes) -> list[CheckedRun] | None:
-        """Check each run of a frame; None if the frame cannot be decoded."""
+        """Check each run of a frame. Return None if the frame cannot be decoded."""
         try:
             runs = decode_frame(frame)
         except FormatError:
@@ -103,51 +105,55 @@ class Checker:
         return [CheckedRun(run.key, run.seq, run.prev, self.check(stretch_of(run))) for run in runs]
 
     def check(self, stretch: Stretch) -> Checked | None:
-        """The summary of a stretch; None if it has any fault."""
-        read = _read(self.network_id, stretch)
-        if read is None:
+        """Return the summary of a stretch, or None if it has any fault."""
+        parsed = _parse_stretch(self.network_id, stretch)
+        if parsed is None:
             return None
-        key, ids = stretch.key, read.ids
+        key, ids = stretch.key, parsed.ids
         digest = sha256(self.network_id + key + b"".join(ids)).digest()
-        special, signatures = read.special, len(ids)
+        special_entries, signatures = parsed.special, len(ids)
         if stretch.seq + len(ids) <= self.sizes.get(key, 0):
             signatures = 0
         elif digest not in self.known:
-            if not all_hold(key, read.signed):
+            if not all_hold(key, parsed.signed):
                 return None
-            special = [self._with_note(key, item) for item in special]
-        bare = tuple(_bare(item) for item in special)
-        return Checked(ids, read.first_ms, read.last_ms, signatures, bare, digest, read.sealing)
+            special_entries = [self._verify_note(key, special_entry) for special_entry in special_entries]
+        stripped = tuple(_strip_body(special_entry) for special_entry in special_entries)
+        return Checked(ids, parsed.first_ms, parsed.last_ms, signatures, stripped, digest, parsed.sealing)
 
-    def _with_note(self, key: PublicKey, item: Special) -> Special:
-        if item.fact.kind != "checkpoint" or item.fact.body is None:
-            return item
-        return item._replace(note=note_is_right(key, self.network_id, item.fact.body))
+    def _verify_note(self, key: PublicKey, special_entry: Special) -> Special:
+        """Return a checkpoint entry with the result of verifying its note, and any other entry unchanged."""
+        if special_entry.fact.kind != "checkpoint" or special_entry.fact.body is None:
+            return special_entry
+        return special_entry._replace(note=note_is_right(key, self.network_id, special_entry.fact.body))
 
 
-class _Read(NamedTuple):
+class _ParsedStretch(NamedTuple):
+    """The parsed rows of a stretch, whose signatures are not verified yet."""
+
     ids: list[EntryId]
-    signed: list[bytes]  # of each entry: its signature, and what that is over
+    signed: list[bytes]  # for each entry, its signature followed by the bytes that it signs
     special: list[Special]
     first_ms: int
     last_ms: int
     sealing: bool = False
 
 
-def _read(network_id: NetworkId, stretch: Stretch) -> _Read | None:
-    """Everything but the signatures. None where a row cannot be read, dates go back, or it is kept under another id.
+def _parse_stretch(network_id: NetworkId, stretch: Stretch) -> _ParsedStretch | None:
+    """Parse and hash the rows of a stretch, without verifying signatures.
 
-    A plain record, as most entries are, is read in line here: by the same rules as in `read_row`, a third faster.
+    Returns None if a row is malformed, dates decrease, or a row is stored under a wrong id. Most entries are
+    unencrypted records, so those are parsed inline, by the same rules as in `read_row` but a third faster.
     """
     key, seq, prev = stretch.key, stretch.seq, stretch.prev
     if (prev is None) != (seq == 0) or seq > SEQ_MAX - len(stretch.rows):
         return None
-    read = _Read([], [], [], 0, 0)
-    ids, signed, before = read.ids, read.signed, CONTEXT + network_id
-    first_ms, last_ms, labelled, sealing = -1, 0, stretch.number is not None, False
+    parsed = _ParsedStretch([], [], [], 0, 0)
+    ids, signed, signed_prefix = parsed.ids, parsed.signed, CONTEXT + network_id
+    first_ms, last_ms, has_id_prefix, sealing = -1, 0, stretch.number is not None, False
     try:
-        for value in stretch.rows:
-            row = value[32:] if labelled else value
+        for stored_row in stretch.rows:
+            row = stored_row[32:] if has_id_prefix else stored_row
             kind, time_ms, refs, space, body, signature = fields = unpack_row(row)
             if (
                 kind == "record"
@@ -163,32 +169,32 @@ def _read(network_id: NetworkId, stretch: Stretch) -> _Read | None:
                 and pack(fields) == row
             ):
                 header = pack([VERSION, key, seq, prev, refs, kind, space, len(body), sha256(body).digest(), time_ms])
-                known = EntryId(sha256(b"\x00" + header + signature).digest())
+                entry_id = EntryId(sha256(b"\x00" + header + signature).digest())
             else:
                 fact = read_row(row, key, seq, prev)
-                known, time_ms, signature, header = fact.id, fact.time_ms, fact.signature, fact.header
+                entry_id, time_ms, signature, header = fact.id, fact.time_ms, fact.signature, fact.header
                 sealing = sealing or fact.kind in SEALING
                 if fact.body is None or fact.kind in INDEXED_KINDS or TIME_NAME in fact.body:
-                    read.special.append(special(seq, fact))
-            if time_ms < last_ms or (labelled and value[:32] != known):
+                    parsed.special.append(special(seq, fact))
+            if time_ms < last_ms or (has_id_prefix and stored_row[:32] != entry_id):
                 return None
             if first_ms < 0:
                 first_ms = time_ms
-            ids.append(known)
-            signed.append(signature + before + header)
-            seq, prev, last_ms = seq + 1, known, time_ms
+            ids.append(entry_id)
+            signed.append(signature + signed_prefix + header)
+            seq, prev, last_ms = seq + 1, entry_id, time_ms
     except (FormatError, ValueError):  # not six fields, or not those of a row
         return None
-    return read._replace(first_ms=first_ms, last_ms=last_ms, sealing=sealing)
+    return parsed._replace(first_ms=first_ms, last_ms=last_ms, sealing=sealing)
 
 
 def special(seq: int, fact: Facts) -> Special:
-    """The facts of an entry that the audit must read. A checkpoint's note is not verified here."""
+    """Return what the audit must know about an entry beyond its id. A checkpoint's note is not verified here."""
     return Special(seq, fact, fact.body is None, None, why_malformed(fact), fact.time_ms - time_of(fact))
 
 
 def why_malformed(fact: Facts) -> str:
-    """Why an act, address, alarm, checkpoint or consultation is malformed; "" if it is sound or has no body here.
+    """Return why an act, address, alarm, checkpoint or consultation is malformed, or "" if it is valid or has no body.
 
     Records and steps are not parsed: that would add a quarter to the cost of an entry, and their content affects only
     the search index.
@@ -201,27 +207,27 @@ def why_malformed(fact: Facts) -> str:
     try:
         kind.parse(fact.body)
     except FormatError as error:
-        return "" if fact.kind == "act" and is_unknown(fact.body) else error.told  # `Audit` tells of these
+        return "" if fact.kind == "act" and is_unknown(fact.body) else error.told  # `Audit` reports unknown acts
     return ""
 
 
 def note_is_right(key: PublicKey, network_id: NetworkId, body: bytes) -> bool | None:
-    """Whether a checkpoint's note is validly signed; None if the body is not a checkpoint."""
+    """Return whether a checkpoint's note is validly signed by `key`, or None if `body` is not a checkpoint."""
     try:
         return note_holds(key, network_id, parse_checkpoint(body))
     except FormatError:
         return None
 
 
-def _bare(item: Special) -> Special:
-    """Without what is large and is read elsewhere."""
-    if item.fact.kind in ("act", "alarm"):
-        return item
-    return item._replace(fact=item.fact._replace(body=None, header=b""))
+def _strip_body(special_entry: Special) -> Special:
+    """Drop the body and header, which are large and read elsewhere, unless the entry is an act or an alarm."""
+    if special_entry.fact.kind in ("act", "alarm"):
+        return special_entry
+    return special_entry._replace(fact=special_entry.fact._replace(body=None, header=b""))
 
 
 def stretch_of(run: Run) -> Stretch:
-    """A run as a stretch."""
+    """Convert a bundle's run to a stretch."""
     return Stretch(run.key, run.seq, run.prev, run.rows)
 
 
@@ -229,6 +235,6 @@ Spread: TypeAlias = Callable[[Checker, Iterable[Task]], Iterator[tuple[Task, Res
 
 
 def one_by_one(checker: Checker, tasks: Iterable[Task]) -> Iterator[tuple[Task, Result]]:
-    """Each task and its result, in order, in this process."""
+    """Run the tasks one after another in this process, and yield (task, result) for each."""
     for task in tasks:
         yield task, checker(task)

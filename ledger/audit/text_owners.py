@@ -1,6 +1,6 @@
-"""The auditor's own reading of which agency owns a key's texts, and so may erase them (SPEC.md 14).
+"""The auditor's own implementation of which agency owns a key's texts, and so may erase them (SPEC.md 14).
 
-It shares nothing with `ledger/authority/erasure_orders.py`. An agency is named by its first root key here.
+It shares no code with `ledger/authority/erasure_orders.py`. An agency is identified by its first root key here.
 """
 
 from functools import cached_property
@@ -14,37 +14,45 @@ from protocol.entry import EntryId
 
 
 class TextOwners:
-    """Answers for keys that have standing: nobody has to keep the texts of others."""
+    """Finds the owners of texts by keys that have standing. Nobody has to keep the texts of other keys."""
 
     def __init__(self, people: Readership) -> None:
         self._people = people
 
     def is_owner(self, key: PublicKey, author: PublicKey) -> bool:
-        """Whether `key` is of an agency that owns what `author` wrote. Cost: O(acts)."""
-        own = self._people.agencies[author]
-        consented = set() if author in self._people.roots else self._consented(author)
-        owners = consented if own is None or (consented and own not in consented) else {own}
-        return self._people.agencies[key] in {self._before_removal(owner, author) for owner in owners}
+        """Return True if `key` belongs to an agency that owns what `author` wrote. Cost: O(acts)."""
+        author_agency = self._people.agencies[author]
+        consented = set() if author in self._people.roots else self._find_consented_agencies(author)
+        owners = (
+            consented if author_agency is None or (consented and author_agency not in consented) else {author_agency}
+        )
+        return self._people.agencies[key] in {self._find_original_agency(owner, author) for owner in owners}
 
     @cached_property
     def _acts(self) -> dict[EntryId, tuple[PublicKey, Act | None]]:
-        return {held.id: (held.key, read_act(held)) for held in self._people.acts}
+        """The signer and parsed body of every act, by id."""
+        return {act.id: (act.key, read_act(act)) for act in self._people.acts}
 
-    def _certificates(self, key: PublicKey) -> list[tuple[PublicKey, Certify]]:
-        return [(by, act) for by, act in self._acts.values() if isinstance(act, Certify) and act.subject == key]
+    def _find_certificates(self, key: PublicKey) -> list[tuple[PublicKey, Certify]]:
+        """Return (signer, certificate) for each act that certifies `key`, whether or not it counts."""
+        return [(signer, act) for signer, act in self._acts.values() if isinstance(act, Certify) and act.subject == key]
 
-    def _consented(self, author: PublicKey) -> set[PublicKey]:
-        """The agencies that certified a key with its consent, in an act that counts or not."""
+    def _find_consented_agencies(self, author: PublicKey) -> set[PublicKey]:
+        """Return the agencies that certified `author` with its consent, whether or not the certificate counts."""
         roots, standing, agencies = self._people.roots, self._people.judgement.standing, set[PublicKey]()
-        for by, act in self._certificates(author):
-            above = [root for root, one in self._certificates(by) if one.rank == "admin" and one.agency == act.agency]
-            signers = [by] if by in roots or act.rank == "admin" else above
+        for signer, act in self._find_certificates(author):
+            admin_certifiers = [
+                root
+                for root, parent in self._find_certificates(signer)
+                if parent.rank == "admin" and parent.agency == act.agency
+            ]
+            signers = [signer] if signer in roots or act.rank == "admin" else admin_certifiers
             if verify(author, consent_bytes(act.agency), act.consent or b""):
                 agencies |= {roots[root] for root in signers if root in roots and standing[root].agency == act.agency}
         return agencies
 
-    def _before_removal(self, owner: PublicKey, author: PublicKey) -> PublicKey:
-        """The first agency under the owner's code whose removal names the author, up to the owner itself."""
+    def _find_original_agency(self, owner: PublicKey, author: PublicKey) -> PublicKey:
+        """Return the first earlier agency with `owner`'s code whose removal names `author`, or else `owner`."""
         code = self._people.judgement.standing[owner].agency
         holder = next((agency.key for agency in self._people.charter.agencies if agency.name == code), None)
         for proposal in self._people.judgement.passed:

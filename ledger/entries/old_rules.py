@@ -10,7 +10,15 @@ from dataclasses import replace
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
-from ledger.authority import Authority, Ended, Standing, _by, _cut, _holds, _root
+from ledger.authority import (
+    Authority,
+    Ended,
+    Standing,
+    _apply_lowest_cutoff,
+    _make_root_standing,
+    _select_acts_by_rank,
+    _verify_consent,
+)
 from ledger.authority.council import ActEntry, decide, lower
 from ledger.entries.ledger import Ledger, _is_told
 from ledger.entries.rows import log_of
@@ -65,11 +73,11 @@ def _authority(ledger: Ledger, acts: list[tuple[ActEntry, Act]]) -> Authority:
     """Who has standing, as version 0.1 reads it."""
     council = decide(ledger.charter, acts)
     consents = _consents(acts)
-    standings = {key: _root(key, council) for key in council.roots}
+    standings = {key: _make_root_standing(key, council) for key in council.roots}
     revoked: dict[tuple[str, PublicKey], Ended] = {}
     for rank, may in _MAY_CERTIFY.items():
         granted: dict[PublicKey, Standing] = {}
-        for entry, act in _by(rank, standings, acts):
+        for entry, act in _select_acts_by_rank(rank, standings, acts):
             agency = standings[entry.key].agency
             if isinstance(act, Certify):
                 agreed = act.agency in consents.get(act.subject, {act.agency})
@@ -84,7 +92,9 @@ def _authority(ledger: Ledger, acts: list[tuple[ActEntry, Act]]) -> Authority:
                 if (held is None or held.rank in may) and (known is None or lower(cutoff, known.cutoff)):
                     revoked[agency, act.subject] = Ended(cutoff, entry.key, entry.id, act.reason)
         standings |= granted
-        standings = {key: _cut(standing, standings, council, revoked) for key, standing in standings.items()}
+        standings = {
+            key: _apply_lowest_cutoff(standing, standings, council, revoked) for key, standing in standings.items()
+        }
     return replace(ledger.authority, standings=standings, council=council)
 
 
@@ -102,7 +112,7 @@ def _consents(acts: list[tuple[ActEntry, Act]]) -> dict[PublicKey, set[str]]:
 
 
 def _has_consent(act: Certify) -> bool:
-    return act.consent is not None and _holds(act.subject, act.agency, act.consent)
+    return act.consent is not None and _verify_consent(act.subject, act.agency, act.consent)
 
 
 def _heads(ledger: Ledger, theirs: Authority) -> HeadIndex | None:

@@ -1,7 +1,7 @@
 """Reads the acts of a proof in order, to find its certificates and cutoffs (SPEC.md 16, check 6).
 
-A proof has only the acts that matter to it, ordered so that each takes effect when read. So this is simpler than
-`ledger/authority`, which evaluates any set of acts. It decides nothing that the acts leave open.
+A proof contains only the acts that matter to it, ordered so that each takes effect when it is read. So this module is
+simpler than `ledger/authority`, which evaluates any set of acts. It decides nothing that the acts leave open.
 """
 
 from collections.abc import Iterable
@@ -30,12 +30,12 @@ from protocol.charter import Agency, Charter
 from protocol.entry import Entry, EntryId
 from protocol.limits import AGENCIES_MAX
 
-_BY_ADMIN: Final = ("node", "officer")  # the ranks that an admin certifies and revokes
+_RANKS_BELOW_ADMIN: Final = ("node", "officer")  # the ranks that an admin certifies and revokes
 
 
 @dataclass(frozen=True, slots=True)
 class Certified:
-    """A certificate: its subject, rank and signer."""
+    """A certified key with its rank and owner, the key that certified it (`by`), and the certificate's entry."""
 
     key: PublicKey
     rank: str
@@ -48,9 +48,9 @@ class Certified:
 
 
 @dataclass(slots=True)
-class _Open:
+class _Proposal:
     change: Change
-    yes: set[str] = field(default_factory=set)  # agencies
+    yes: set[str] = field(default_factory=set)  # the codes of the agencies that voted for it
     passed: bool = False
 
 
@@ -59,58 +59,63 @@ class ProofActs:
 
     def __init__(self, charter: Charter) -> None:
         self.members = {agency.name: agency for agency in charter.agencies}
-        self.roots = {agency.key: agency for agency in charter.agencies}  # every one that is or was
+        self.roots = {agency.key: agency for agency in charter.agencies}  # past and present root keys
         self.threshold = charter.threshold
         self.certified: dict[PublicKey, Certified] = {}
         self.cutoffs: dict[PublicKey, Cutoff] = {}
-        self.revoked: dict[PublicKey, str] = {}  # the reasons given
+        self.revoked: dict[PublicKey, str] = {}  # revoked key -> the reason for revoking it
         self.changes: list[tuple[Change, tuple[str, ...]]] = []  # the changes that passed, with their voters
         self.units: dict[str, Unit] = {}
-        self._proposals: dict[EntryId, _Open] = {}
-        self._read: set[EntryId] = set()
+        self._proposals: dict[EntryId, _Proposal] = {}
+        self._applied_ids: set[EntryId] = set()
         self._first_roots = {key: key for key in self.roots}  # each key -> the first root key of its agency
-        self._removed: dict[tuple[PublicKey, str | None], PublicKey] = {}  # the same of keys that removals name
+        # (key, agency code) named in a removal -> the first root key of the removed agency
+        self._removed: dict[tuple[PublicKey, str | None], PublicKey] = {}
 
     def take(self, entry: Entry) -> str:
-        """Read the next act: "" when it has an effect, else why it has none, and nothing has changed."""
+        """Apply the next act and return "". If the act has no effect, change nothing and return the reason."""
         try:
             act = parse_act(entry.plain or b"") if entry.kind == "act" else None
         except FormatError as error:
             return error.told
-        if act is None or entry.id in self._read:
+        if act is None or entry.id in self._applied_ids:
             return told("it is no act, or stands there twice")
-        why = self._why_not(entry, act)
-        if not why:
-            self._read.add(entry.id)
+        reason = self._explain_no_effect(entry, act)
+        if not reason:
+            self._applied_ids.add(entry.id)
             self._apply(entry, act)
-        return why
+        return reason
 
     def passes(self, entry: Entry) -> bool:
-        """Whether the council's act `entry`, read next, would make its proposal pass."""
+        """Return True if the vote `entry` would make its proposal pass if it were applied next."""
         act = parse_act(entry.plain or b"")
-        agency = self._agency_of_root(entry.key)
+        agency = self._get_agency_of_root(entry.key)
         if agency is None or not isinstance(act, Propose | Approve):
             return False
-        item = _Open(act.change) if isinstance(act, Propose) else self._proposals.get(act.proposal)
-        return item is not None and self._can_pass(item, {*item.yes, agency})
+        proposal = _Proposal(act.change) if isinstance(act, Propose) else self._proposals.get(act.proposal)
+        return proposal is not None and self._can_pass(proposal, {*proposal.yes, agency})
 
     def agency_of(self, key: PublicKey) -> str | None:
-        """The agency of a key that is or was a root key or was certified; None of any other."""
+        """Return the agency code of a certified key or of a past or present root key, or None for any other key."""
         if key in self.roots:
             return self.roots[key].name
         return self.certified[key].agency if key in self.certified else None
 
     def may_erase(self, key: PublicKey, author: PublicKey) -> bool:
-        """Whether a key may erase this author's texts (SPEC.md 14)."""
-        one = self.certified.get(key)
-        answers = key in self.roots or (
-            one is not None and (one.rank == "admin" or (one.rank == "officer" and "coordinator" in one.roles))
+        """Return True if `key` is a root key, admin or coordinator of the agency that owns `author`'s texts.
+
+        See SPEC.md 14.
+        """
+        certificate = self.certified.get(key)
+        has_rank = key in self.roots or (
+            certificate is not None
+            and (certificate.rank == "admin" or (certificate.rank == "officer" and "coordinator" in certificate.roles))
         )
         owner = self._removed.get((author, self.agency_of(author)), self._first_roots.get(author))
-        return answers and self._first_roots[key] == owner
+        return has_rank and self._first_roots[key] == owner
 
     def counts(self, entry: Entry) -> bool:
-        """Whether an entry is within its log's cutoff, if there is one."""
+        """Return True if the entry's log has no cutoff, or the entry lies within it."""
         cutoff = self.cutoffs.get(entry.key)
         if cutoff is None:
             return True
@@ -118,35 +123,39 @@ class ProofActs:
             return False
         return entry.seq < cutoff.seq or entry.id == cutoff.id
 
-    def _agency_of_root(self, key: PublicKey) -> str | None:
-        """The agency whose current root key is `key`."""
+    def _get_agency_of_root(self, key: PublicKey) -> str | None:
+        """Return the code of the member whose present root key is `key`, or None."""
         agency = self.roots.get(key)
         return agency.name if agency is not None and self.members.get(agency.name) == agency else None
 
-    def _why_not(self, entry: Entry, act: Act) -> str:
-        root = self._agency_of_root(entry.key)
+    def _explain_no_effect(self, entry: Entry, act: Act) -> str:
+        """Return the reason why `act` would have no effect now, or "" if it has one."""
+        root_agency = self._get_agency_of_root(entry.key)
         if isinstance(act, Propose | Approve):
-            if root is None:
+            if root_agency is None:
                 return told("its author is no agency's root key then")
-            known = isinstance(act, Propose) or act.proposal in self._proposals
-            return "" if known else told("what it approves was not proposed before")
+            is_proposed = isinstance(act, Propose) or act.proposal in self._proposals
+            return "" if is_proposed else told("what it approves was not proposed before")
         author = self.certified.get(entry.key)
-        admin = author.agency if author is not None and author.rank == "admin" and author.agency in self.members else ""
-        if root is None and not admin:
+        admin_agency = (
+            author.agency if author is not None and author.rank == "admin" and author.agency in self.members else ""
+        )
+        if root_agency is None and not admin_agency:
             return told("its author is neither a root key nor an admin then")
         if isinstance(act, Unit):
             return ""
         subject = self.certified.get(act.subject)
         if isinstance(act, Certify) and (subject is not None or act.subject in self.roots):
             return told("its subject is certified already, or a root key")
-        whose = act if isinstance(act, Certify) else subject
-        if whose is None:
+        target = act if isinstance(act, Certify) else subject
+        if target is None:
             return told("its subject is not certified")
-        if whose.agency == root or (whose.agency == admin and whose.rank in _BY_ADMIN):
+        if target.agency == root_agency or (target.agency == admin_agency and target.rank in _RANKS_BELOW_ADMIN):
             return ""
         return told("its author has no say over that key")
 
     def _apply(self, entry: Entry, act: Act) -> None:
+        """Update the certificates, cutoffs, proposals or units for an act that is known to have an effect."""
         match act:
             case Certify():
                 self._first_roots[act.subject] = self._first_roots[entry.key]
@@ -154,40 +163,44 @@ class ProofActs:
                     act.subject, act.rank, act.name, act.agency, act.unit, act.roles, entry.key, entry
                 )
             case Revoke():
-                if self._cut(Cutoff(act.subject, act.seq, act.id)):
+                if self._record_cutoff(Cutoff(act.subject, act.seq, act.id)):
                     self.revoked[act.subject] = act.reason
             case Propose():
-                self._proposals[entry.id] = _Open(act.change)
-                self._say_yes(entry.key, self._proposals[entry.id])
+                self._proposals[entry.id] = _Proposal(act.change)
+                self._record_vote(entry.key, self._proposals[entry.id])
             case Approve():
-                self._say_yes(entry.key, self._proposals[act.proposal])
+                self._record_vote(entry.key, self._proposals[act.proposal])
             case Unit():
                 self.units[act.unit] = act
 
-    def _cut(self, cutoff: Cutoff) -> bool:
-        known = self.cutoffs.get(cutoff.key)
-        if known is not None and cutoff.order >= known.order:
+    def _record_cutoff(self, cutoff: Cutoff) -> bool:
+        """Store `cutoff` and return True, unless its key already has one that is as low."""
+        previous = self.cutoffs.get(cutoff.key)
+        if previous is not None and cutoff.order >= previous.order:
             return False
         self.cutoffs[cutoff.key] = cutoff
         return True
 
-    def _say_yes(self, key: PublicKey, item: _Open) -> None:
-        item.yes.add(self.roots[key].name)
-        if self._can_pass(item, item.yes):
-            item.passed = True
-            self.changes.append((item.change, tuple(sorted(item.yes))))
-            self._change(item.change)
+    def _record_vote(self, key: PublicKey, proposal: _Proposal) -> None:
+        """Count a root key's vote for a proposal, and apply the change if the proposal passes by it."""
+        proposal.yes.add(self.roots[key].name)
+        if self._can_pass(proposal, proposal.yes):
+            proposal.passed = True
+            self.changes.append((proposal.change, tuple(sorted(proposal.yes))))
+            self._apply_change(proposal.change)
 
-    def _can_pass(self, item: _Open, yes: Iterable[str]) -> bool:
-        concerned = item.change.name if isinstance(item.change, Rekey | Remove) else None
-        voices = sum(name in self.members and name != concerned for name in yes)
-        return not item.passed and voices >= self.threshold and self._possible(item.change)
+    def _can_pass(self, proposal: _Proposal, voters: Iterable[str]) -> bool:
+        """Return True if the proposal is open and possible, and enough members but the one concerned are `voters`."""
+        concerned = proposal.change.name if isinstance(proposal.change, Rekey | Remove) else None
+        vote_count = sum(name in self.members and name != concerned for name in voters)
+        return not proposal.passed and vote_count >= self.threshold and self._is_possible(proposal.change)
 
-    def _possible(self, change: Change) -> bool:
+    def _is_possible(self, change: Change) -> bool:
+        """Return True if `change` can be applied to the council as it is now (SPEC.md 4.4.1)."""
         match change:
             case Admit(agency):
-                new = agency.name not in self.members and agency.key not in self.roots
-                return new and len(self.members) < AGENCIES_MAX
+                is_new = agency.name not in self.members and agency.key not in self.roots
+                return is_new and len(self.members) < AGENCIES_MAX
             case Rekey():
                 return change.name in self.members and change.key not in self.roots
             case Remove():
@@ -195,7 +208,8 @@ class ProofActs:
             case Threshold():
                 return change.threshold <= len(self.members)
 
-    def _change(self, change: Change) -> None:
+    def _apply_change(self, change: Change) -> None:
+        """Update the members, root keys, threshold and cutoffs for a change that has passed."""
         match change:
             case Admit(agency):
                 self.members[agency.name] = self.roots[agency.key] = agency
@@ -203,15 +217,17 @@ class ProofActs:
             case Threshold():
                 self.threshold = change.threshold
             case Rekey():
-                old = self.members[change.name]
-                new = Agency(change.name, old.title, change.key)
-                self.members[change.name] = self.roots[change.key] = new
-                self._first_roots[change.key] = self._first_roots[old.key]
-                self._cut(Cutoff(old.key, change.seq, change.id))
+                old_agency = self.members[change.name]
+                new_agency = Agency(change.name, old_agency.title, change.key)
+                self.members[change.name] = self.roots[change.key] = new_agency
+                self._first_roots[change.key] = self._first_roots[old_agency.key]
+                self._record_cutoff(Cutoff(old_agency.key, change.seq, change.id))
             case Remove():
-                gone = self.members.pop(change.name)
+                removed_agency = self.members.pop(change.name)
                 cutoffs = {cutoff.key: cutoff for cutoff in change.cutoffs}
-                self._removed = {(key, gone.name): self._first_roots[gone.key] for key in cutoffs} | self._removed
-                own = [key for key, known in self.certified.items() if known.agency == change.name]
-                for key in (gone.key, *own):
-                    self._cut(cutoffs.get(key, Cutoff(key, 0, None)))
+                self._removed = {
+                    (key, removed_agency.name): self._first_roots[removed_agency.key] for key in cutoffs
+                } | self._removed
+                agency_keys = [key for key, certificate in self.certified.items() if certificate.agency == change.name]
+                for key in (removed_agency.key, *agency_keys):
+                    self._record_cutoff(cutoffs.get(key, Cutoff(key, 0, None)))

@@ -1,4 +1,4 @@
-"""Sealed entries in a proof: read with the one key that was given for each (SPEC.md 16, check 8; 13.4)."""
+"""Decrypts the sealed entries of a proof, each with the key given for it (SPEC.md 13.4 and 16, check 8)."""
 
 from dataclasses import replace
 
@@ -10,9 +10,9 @@ from protocol.sealed_body import context_of, open_content
 
 
 def in_plain(entry: Entry, seal: Seal | None, network_id: NetworkId) -> Entry:
-    """The entry as if written in plain; unchanged if there is no seal.
+    """Return a sealed entry as it would be if written unencrypted. If `seal` is None, return the entry unchanged.
 
-    Raises FormatError if it is not sealed, or the seal has the wrong readers or key. Cost: 15 us.
+    Raises FormatError if the entry is not sealed, or the seal has the wrong readers or key. Cost: 15 us.
     """
     if seal is None:
         return entry

@@ -1,6 +1,6 @@
-"""The content of a verified proof as plain maps of text and numbers, for its page and for `hamkor verify`.
+"""Converts a verified proof to plain maps of text and numbers, for its HTML page and for `hamkor verify`.
 
-All of it comes from the proof and the charter. Nothing that the proof leaves out is known here.
+Everything comes from the proof and the charter, so nothing that the proof leaves out is known here.
 """
 
 from collections import Counter
@@ -21,26 +21,34 @@ from protocol.sentences import change_sentence
 
 
 def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
-    """The record, its steps, its authors with their certificates, who attests it. The verdict is not a refusal."""
+    """Describe a proof's record, its steps, its signers with their certificates, and the nodes that attest it.
+
+    Raises ValueError if the proof was refused.
+    """
     acts = verdict.acts
     if acts is None or not verdict.entries:
         raise ValueError("a proof that was refused says nothing")
     first = verdict.entries[0]
     record = Record("", {}) if verdict.erased else parse_record(first.entry.body or b"")
-    creation = _operation(first, "", record.fields)
-    steps, unread = _steps(verdict)
-    keyed = [op for op in steps if op.step == "attach" and "key" in op.fields]  # detached files open, too
+    creation = _make_operation(first, "", record.fields)
+    steps, bodiless_steps = _parse_steps(verdict)
+    # the key of a file that was detached later still decrypts it
+    keyed_attachments = [op for op in steps if op.step == "attach" and "key" in op.fields]
     steps = [replace(op, fields=without_file_key(op.fields)) if op.step == "attach" else op for op in steps]
     document = fold(creation, steps)
-    agencies = {one.entry.id: one.agencies for one in verdict.entries}
-    signed = [one.entry for one in verdict.entries] + [one.entry for one in verdict.witnesses]
+    agencies = {proved.entry.id: proved.agencies for proved in verdict.entries}
+    signed_entries = [proved.entry for proved in verdict.entries] + [witness.entry for witness in verdict.witnesses]
     council: list[Value] = [
-        {"change": change_sentence(change), "agencies": list(agreed)} for change, agreed in acts.changes
+        {"change": change_sentence(change), "agencies": list(voters)} for change, voters in acts.changes
     ]
-    told: list[Value] = [
-        _step(acts, document, op, replaced, list(agencies[op.id])) for op, replaced in replacing(creation, steps)
+    step_rows: list[Value] = [
+        _describe_step(acts, document, op, replaced, list(agencies[op.id]))
+        for op, replaced in replacing(creation, steps)
     ]
-    told += [_who(acts, one.entry) | {"state": state, "agencies": list(one.agencies)} for one, state in unread]
+    step_rows += [
+        _describe_entry(acts, proved.entry) | {"state": state, "agencies": list(proved.agencies)}
+        for proved, state in bodiless_steps
+    ]
     return {
         "verdict": verdict.verdict,
         "reason": verdict.reason,
@@ -49,170 +57,201 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
         "record": first.entry.id.hex(),
         "type": record.type,
         "threshold": acts.threshold,
-        "members": _members(acts),
+        "members": _describe_members(acts),
         "summary": summary(document.fields()),
         "retracted": document.retracted,
-        "created": _who(acts, first.entry) | {"agencies": list(first.agencies)},
-        "sealed": _reader_rows(acts, verdict),
-        "fields": _fields(acts, document),
+        "created": _describe_entry(acts, first.entry) | {"agencies": list(first.agencies)},
+        "sealed": _describe_readers(acts, verdict),
+        "fields": _describe_fields(acts, document),
         "proposals": len(document.proposals),
         "tags": list(document.members(TAG)),
         "links": list(document.members(LINK)),
-        "files": [plain_map(said.value) for values in document.members(FILE).values() for said in described(values)],
-        "steps": told,
-        "erased": _erasure_rows(acts, verdict),
+        "files": [
+            plain_map(description.value)
+            for values in document.members(FILE).values()
+            for description in described(values)
+        ],
+        "steps": step_rows,
+        "erased": _describe_erasures(acts, verdict),
         "text": {"bytes": first.entry.body_size, "sha256": first.entry.body_hash.hex()},
-        "people": [_person(acts, key, charter) for key in dict.fromkeys(entry.key for entry in signed)],
-        "attested": [_witness_row(acts, one, len(verdict.entries)) for one in sorted(verdict.witnesses, key=_moment)],
+        "people": [
+            _describe_signer(acts, key, charter) for key in dict.fromkeys(entry.key for entry in signed_entries)
+        ],
+        "attested": [
+            _describe_witness(acts, witness, len(verdict.entries))
+            for witness in sorted(verdict.witnesses, key=_get_time_and_id)
+        ],
         "council": council,
-        "opens_files": [*sorted({str(op.fields.get("name")) for op in keyed})],
+        "opens_files": [*sorted({str(op.fields.get("name")) for op in keyed_attachments})],
     }
 
 
-def _operation(
+def _make_operation(
     proved: Proved, step: str, fields: Mapping[str, Value], refs: tuple[EntryId, ...] = (), *, apart: bool = False
 ) -> Operation:
+    """Convert a proved entry to an operation on the record. `step` is "" for the record's creation."""
     entry = proved.entry
     return Operation(entry.id, entry.key, proved.agency, time_of(entry), step, fields, refs, apart=apart)
 
 
-def _steps(verdict: Verdict) -> tuple[list[Operation], list[tuple[Proved, str]]]:
-    """The steps whose bodies are there, and those whose are not."""
+def _parse_steps(verdict: Verdict) -> tuple[list[Operation], list[tuple[Proved, str]]]:
+    """Return the steps that have a body as operations, and the others paired with "erased" or "withheld"."""
     steps: list[Operation] = []
-    unread: list[tuple[Proved, str]] = []
-    for one in verdict.entries[1:]:
-        if one.erasure is not None:
+    bodiless_steps: list[tuple[Proved, str]] = []
+    for proved in verdict.entries[1:]:
+        if proved.erasure is not None:
             continue
-        if one.entry.body is None:
-            unread.append((one, "erased" if verdict.erased else "withheld"))
+        if proved.entry.body is None:
+            bodiless_steps.append((proved, "erased" if verdict.erased else "withheld"))
             continue
-        step = parse_step(one.entry.body)
-        refs = tuple(ref for ref in one.entry.refs if ref not in step.acts)
-        apart = one.sealed != verdict.entries[0].sealed
-        steps.append(_operation(one, step.step, step.fields, refs, apart=apart))
-    return steps, unread
+        step = parse_step(proved.entry.body)
+        refs = tuple(ref for ref in proved.entry.refs if ref not in step.acts)
+        apart = proved.sealed != verdict.entries[0].sealed
+        steps.append(_make_operation(proved, step.step, step.fields, refs, apart=apart))
+    return steps, bodiless_steps
 
 
-def _erasure_rows(known: ProofActs, verdict: Verdict) -> list[Value]:
-    """Who erased the proof's text and why; empty if it is not erased."""
-    found = [(one, one.erasure) for one in verdict.entries if one.erasure is not None]
+def _describe_erasures(acts: ProofActs, verdict: Verdict) -> list[Value]:
+    """Return a row for each erasure in order of time, with its author and reason; empty if nothing was erased."""
+    erasures = [(proved, proved.erasure) for proved in verdict.entries if proved.erasure is not None]
     return [
-        _who(known, one.entry) | {"ground": said.ground, "reason": said.reason, "agencies": list(one.agencies)}
-        for one, said in sorted(found, key=lambda item: (item[0].entry.time_ms, item[0].entry.id))
+        _describe_entry(acts, proved.entry)
+        | {"ground": erasure.ground, "reason": erasure.reason, "agencies": list(proved.agencies)}
+        for proved, erasure in sorted(erasures, key=lambda pair: (pair[0].entry.time_ms, pair[0].entry.id))
     ]
 
 
-def _reader_rows(known: ProofActs, verdict: Verdict) -> list[Value]:
-    """The lists of readers that the shown entries were sealed for, each with its count of entries."""
-    counts = Counter(one.sealed for one in verdict.entries if one.sealed is not None)
+def _describe_readers(acts: ProofActs, verdict: Verdict) -> list[Value]:
+    """Return a row for each compartment of the proof's sealed entries: its owner, readers and number of entries."""
+    counts = Counter(proved.sealed for proved in verdict.entries if proved.sealed is not None)
     return [
         {
             "count": count,
-            "owner": None if found.owner is None else _agency(known, found.owner),
+            "owner": None if definition.owner is None else _name_agency(acts, definition.owner),
             "readers": [
-                {"agency": _agency(known, reader.agency), "unit": reader.unit, "name": reader.name}
-                for reader in found.readers
+                {"agency": _name_agency(acts, reader.agency), "unit": reader.unit, "name": reader.name}
+                for reader in definition.readers
             ],
         }
-        for found, count in counts.items()
+        for definition, count in counts.items()
     ]
 
 
-def _agency(known: ProofActs, first_root: PublicKey) -> str:
-    """The agency that has or had this root key; the key where no act here says whose it was."""
-    return known.roots[first_root].name if first_root in known.roots else first_root.hex()[:12]
+def _name_agency(acts: ProofActs, first_root: PublicKey) -> str:
+    """Return the code of the agency with this root key, or the key's first digits if no act in the proof names it."""
+    return acts.roots[first_root].name if first_root in acts.roots else first_root.hex()[:12]
 
 
-def _fields(known: ProofActs, document: Document) -> list[Value]:
-    """Every current field with all its values, and the author and time of each."""
+def _describe_fields(acts: ProofActs, document: Document) -> list[Value]:
+    """Return a row for each current field, with all its values and the author and time of each."""
     return [
         {
             "field": name,
             "values": [
-                _by(known, said.author) | {"time_ms": said.time_ms, "value": plain(said.value), "entry": said.op.hex()}
-                for said in values
+                _describe_key(acts, slot_value.author)
+                | {"time_ms": slot_value.time_ms, "value": plain(slot_value.value), "entry": slot_value.op.hex()}
+                for slot_value in values
             ],
         }
         for name, values in document.standing("f:")
     ]
 
 
-def _step(
-    known: ProofActs,
+def _describe_step(
+    acts: ProofActs,
     document: Document,
     op: Operation,
     replaced: Sequence[tuple[str, Value, list[SlotValue]]],
     agencies: list[Value],
 ) -> dict[str, Value]:
+    """Return the row of one step: its author, its changes and the `agencies` that attest it.
+
+    `replaced` has a tuple (slot, new value, replaced values) for each change.
+    """
     changed: list[Value] = [
         {
             "field": slot_name(slot),
             **({"removed": True} if value is None else {"value": plain(value)}),
-            "replaces": [plain(said.value) for said in old if said.value is not None],
+            "replaces": [plain(old_value.value) for old_value in old_values if old_value.value is not None],
         }
-        for slot, value, old in replaced
+        for slot, value, old_values in replaced
     ]
-    view = _by(known, op.author) | {"id": op.id.hex(), "time_ms": op.time_ms, "step": op.step, "agencies": agencies}
-    said = {} if changed else {name: plain(value) for name, value in op.fields.items()}
-    return view | {"changes": changed, "fields": said, "state": document.state_of(op)}
+    view = _describe_key(acts, op.author) | {
+        "id": op.id.hex(),
+        "time_ms": op.time_ms,
+        "step": op.step,
+        "agencies": agencies,
+    }
+    step_fields = {} if changed else {name: plain(value) for name, value in op.fields.items()}
+    return view | {"changes": changed, "fields": step_fields, "state": document.state_of(op)}
 
 
-def _who(known: ProofActs, entry: Entry) -> dict[str, Value]:
-    return _by(known, entry.key) | {"id": entry.id.hex(), "time_ms": time_of(entry), "seq": entry.seq}
+def _describe_entry(acts: ProofActs, entry: Entry) -> dict[str, Value]:
+    """Return an entry's id, time and seq, with its author's key, name and agency."""
+    return _describe_key(acts, entry.key) | {"id": entry.id.hex(), "time_ms": time_of(entry), "seq": entry.seq}
 
 
-def _by(known: ProofActs, key: bytes) -> dict[str, Value]:
-    person = known.certified.get(PublicKey(key))
-    name = person.name if person is not None else ""
-    return {"key": key.hex(), "name": name, "agency": known.agency_of(PublicKey(key)) or ""}
+def _describe_key(acts: ProofActs, key: bytes) -> dict[str, Value]:
+    """Return a key in hexadecimal with its owner's name and agency, which are empty if the proof has none."""
+    certificate = acts.certified.get(PublicKey(key))
+    name = certificate.name if certificate is not None else ""
+    return {"key": key.hex(), "name": name, "agency": acts.agency_of(PublicKey(key)) or ""}
 
 
-def _person(known: ProofActs, key: PublicKey, charter: Charter) -> dict[str, Value]:
-    """A key, and the certificates from it up to the agency's root key."""
-    steps: list[Value] = []
-    at = key
-    while (person := known.certified.get(at)) is not None and len(steps) < 3 and at not in known.roots:
-        steps.append(
+def _describe_signer(acts: ProofActs, key: PublicKey, charter: Charter) -> dict[str, Value]:
+    """Return a key's owner, rank and cutoff, and its chain of certificates up to the agency's root key."""
+    chain: list[Value] = []
+    current_key = key
+    while (
+        (certificate := acts.certified.get(current_key)) is not None
+        and len(chain) < 3
+        and current_key not in acts.roots
+    ):
+        chain.append(
             {
-                "rank": person.rank,
-                "name": person.name,
-                "agency": person.agency,
-                "unit": person.unit,
-                "key": at.hex(),
-                "roles": list(person.roles),
-                "act": person.act.id.hex(),
-                "time_ms": person.act.time_ms,
+                "rank": certificate.rank,
+                "name": certificate.name,
+                "agency": certificate.agency,
+                "unit": certificate.unit,
+                "key": current_key.hex(),
+                "roles": list(certificate.roles),
+                "act": certificate.act.id.hex(),
+                "time_ms": certificate.act.time_ms,
             }
         )
-        at = person.by
-    root = known.roots.get(at)
-    founding = any(agency.key == at for agency in charter.agencies)
+        current_key = certificate.by
+    root = acts.roots.get(current_key)
+    founding = any(agency.key == current_key for agency in charter.agencies)
     if root is not None:
-        steps.append({"rank": "agency", "name": root.title, "agency": root.name, "key": at.hex(), "founding": founding})
-    cutoff = known.cutoffs.get(key)
+        chain.append(
+            {"rank": "agency", "name": root.title, "agency": root.name, "key": current_key.hex(), "founding": founding}
+        )
+    cutoff = acts.cutoffs.get(key)
     ended: Value = None
     if cutoff is not None:
-        ended = {"seq": cutoff.seq if cutoff.id is not None else None, "reason": known.revoked.get(key, "")}
-    rank = "agency" if key in known.roots else known.certified[key].rank
-    return _by(known, key) | {"rank": rank, "chain": steps, "ended": ended}
+        ended = {"seq": cutoff.seq if cutoff.id is not None else None, "reason": acts.revoked.get(key, "")}
+    rank = "agency" if key in acts.roots else acts.certified[key].rank
+    return _describe_key(acts, key) | {"rank": rank, "chain": chain, "ended": ended}
 
 
-def _witness_row(known: ProofActs, witness: Witness, entries: int) -> dict[str, Value]:
+def _describe_witness(acts: ProofActs, witness: Witness, entry_count: int) -> dict[str, Value]:
+    """Return the row of one attesting checkpoint, with how many of the proof's `entry_count` entries it covers."""
     checkpoint = witness.checkpoint
-    return _who(known, witness.entry) | {
+    return _describe_entry(acts, witness.entry) | {
         "root": checkpoint.root.hex(),
         "logs": checkpoint.logs,
         "entries": checkpoint.entries,
         "covers": len(witness.paths),
-        "of": entries,
+        "of": entry_count,
         "creation": any(path.entry == 0 for path in witness.paths),
-        "member": (known.agency_of(witness.entry.key) or "") in known.members,
+        "member": (acts.agency_of(witness.entry.key) or "") in acts.members,
     }
 
 
-def _moment(witness: Witness) -> tuple[int, EntryId]:
+def _get_time_and_id(witness: Witness) -> tuple[int, EntryId]:
     return witness.entry.time_ms, witness.entry.id
 
 
-def _members(known: ProofActs) -> list[Value]:
-    return [{"agency": name, "title": known.members[name].title} for name in sorted(known.members)]
+def _describe_members(acts: ProofActs) -> list[Value]:
+    """Return the code and title of each member of the council, in order of code."""
+    return [{"agency": name, "title": acts.members[name].title} for name in sorted(acts.members)]

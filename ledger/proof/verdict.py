@@ -1,24 +1,25 @@
-"""Verifies a proof with the charter alone (SPEC.md 16). No ledger, no clock, no network.
+"""Verifies a proof with only the charter (SPEC.md 16). It needs no ledger, clock or network.
 
     verdict = verify_file(raw, charter)         # "proven", "unproven" or "refused", with the reason
 
-A proof is checked in the order of REASONS, and the first check that fails gives the reason:
+The checks run in the order of REASONS, and the first that fails gives the reason for refusing the proof:
 
-| reason       | it holds when                                                                                    |
+| reason       | the check passes if                                                                              |
 |--------------|--------------------------------------------------------------------------------------------------|
 | `form`       | the file and its payload have the size, form and order of a proof                                |
-| `page`       | the page is the one of which the payload holds the hash                                          |
-| `network`    | the proof is of the charter's network                                                            |
-| `entry`      | every header is one, every body has its size and hash, what follows an entry is linked to it     |
-| `signature`  | every entry is signed by itself, or by one that follows it in its log                            |
+| `page`       | the HTML page has the hash that the payload states                                               |
+| `network`    | the proof belongs to the charter's network                                                       |
+| `entry`      | headers are valid, bodies have their size and hash, and each successor links to its entry        |
+| `signature`  | every entry has a valid signature, or is followed in its log by an entry that has one            |
 | `act`        | every act has an effect when it is read                                                          |
-| `standing`   | nothing lies after a cutoff; the authors are certified, those who attest certified as nodes      |
-| `sealed`     | what was sealed was so for whom it is said, and opens with the one key that is given for it      |
-| `record`     | the first entry creates the record, the others are steps on it; or its text was erased by them   |
-| `checkpoint` | who attests does so by a whole checkpoint, whose note holds                                      |
-| `path`       | every path leads from its entry to the root of its checkpoint                                    |
+| `standing`   | nothing lies after a cutoff, authors are certified, and attesting keys are certified as nodes    |
+| `sealed`     | each sealed entry was sealed for the stated readers, and decrypts with the key given for it      |
+| `record`     | the first entry creates the record, and the others are steps on it or erasures of its text       |
+| `checkpoint` | each attestation is the last entry of a checkpoint, and its note is validly signed               |
+| `path`       | every Merkle path leads from its entry to the root of its checkpoint                             |
 
-Then the record is proven when nodes of enough agencies attest its creation; else it is not (`threshold`).
+A proof that passes them all is proven if nodes of enough agencies attest the record's creation. Otherwise it is
+unproven, with the reason `threshold`.
 """
 
 from collections.abc import Callable, Mapping
@@ -72,20 +73,20 @@ class Witness:
 class Proved:
     """One entry of the record, its author's agency, and the agencies whose nodes attest it."""
 
-    entry: Entry  # of one that was sealed its kind, refs and body as they would be in plain
+    entry: Entry  # for a sealed entry, with the decrypted kind, refs and body
     agency: str
     agencies: tuple[str, ...]  # ascending
-    sealed: Definition | None = None  # for whom it was sealed; None: it was written in plain
-    erasure: Erasure | None = None  # it is one, of the first entry's text
+    sealed: Definition | None = None  # the compartment that it was sealed for, or None if it was unencrypted
+    erasure: Erasure | None = None  # the parsed body, if this entry is an erasure of the first entry's text
 
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """The result of verifying a proof. A refused one has only `reason` and `detail`."""
+    """The result of verifying a proof. For a refused proof only `verdict`, `reason` and `detail` are set."""
 
     verdict: str  # PROVEN, UNPROVEN or REFUSED
-    reason: str | None  # None where it is proven; "threshold"; else one of REASONS
-    detail: str = ""  # why it was refused, in words
+    reason: str | None  # None if proven, "threshold" if unproven, otherwise one of REASONS
+    detail: str = ""  # a message that says why it was refused
     network: NetworkId | None = None
     record: EntryId | None = None
     threshold: int = 0
@@ -95,40 +96,42 @@ class Verdict:
     erased: bool = False  # the first entry's text is erased
 
     def to_json(self) -> dict[str, object]:
-        """The same map that every verifier of proofs gives."""
-        found: dict[str, object] = {"verdict": self.verdict, "reason": self.reason}
+        """Return the verdict as the JSON map that all verifiers of proofs have in common."""
+        summary: dict[str, object] = {"verdict": self.verdict, "reason": self.reason}
         if self.network is None or self.record is None:
-            return found
+            return summary
         return (
-            found
+            summary
             | {
                 "network": self.network.hex(),
                 "record": self.record.hex(),
                 "threshold": self.threshold,
                 "entries": [
                     {
-                        "id": one.entry.id.hex(),
-                        "author": one.entry.key.hex(),
-                        "agency": one.agency,
-                        "agencies": list(one.agencies),
+                        "id": proved.entry.id.hex(),
+                        "author": proved.entry.key.hex(),
+                        "agency": proved.agency,
+                        "agencies": list(proved.agencies),
                     }
-                    | ({"sealed": True} if one.sealed else {})
-                    | ({"ground": one.erasure.ground, "reason": one.erasure.reason} if one.erasure else {})
-                    for one in self.entries
+                    | ({"sealed": True} if proved.sealed else {})
+                    | ({"ground": proved.erasure.ground, "reason": proved.erasure.reason} if proved.erasure else {})
+                    for proved in self.entries
                 ],
             }
             | ({"erased": True} if self.erased else {})
         )
 
 
-class _Refused(Exception):  # noqa: N818  it never leaves this file
+class _Refusal(Exception):  # noqa: N818  it never leaves this file
+    """Raised by a check that fails. `reason` is one of REASONS."""
+
     def __init__(self, reason: str, detail: str) -> None:
         super().__init__(reason)
         self.reason, self.detail = reason, detail
 
 
 def verify_file(raw: bytes, charter: Charter) -> Verdict:
-    """Verify the proof in a file against a complete charter. Raises nothing. Cost: about 60 us a signature."""
+    """Verify a proof file against a complete charter. Never raises. Cost: about 60 us per signature."""
     try:
         proof, page = read_proof(raw)
     except FormatError as error:
@@ -139,16 +142,17 @@ def verify_file(raw: bytes, charter: Charter) -> Verdict:
 
 
 def verify_proof(proof: Proof, charter: Charter) -> Verdict:
-    """The same from check 3 on: of a proof that has no page yet."""
+    """Verify a parsed proof, skipping the checks of its file (`form` and `page`). It need not have a page yet."""
     try:
         return _check_all(proof, charter)
-    except _Refused as refused:
-        return Verdict(REFUSED, refused.reason, refused.detail)
+    except _Refusal as refusal:
+        return Verdict(REFUSED, refusal.reason, refusal.detail)
 
 
 def _check_all(proof: Proof, charter: Charter) -> Verdict:
+    """Run checks 3 to 11 of SPEC.md 16 and return the verdict. Raises `_Refusal` at the first check that fails."""
     if proof.network != charter.network_id:
-        raise _Refused(
+        raise _Refusal(
             "network",
             told(
                 "it is of network {network}, the charter of {charter}",
@@ -156,180 +160,202 @@ def _check_all(proof: Proof, charter: Charter) -> Verdict:
                 charter=charter.network_id.hex()[:12],
             ),
         )
-    items = [*proof.acts, *proof.entries, *(one.item for one in proof.attestations)]
-    opened = [_open_item(item) for item in items]
-    for item, chain in zip(items, opened, strict=True):
+    items = [*proof.acts, *proof.entries, *(attestation.item for attestation in proof.attestations)]
+    chains = [_parse_item(item) for item in items]
+    for item, chain in zip(items, chains, strict=True):
         _check_signature(item, chain, proof.network)
-    every = [chain[0] for chain in opened]
-    acts, entries = every[: len(proof.acts)], every[len(proof.acts) : len(proof.acts) + len(proof.entries)]
-    attesting = every[len(acts) + len(entries) :]
+    all_entries = [chain[0] for chain in chains]
+    acts, entries = all_entries[: len(proof.acts)], all_entries[len(proof.acts) : len(proof.acts) + len(proof.entries)]
+    attesting = all_entries[len(acts) + len(entries) :]
     authority = ProofActs(charter)
     for act in acts:
-        why = authority.take(act)
-        if why:
-            raise _Refused("act", told("act {id} has no effect where it stands: {why}", id=_short(act), why=why))
+        reason = authority.take(act)
+        if reason:
+            raise _Refusal(
+                "act", told("act {id} has no effect where it stands: {why}", id=_shorten_id(act), why=reason)
+            )
     _check_standing(authority, acts, entries, attesting)
-    shown = [_in_plain(entry, item, proof.network) for entry, item in zip(entries, proof.entries, strict=True)]
-    erasures = _erasures(proof, authority, shown) if proof.erased else {}
-    _check_record(proof, [entry for entry in shown if entry.id not in erasures])
+    decrypted = [_decrypt(entry, item, proof.network) for entry, item in zip(entries, proof.entries, strict=True)]
+    erasures = _check_erasures(proof, authority, decrypted) if proof.erased else {}
+    _check_record(proof, [entry for entry in decrypted if entry.id not in erasures])
     witnesses = tuple(
-        Witness(entry, _checkpoint(entry, proof.network), one.paths)
-        for entry, one in zip(attesting, proof.attestations, strict=True)
+        Witness(entry, _check_checkpoint(entry, proof.network), attestation.paths)
+        for entry, attestation in zip(attesting, proof.attestations, strict=True)
     )
     for witness, attestation in zip(witnesses, proof.attestations, strict=True):
         _check_paths(witness, attestation, entries)
-    return _verdict(proof, authority, shown, witnesses, erasures)
+    return _make_verdict(proof, authority, decrypted, witnesses, erasures)
 
 
 # -- entries (checks 4 and 5) ---------------------------------------------------------------------
 
 
-def _open_item(item: Item) -> list[Entry]:
-    """The entry, and those after it that are there to prove it."""
+def _parse_item(item: Item) -> list[Entry]:
+    """Return an item's entry, followed by the successors that prove it. Refuses the proof if they form no chain."""
     try:
         chain = [open_header(item.header, item.signature, item.body)]
         chain += [open_header(header, signature, None) for header, signature in item.rest]
     except FormatError as error:
-        raise _Refused("entry", told("entry {id}: {error}", id=item.id.hex()[:12], error=error)) from None
-    for before, entry in pairwise(chain):
-        if (entry.key, entry.seq, entry.prev) != (before.key, before.seq + 1, before.id):
-            raise _Refused("entry", told("what should follow entry {id} does not", id=item.id.hex()[:12]))
+        raise _Refusal("entry", told("entry {id}: {error}", id=item.id.hex()[:12], error=error)) from None
+    for previous, entry in pairwise(chain):
+        if (entry.key, entry.seq, entry.prev) != (previous.key, previous.seq + 1, previous.id):
+            raise _Refusal("entry", told("what should follow entry {id} does not", id=item.id.hex()[:12]))
     return chain
 
 
 def _check_signature(item: Item, chain: list[Entry], network: NetworkId) -> None:
+    """Refuse the proof unless the last entry of the item's `chain` has a valid signature."""
     last = chain[-1]
     if not verify(last.key, signed_bytes(network, last.header), last.signature):
-        raise _Refused("signature", told("the signature on entry {id} does not hold", id=item.id.hex()[:12]))
+        raise _Refusal("signature", told("the signature on entry {id} does not hold", id=item.id.hex()[:12]))
 
 
 # -- what the proof shows (checks 7 to 11) --------------------------------------------------------
 
 
-def _check_standing(known: ProofActs, acts: list[Entry], entries: list[Entry], attesting: list[Entry]) -> None:
+def _check_standing(authority: ProofActs, acts: list[Entry], entries: list[Entry], attesting: list[Entry]) -> None:
+    """Refuse the proof if an entry is void, an author is uncertified, or an attesting key is not a node."""
     for entry in [*acts, *entries, *attesting]:
-        if not known.counts(entry):
-            raise _Refused(
-                "standing", told("entry {id} lies after the end of its author's log: it is void", id=_short(entry))
+        if not authority.counts(entry):
+            raise _Refusal(
+                "standing", told("entry {id} lies after the end of its author's log: it is void", id=_shorten_id(entry))
             )
     for entry in entries:
-        if known.agency_of(entry.key) is None:
-            raise _Refused("standing", told("the author of entry {id} is certified by nobody here", id=_short(entry)))
+        if authority.agency_of(entry.key) is None:
+            raise _Refusal(
+                "standing", told("the author of entry {id} is certified by nobody here", id=_shorten_id(entry))
+            )
     for entry in attesting:
-        node = known.certified.get(entry.key)
+        node = authority.certified.get(entry.key)
         if node is None or node.rank != "node":
-            raise _Refused(
-                "standing", told("the key that attests in entry {id} is not certified as a node", id=_short(entry))
+            raise _Refusal(
+                "standing", told("the key that attests in entry {id} is not certified as a node", id=_shorten_id(entry))
             )
 
 
-def _in_plain(entry: Entry, item: Item, network: NetworkId) -> Entry:
+def _decrypt(entry: Entry, item: Item, network: NetworkId) -> Entry:
+    """Return `entry` decrypted with the item's seal, if it has one. Refuses the proof if the seal is wrong."""
     try:
         return in_plain(entry, item.seal, network)
     except FormatError as error:
-        raise _Refused("sealed", told("entry {id}: {error}", id=_short(entry), error=error)) from None
+        raise _Refusal("sealed", told("entry {id}: {error}", id=_shorten_id(entry), error=error)) from None
 
 
 def _check_record(proof: Proof, entries: list[Entry]) -> None:
+    """Refuse the proof unless the first of `entries` is its record and all others are steps on that record."""
     record, first = proof.record, entries[0]
     if first.id != record or (first.kind != "record" and not proof.erased):
-        raise _Refused("record", told("the first entry does not create the record that the proof is about"))
+        raise _Refusal("record", told("the first entry does not create the record that the proof is about"))
     if not proof.erased:
-        _body(parse_record, first.body, told("the record"))
+        _parse_body(parse_record, first.body, told("the record"))
     for entry in entries[1:]:
-        step = None if entry.body is None else _body(parse_step, entry.body, told("step {id}", id=_short(entry)))
+        step = (
+            None
+            if entry.body is None
+            else _parse_body(parse_step, entry.body, told("step {id}", id=_shorten_id(entry)))
+        )
         if entry.kind != "step" or record not in entry.refs or (step is not None and step.record != record):
-            raise _Refused("record", told("entry {id} is no step on that record", id=_short(entry)))
+            raise _Refusal("record", told("entry {id} is no step on that record", id=_shorten_id(entry)))
 
 
-def _erasures(proof: Proof, known: ProofActs, entries: list[Entry]) -> dict[EntryId, Erasure]:
-    """The words by which the text of the first entry went, by the rules of SPEC.md 14."""
-    first, found = entries[0], {}
+def _check_erasures(proof: Proof, authority: ProofActs, entries: list[Entry]) -> dict[EntryId, Erasure]:
+    """Return the erasures of the first entry's text by id. Refuses the proof unless they satisfy SPEC.md 14."""
+    first, erasures = entries[0], {}
     for entry in entries[1:]:
         if entry.kind != "erasure":
             continue
-        said = _body(parse_erasure, entry.plain, told("erasure {id}", id=_short(entry)))
-        if proof.record not in said.entries or said.ground is None or not known.may_erase(entry.key, first.key):
-            raise _Refused("record", told("erasure {id} says nothing on that text", id=_short(entry)))
-        found[entry.id] = said
-    if first.kind not in ERASABLE or len({entry.key for entry in entries if entry.id in found}) < KEYS_MIN:
-        raise _Refused("record", told("the text is not there, and no two keys of its author's agency erased it"))
-    return found
+        erasure = _parse_body(parse_erasure, entry.plain, told("erasure {id}", id=_shorten_id(entry)))
+        if (
+            proof.record not in erasure.entries
+            or erasure.ground is None
+            or not authority.may_erase(entry.key, first.key)
+        ):
+            raise _Refusal("record", told("erasure {id} says nothing on that text", id=_shorten_id(entry)))
+        erasures[entry.id] = erasure
+    if first.kind not in ERASABLE or len({entry.key for entry in entries if entry.id in erasures}) < KEYS_MIN:
+        raise _Refusal("record", told("the text is not there, and no two keys of its author's agency erased it"))
+    return erasures
 
 
-def _body(parse: Callable[[bytes], T], body: bytes | None, what: str) -> T:
+def _parse_body(parse: Callable[[bytes], T], body: bytes | None, label: str) -> T:
+    """Return `parse(body)`, or refuse the proof with a message that calls the entry `label`."""
     try:
         return parse(body or b"")
     except FormatError as error:
-        raise _Refused("record", told("{what} cannot be read: {error}", what=what, error=error)) from None
+        raise _Refusal("record", told("{what} cannot be read: {error}", what=label, error=error)) from None
 
 
-def _checkpoint(entry: Entry, network: NetworkId) -> Checkpoint:
-    short = _short(entry)
+def _check_checkpoint(entry: Entry, network: NetworkId) -> Checkpoint:
+    """Return the checkpoint in `entry`. Refuses the proof unless it is a checkpoint's last entry with a valid note."""
+    short_id = _shorten_id(entry)
     try:
         checkpoint = parse_checkpoint(entry.plain or b"")
     except FormatError as error:
-        raise _Refused("checkpoint", told("{id} is no checkpoint: {error}", id=short, error=error)) from None
+        raise _Refusal("checkpoint", told("{id} is no checkpoint: {error}", id=short_id, error=error)) from None
     if entry.kind != "checkpoint" or checkpoint.rest:
-        raise _Refused("checkpoint", told("{id} is no checkpoint, or not the last entry of one", id=short))
+        raise _Refusal("checkpoint", told("{id} is no checkpoint, or not the last entry of one", id=short_id))
     if not note_holds(entry.key, network, checkpoint):
-        raise _Refused("checkpoint", told("the note of checkpoint {id} is not signed by its node", id=short))
+        raise _Refusal("checkpoint", told("the note of checkpoint {id} is not signed by its node", id=short_id))
     return checkpoint
 
 
 def _check_paths(witness: Witness, attestation: Attestation, entries: list[Entry]) -> None:
+    """Refuse the proof unless each Merkle path leads from its entry to the root of the witness's checkpoint."""
     for path in attestation.paths:
         entry = entries[path.entry]
         log_root = root_from(path.size, entry.seq, entry.id, path.log)
-        found = None
+        ledger_root = None
         if log_root is not None:
-            found = root_from(witness.checkpoint.logs, path.leaf, log_leaf(entry.key, path.size, log_root), path.ledger)
-        if found != witness.checkpoint.root:
-            why = told(
-                "the path from entry {id} does not lead to the root that checkpoint {checkpoint} attests",
-                id=_short(entry),
-                checkpoint=_short(witness.entry),
+            ledger_root = root_from(
+                witness.checkpoint.logs, path.leaf, log_leaf(entry.key, path.size, log_root), path.ledger
             )
-            raise _Refused("path", why)
+        if ledger_root != witness.checkpoint.root:
+            message = told(
+                "the path from entry {id} does not lead to the root that checkpoint {checkpoint} attests",
+                id=_shorten_id(entry),
+                checkpoint=_shorten_id(witness.entry),
+            )
+            raise _Refusal("path", message)
 
 
-def _short(entry: Entry) -> str:
+def _shorten_id(entry: Entry) -> str:
     return entry.id.hex()[:12]
 
 
-def _verdict(
+def _make_verdict(
     proof: Proof,
-    known: ProofActs,
+    authority: ProofActs,
     entries: list[Entry],
     witnesses: tuple[Witness, ...],
     erasures: Mapping[EntryId, Erasure],
 ) -> Verdict:
-    agencies: list[set[str]] = [set() for _ in entries]
+    """Return the verdict of a proof that passed all checks: proven if enough members attest its first entry."""
+    attesting_agencies: list[set[str]] = [set() for _ in entries]
     for witness in witnesses:
-        agency = known.certified[witness.entry.key].agency
+        agency = authority.certified[witness.entry.key].agency
         for path in witness.paths:
-            if agency in known.members:
-                agencies[path.entry].add(agency)
+            if agency in authority.members:
+                attesting_agencies[path.entry].add(agency)
     proved = tuple(
         Proved(
             entry,
-            known.agency_of(entry.key) or "",
+            authority.agency_of(entry.key) or "",
             tuple(sorted(names)),
             None if item.seal is None else parse_definition(item.seal.definition),
             erasures.get(entry.id),
         )
-        for entry, names, item in zip(entries, agencies, proof.entries, strict=True)
+        for entry, names, item in zip(entries, attesting_agencies, proof.entries, strict=True)
     )
-    enough = len(agencies[0]) >= known.threshold
+    is_proven = len(attesting_agencies[0]) >= authority.threshold
     return Verdict(
-        PROVEN if enough else UNPROVEN,
-        None if enough else "threshold",
+        PROVEN if is_proven else UNPROVEN,
+        None if is_proven else "threshold",
         "",
         proof.network,
         proof.record,
-        known.threshold,
+        authority.threshold,
         proved,
         witnesses,
-        known,
+        authority,
         proof.erased,
     )

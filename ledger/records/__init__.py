@@ -1,5 +1,6 @@
-"""Records: their current state after all steps, and who must still answer.
+"""Computes the current state of records from their steps, including which units still have to answer.
 
-May import `ledger.entries` and `ledger.authority`. Begin with `document.py`, the CRDT; `workflow.py` reads requests,
-alerts and exhibits off documents, `view.py` makes plain maps of entries for people and programs.
+This package may import `ledger.entries` and `ledger.authority`. Start with `document.py`, the CRDT that merges the
+steps. `workflow.py` derives the progress of requests, alerts and exhibits. `view.py` converts entries and documents to
+plain maps for display and JSON.
 """

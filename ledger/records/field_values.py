@@ -1,4 +1,4 @@
-"""Reads texts, numbers and times from a record's fields, whatever a peer has written there."""
+"""Reads texts, numbers and times from a record's fields, tolerating any value that a peer has written there."""
 
 from collections.abc import Mapping
 from datetime import datetime
@@ -8,7 +8,7 @@ from protocol.codec import Value
 
 
 def message_of(type_name: str, fields: Mapping[str, Value]) -> str:
-    """All that an alert or a question tells its readers, uncut; empty for other types."""
+    """Return the full text that an alert or a request (`rfi`) tells its readers, or "" for other record types."""
     if type_name == "rfi":
         return " ".join(names(fields.get("question")))
     if type_name != "alert":
@@ -19,27 +19,27 @@ def message_of(type_name: str, fields: Mapping[str, Value]) -> str:
 
 
 def names(value: Value) -> list[str]:
-    """The texts of a list, or of one text."""
+    """Return the strings in a list, a single string as a list of one, or an empty list for anything else."""
     if isinstance(value, str):
         return [value]
-    return [item for item in value if isinstance(item, str)] if isinstance(value, list) else []
+    return [element for element in value if isinstance(element, str)] if isinstance(value, list) else []
 
 
 def decimal(value: Value) -> Decimal | None:
-    """A decimal text or whole number; None for anything else."""
+    """Convert a decimal string or an integer to a finite Decimal of sane magnitude. Return None for anything else."""
     if isinstance(value, bool) or not isinstance(value, (str, int)):
         return None
     try:
-        found = Decimal(value)
+        number = Decimal(value)
     except InvalidOperation:
         return None
-    return found if found.is_finite() and abs(found.adjusted()) < 30 else None
+    return number if number.is_finite() and abs(number.adjusted()) < 30 else None
 
 
 def time_ms(value: Value) -> int | None:
-    """RFC 3339 with a zone as milliseconds since 1970 UTC; None for anything else."""
+    """Convert an RFC 3339 time with a zone to milliseconds since 1970 UTC. Return None for anything else."""
     try:
-        found = datetime.fromisoformat(value) if isinstance(value, str) else None
+        moment = datetime.fromisoformat(value) if isinstance(value, str) else None
     except ValueError:
         return None
-    return round(found.timestamp() * 1000) if found is not None and found.tzinfo is not None else None
+    return round(moment.timestamp() * 1000) if moment is not None and moment.tzinfo is not None else None

@@ -1,4 +1,4 @@
-"""Marked records: those whose `handling` requires that every reading is logged (SPEC.md 12)."""
+"""Finds the handling mark of a record. Every reading of a marked record must be logged (SPEC.md 12)."""
 
 from collections.abc import Container
 from typing import Final
@@ -6,34 +6,40 @@ from typing import Final
 from ledger.records.document import FIELD, Document
 from protocol.codec import Value
 
-_TLP: Final = ("RED", "AMBER+STRICT", "AMBER")  # above GREEN, the strictest first
+_TLP: Final = ("RED", "AMBER+STRICT", "AMBER")  # the Traffic Light Protocol levels above GREEN, strictest first
 _CODES: Final = ("H0", "H1", "H2", "H3")
 
 
 def handling_level(*handlings: Value) -> str:
-    """The mark that these `handling` values give above GREEN, such as "AMBER H1"; "" if unmarked."""
-    said: set[Value] = set()
+    """Return the combined mark of these `handling` field values, such as "AMBER H1", or "" if they are unmarked.
+
+    The mark consists of the strictest TLP level above GREEN and all handling codes.
+    """
+    words: set[Value] = set()
     for handling in handlings:
         if isinstance(handling, dict):
             codes = handling.get("codes")
-            said |= {word for word in (handling.get("tlp"), *(codes if isinstance(codes, list) else ())) if _text(word)}
-    return _level(said)
+            words |= {
+                word for word in (handling.get("tlp"), *(codes if isinstance(codes, list) else ())) if _is_text(word)
+            }
+    return _format_mark(words)
 
 
 def strictest(*marks: str) -> str:
-    """Combine several marks: the strictest TLP word, and every code."""
-    return _level({word for mark in marks for word in mark.split()})
+    """Combine several marks into one that has their strictest TLP level and all their handling codes."""
+    return _format_mark({word for mark in marks for word in mark.split()})
 
 
-def _level(said: Container[Value]) -> str:
-    tlp = [word for word in _TLP if word in said][:1]
-    return " ".join([*tlp, *(code for code in _CODES if code in said)])
+def _format_mark(words: Container[Value]) -> str:
+    """Join the strictest TLP level and all handling codes among `words` into a mark."""
+    tlp = [word for word in _TLP if word in words][:1]
+    return " ".join([*tlp, *(code for code in _CODES if code in words)])
 
 
-def _text(value: Value) -> bool:
+def _is_text(value: Value) -> bool:
     return isinstance(value, str)
 
 
 def document_mark(document: Document) -> str:
-    """A record's current mark. If its `handling` is in conflict, all values are combined."""
-    return handling_level(*(said.value for said in document.slots.get(f"{FIELD}handling", {}).values()))
+    """Return a record's current handling mark. If its `handling` field is in conflict, all values are combined."""
+    return handling_level(*(slot_value.value for slot_value in document.slots.get(f"{FIELD}handling", {}).values()))

@@ -1,4 +1,4 @@
-"""Numbers on plates, papers and seals: a Cyrillic letter that looks like a Latin one is that letter."""
+"""Normalizes numbers on plates, documents and seals, reading Cyrillic letters that look Latin as Latin ones."""
 
 from typing import Final
 
@@ -6,5 +6,5 @@ LOOKALIKES: Final = str.maketrans("АВЕКМНОРСТУХавекмнорст�
 
 
 def compact_number(text: str) -> str:
-    """A number as it is compared: its letters and digits only, in upper case and in Latin."""
+    """Normalize a number for comparison: only its letters and digits, in upper case, with lookalikes in Latin."""
     return "".join(filter(str.isalnum, text.translate(LOOKALIKES).upper()))

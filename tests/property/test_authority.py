@@ -619,7 +619,7 @@ def test_branch_that_a_cutoff_names_on_the_way_is_sought(monkeypatch: pytest.Mon
         return Authority({key("d"): standing}, {}, council, frozenset(endorsed))
 
     council = evaluate(founded(4, 2), []).council
-    monkeypatch.setattr("ledger.authority._with_branches", read)
+    monkeypatch.setattr("ledger.authority._evaluate_with_branches", read)
     found = evaluate_held(founded(4, 2), [], {key("d"): 1}, lambda cutoff: whole or cutoff == lower)
     assert found.endorsed == ({key("d")} if whole else set())
     assert (found.cutoff(key("d")), found.branch(key("d"))) == ((higher if whole else lower), higher)

@@ -147,7 +147,7 @@ def test_acts_evaluated_in_order_of_arrival_are_found(monkeypatch: pytest.Monkey
 
 def test_consents_read_out_of_void_certificates_are_found(monkeypatch: pytest.MonkeyPatch) -> None:
     """Void certificates are not held by all. Nodes and model read them alike here: only that nodes differ shows it."""
-    by, judge = authority._by, model.judge
+    by, judge = authority._select_acts_by_rank, model.judge
 
     def reading(rank: str, standings: object, acts: list[tuple[ActEntry, Act]]) -> list[tuple[ActEntry, Act]]:
         may = consented(act for _, act in acts)
@@ -159,7 +159,7 @@ def test_consents_read_out_of_void_certificates_are_found(monkeypatch: pytest.Mo
         return judge(charter, [held for held, act in parsed if may(act)])
 
     monkeypatch.setattr(model, "judge", judging)
-    monkeypatch.setattr(authority, "_by", reading)
+    monkeypatch.setattr(authority, "_select_acts_by_rank", reading)
     monkeypatch.setattr(authority, "_evaluate", lru_cache(32)(authority._evaluate.__wrapped__))  # no honest answers
     assert "invariant" in violations(HOSTILE, 3, range(19, 39))
 
@@ -168,7 +168,7 @@ def consented(acts: Iterable[Act]) -> Callable[[Act], bool]:
     """Whether the subject of a certificate consented to its agency in any of them, or to none."""
     given: dict[PublicKey, set[str]] = {}
     for act in acts:
-        if isinstance(act, Certify) and act.consent and authority._holds(act.subject, act.agency, act.consent):
+        if isinstance(act, Certify) and act.consent and authority._verify_consent(act.subject, act.agency, act.consent):
             given.setdefault(act.subject, set()).add(act.agency)
     return lambda act: not isinstance(act, Certify) or act.agency in given.get(act.subject, {act.agency})
 

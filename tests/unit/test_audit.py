@@ -13,7 +13,7 @@ from ledger.audit import audit_bundle, audit_storage
 from ledger.audit import finding as audit_finding
 from ledger.audit import log as audit_log
 from ledger.audit.finding import Report
-from ledger.audit.stretch import Stretch, _read
+from ledger.audit.stretch import Stretch, _parse_stretch
 from ledger.entries.ledger import create
 from ledger.storage.layout import ARRIVAL, PLACE, U32, U64, LogState, decode_log, kind_key
 from protocol.acts import Certify, Revoke, encode_act
@@ -657,7 +657,7 @@ def test_row_that_is_read_in_line_is_read_by_the_same_rules() -> None:
         flips = [(at, flip) for at in range(len(row)) for flip in (1, 0x40, 0xFF)]
         damaged = [row[:at] + bytes([row[at] ^ flip]) + row[at + 1 :] for at, flip in flips]
         for value in [row, *damaged, *(row[:at] for at in range(len(row)))]:
-            read = _read(NETWORK, Stretch(log.key, 5, prev, (value,)))
+            read = _parse_stretch(NETWORK, Stretch(log.key, 5, prev, (value,)))
             try:
                 fact = read_row(value, log.key, 5, prev)
             except FormatError:
