@@ -121,7 +121,9 @@ class Opener:
             )
             means = told("who wrote it sealed wrongly; others can give these readers the key")
             _report_fault(findings, "boxes", row, observed, told("keys that all open"), means)
-        outsiders = (good_names & keys.people.keys()) - reader_keys | (good_names & keys.circles.keys()) - circles
+        outside_people = (good_names & keys.people.keys()) - reader_keys
+        outside_circles = (good_names & keys.circles.keys()) - circles
+        outsiders = outside_people | outside_circles
         if outsiders and reader_keys:
             observed = told(
                 "it gives a key to {count} who were never among its readers, the first {one}",

@@ -52,9 +52,8 @@ def read_desks(people: Readership, logs: Logs, source: Source) -> dict[str, Audi
                     for key_standing in standing.values()
                     if f"{desk.unit}-".startswith(f"{key_standing.agency}-")
                 ]
-                declarations += (
-                    [(desk.number, entry_id, code, desk.unit)] if max(owners, key=len, default="") == code else []
-                )
+                if max(owners, key=len, default="") == code:
+                    declarations.append((desk.number, entry_id, code, desk.unit))
     circles = {code: Grantee(people.roots[members[code]], unit) for _, _, code, unit in sorted(declarations)}
     nodes = {key for key, key_standing in standing.items() if key_standing.rank == "node"}
     return {code: AuditedDesk(circle, people.ever(circle) & nodes) for code, circle in sorted(circles.items())}

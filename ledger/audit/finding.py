@@ -142,15 +142,12 @@ class Findings:
 
     def named(self, owners: Owners) -> tuple[tuple[Finding, ...], tuple[Finding, ...]]:
         """Return the faults and the notes, with the owner and agency of each filled in from `owners`."""
-        faults, notes = (
-            tuple(
-                replace(finding, owner=owner, agency=agency)
-                for finding in findings
-                for owner, agency in [owners(finding.key)]
-            )
-            for findings in (self.faults, self.notes)
-        )
-        return faults, notes
+
+        def add_owner(finding: Finding) -> Finding:
+            owner, agency = owners(finding.key)
+            return replace(finding, owner=owner, agency=agency)
+
+        return tuple(map(add_owner, self.faults)), tuple(map(add_owner, self.notes))
 
 
 def lasting(time_ms: int) -> Told:

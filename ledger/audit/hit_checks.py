@@ -93,18 +93,15 @@ class _DeskAudit:
         """Note each target that was asked about without a second person although it is silent or over the quota."""
         selector_counts = Counter[tuple[str, int]]()
         for target_id, questions in sorted(self._own_questions.items()):
-            (target_origin, target), first_question = (
-                self._papers.targets[target_id],
-                min((origin for origin, _ in questions), key=_get_time_ms),
-            )
-            if not self._papers.seconds(target_id):
-                selector_counts[target_origin.by, first_question.time_ms // ASKED_MS] += len(target.selectors)
-                if (
-                    target.mode == SILENT
-                    or selector_counts[target_origin.by, first_question.time_ms // ASKED_MS] > _OFFICER_QUOTA
-                ):
-                    observed = told("a question about {target} that needs a second person", target=short(target_id))
-                    self._note_unfounded(first_question, observed)
+            if self._papers.seconds(target_id):
+                continue
+            target_origin, target = self._papers.targets[target_id]
+            first_question = min((origin for origin, _ in questions), key=_get_time_ms)
+            officer_and_day = target_origin.by, first_question.time_ms // ASKED_MS
+            selector_counts[officer_and_day] += len(target.selectors)
+            if target.mode == SILENT or selector_counts[officer_and_day] > _OFFICER_QUOTA:
+                observed = told("a question about {target} that needs a second person", target=short(target_id))
+                self._note_unfounded(first_question, observed)
 
     def check_responses(self) -> None:
         """Check that the desk told its units to call each agency that proved a hit, and no other."""
@@ -115,10 +112,8 @@ class _DeskAudit:
 
     def _check_response(self, origin: SaidAt, response: Response) -> None:
         """Check one response to a unit against the proofs in the other agency's replies."""
-        mask, proved = (
-            int.from_bytes(response.mask, "little"),
-            [*self._iter_proved_hits(response.target, response.agency)],
-        )
+        mask = int.from_bytes(response.mask, "little")
+        proved = [*self._iter_proved_hits(response.target, response.agency)]
         if mask & ~reduce(or_, (bits for _, bits in proved), 0):
             self._note_unfounded(
                 origin, told("it says to call {agency}, whose proof is not here", agency=response.agency)
@@ -135,7 +130,9 @@ class _DeskAudit:
 
         Returns how many questions the desk answered ("count"), and on how many it claimed a hit ("hits").
         """
-        papers, matches, answered_count, hit_count = self._papers, self._find_matches(), 0, 0
+        papers = self._papers
+        matches = self._find_matches()
+        answered_count = hit_count = 0
         for question_id, (question_origin, question) in sorted(papers.questions.items()):
             replies = [
                 (origin, reply)
@@ -148,24 +145,21 @@ class _DeskAudit:
             claimed_proofs = {
                 proof: origin for origin, reply in replies for proof in cut(reply.proofs, PROOF_BYTES) if any(proof)
             }
-            answered_count, hit_count = (
-                answered_count + any(reply.progress >= Progress.PARTLY for _, reply in replies),
-                hit_count + bool(claimed_proofs),
-            )
-            for origin in sorted(
-                {claimed_proofs[proof] for proof in claimed_proofs.keys() - {match.proof for match in kept_matches}}
-            ):
-                self._note_unfounded(
-                    origin, told("it claims a hit on {id} with no target that is here", id=short(question_id))
-                )
+            answered_count += any(reply.progress >= Progress.PARTLY for _, reply in replies)
+            hit_count += bool(claimed_proofs)
+
+            unfounded_proofs = claimed_proofs.keys() - {match.proof for match in kept_matches}
+            for origin in sorted({claimed_proofs[proof] for proof in unfounded_proofs}):
+                observed = told("it claims a hit on {id} with no target that is here", id=short(question_id))
+                self._note_unfounded(origin, observed)
+
             final_replies = [origin for origin, reply in replies if reply.progress == Progress.DONE]
-            for target in (
-                sorted(
-                    {match.target for match in kept_matches if match.overlapped and match.proof not in claimed_proofs}
-                )
-                if final_replies
-                else ()
-            ):
+            if not final_replies:
+                continue
+            omitted_targets = {
+                match.target for match in kept_matches if match.overlapped and match.proof not in claimed_proofs
+            }
+            for target in sorted(omitted_targets):
                 end_ms = min(papers.until_ms(target), question.until_ms) + _REPORT_WINDOW_MS
                 if in_time := [origin for origin in final_replies if origin.time_ms < end_ms]:
                     self._report_omitted_hit(in_time, question_id, target)
@@ -196,12 +190,15 @@ class _DeskAudit:
         target = self._papers.targets[target_id][1]
         for question_origin, question in self._own_questions[target_id]:
             key = self._papers.keys[question.key]
-            for reply in (
-                reply for origin, reply in self._papers.replies.get(question_origin.id, ()) if origin.by == agency
-            ):
-                bits, proofs = 0, set(cut(reply.proofs, PROOF_BYTES))
-                for form, mask in target.masks().items() if any(reply.proofs) and target.mode != SILENT else ():
-                    bits |= mask if proof_of_hit(key.code_name(form), question.tag) in proofs else 0
+            for origin, reply in self._papers.replies.get(question_origin.id, ()):
+                if origin.by != agency:
+                    continue
+                bits = 0
+                proofs = set(cut(reply.proofs, PROOF_BYTES))
+                if any(reply.proofs) and target.mode != SILENT:
+                    for form, mask in target.masks().items():
+                        if proof_of_hit(key.code_name(form), question.tag) in proofs:
+                            bits |= mask
                 yield reply.progress, bits
 
     def _compute_code_names(self) -> dict[tuple[str, bytes], list[tuple[bytes, EntryId]]]:

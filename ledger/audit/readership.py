@@ -105,7 +105,9 @@ class Readership:
         """Format a reader as users write it: "scc", "mia/imt-4" or "mia Karimov"."""
         root = self.judgement.standing.get(reader.agency)
         agency = reader.agency.hex()[:12] if root is None else root.agency
-        return f"{agency} {reader.name}" if reader.name else f"{agency}/{reader.unit}" if reader.unit else agency
+        if reader.name:
+            return f"{agency} {reader.name}"
+        return f"{agency}/{reader.unit}" if reader.unit else agency
 
 
 def _matches_reader(reader: Grantee, rank: str, agency: str, unit: str, name: str) -> bool:

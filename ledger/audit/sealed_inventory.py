@@ -198,9 +198,11 @@ def _parse_sealing_entry(row: Hidden) -> Definition | Change | Keys | Grant | by
     body = fact.body or b""
     if fact.kind == GRANT:
         return parse_grant(body)
-    return (
-        parse_readers(body) if fact.kind == "readers" else parse_keys(body) if fact.kind == "keys" else epoch_of(body)
-    )
+    if fact.kind == "readers":
+        return parse_readers(body)
+    if fact.kind == "keys":
+        return parse_keys(body)
+    return epoch_of(body)
 
 
 # -- what the report says ---------------------------------------------------------------------------------------------

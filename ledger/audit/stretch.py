@@ -150,7 +150,9 @@ def _parse_stretch(network_id: NetworkId, stretch: Stretch) -> _ParsedStretch | 
         return None
     parsed = _ParsedStretch([], [], [], 0, 0)
     ids, signed, signed_prefix = parsed.ids, parsed.signed, CONTEXT + network_id
-    first_ms, last_ms, has_id_prefix, sealing = -1, 0, stretch.number is not None, False
+    first_ms, last_ms = -1, 0
+    has_id_prefix = stretch.number is not None
+    sealing = False
     try:
         for stored_row in stretch.rows:
             row = stored_row[32:] if has_id_prefix else stored_row

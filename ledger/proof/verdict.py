@@ -100,26 +100,28 @@ class Verdict:
         summary: dict[str, object] = {"verdict": self.verdict, "reason": self.reason}
         if self.network is None or self.record is None:
             return summary
-        return (
-            summary
-            | {
-                "network": self.network.hex(),
-                "record": self.record.hex(),
-                "threshold": self.threshold,
-                "entries": [
-                    {
-                        "id": proved.entry.id.hex(),
-                        "author": proved.entry.key.hex(),
-                        "agency": proved.agency,
-                        "agencies": list(proved.agencies),
-                    }
-                    | ({"sealed": True} if proved.sealed else {})
-                    | ({"ground": proved.erasure.ground, "reason": proved.erasure.reason} if proved.erasure else {})
-                    for proved in self.entries
-                ],
-            }
-            | ({"erased": True} if self.erased else {})
-        )
+        summary["network"] = self.network.hex()
+        summary["record"] = self.record.hex()
+        summary["threshold"] = self.threshold
+        summary["entries"] = [_describe_proved(proved) for proved in self.entries]
+        if self.erased:
+            summary["erased"] = True
+        return summary
+
+
+def _describe_proved(proved: Proved) -> dict[str, object]:
+    """Return the JSON map of one entry in a verdict."""
+    row: dict[str, object] = {
+        "id": proved.entry.id.hex(),
+        "author": proved.entry.key.hex(),
+        "agency": proved.agency,
+        "agencies": list(proved.agencies),
+    }
+    if proved.sealed:
+        row["sealed"] = True
+    if proved.erasure:
+        row |= {"ground": proved.erasure.ground, "reason": proved.erasure.reason}
+    return row
 
 
 class _Refusal(Exception):  # noqa: N818  it never leaves this file

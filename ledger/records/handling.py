@@ -19,9 +19,8 @@ def handling_level(*handlings: Value) -> str:
     for handling in handlings:
         if isinstance(handling, dict):
             codes = handling.get("codes")
-            words |= {
-                word for word in (handling.get("tlp"), *(codes if isinstance(codes, list) else ())) if _is_text(word)
-            }
+            candidates = [handling.get("tlp"), *(codes if isinstance(codes, list) else ())]
+            words.update(word for word in candidates if isinstance(word, str))
     return _format_mark(words)
 
 
@@ -34,10 +33,6 @@ def _format_mark(words: Container[Value]) -> str:
     """Join the strictest TLP level and all handling codes among `words` into a mark."""
     tlp = [word for word in _TLP if word in words][:1]
     return " ".join([*tlp, *(code for code in _CODES if code in words)])
-
-
-def _is_text(value: Value) -> bool:
-    return isinstance(value, str)
 
 
 def document_mark(document: Document) -> str:
