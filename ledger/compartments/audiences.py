@@ -1,8 +1,8 @@
-"""Who was told a sealed record besides its first readers, and which keys they are still owed (SPEC.md 13.8).
+"""Finds the further readers that a sealed record was shared with, and the keys that they lack (SPEC.md 13.8).
 
-A record and all its steps stay in the compartment where it was written, its **home**. A **tell** gives the keys of
-these bodies to another compartment, an **audience**. While the tell holds, whoever reads the record hands that audience
-the key of each later step. Nobody needs a key to see which tells hold.
+A record and all its steps stay in the compartment where it was written, its **home**. A **tell** is a grant that shares
+the record: it gives the keys of these bodies to another compartment, an **audience**. While the tell holds, whoever
+reads the record gives that audience the key of each later step. No key is needed to see which tells hold.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
@@ -22,75 +22,94 @@ from protocol.sealed_body import contents
 
 @dataclass(frozen=True, slots=True)
 class Audiences:
-    """Who reads what is added to one record."""
+    """The readers of one sealed record and of its future steps: those of its home, and those it was shared with."""
 
     held: Catalogue
     record: EntryId
     home: Definition
     grantees: frozenset[Grantee]  # of the home and of all audiences
     stand_ins: frozenset[PublicKey]  # former readers of a home in which no officer is left
-    tells: Mapping[Space, GrantEntry]  # for each audience one tell that holds
+    tells: Mapping[Space, GrantEntry]  # for each audience, one tell that holds
 
     @property
     def people(self) -> frozenset[PublicKey]:
-        """The keys that read it now."""
+        """The keys that can read the record now."""
         return frozenset[PublicKey]().union(*map(self.held.people.of, self.grantees))
 
     def trusts(self, author: PublicKey) -> bool:
-        """Whether an author hands it on as a reader. An ended key does: what counts of its log is from before."""
+        """Return True if the author's grants for this record count as those of a reader.
+
+        That includes an ended key, because what counts of its log was written before it ended.
+        """
         return author in self.stand_ins or not self.grantees.isdisjoint(self.held.people.grantees(author))
 
     def admits(self, key: PublicKey) -> bool:
-        """Whether a key may write on the record now, and hand it on."""
+        """Return True if the key may now add steps to the record and share it."""
         return self.trusts(key) and self.held.people.authority.may_write(key)
 
-    def owed(self, space: Space, entries: Iterable[EntryId]) -> list[EntryId]:
-        """Those of the record's entries whose keys no reader has handed to an audience."""
-        given = {
-            entry
-            for one in self.held.grants[self.record]
-            if one.space == space and one.counts and self.trusts(one.author)
-            for entry in one.grant.entries
+    def owed(self, space: Space, entry_ids: Iterable[EntryId]) -> list[EntryId]:
+        """Return those of `entry_ids` whose keys no reader has given to the audience `space` yet, sorted."""
+        granted_ids = {
+            entry_id
+            for grant_entry in self.held.grants[self.record]
+            if grant_entry.space == space and grant_entry.counts and self.trusts(grant_entry.author)
+            for entry_id in grant_entry.grant.entries
         }
-        return sorted(set(entries) - given)
+        return sorted(set(entry_ids) - granted_ids)
 
 
-def audiences_of(held: Catalogue, record: EntryId, home: Definition, only_by: PublicKey | None = None) -> Audiences:
-    """The audiences of a record. only_by: the one agency that may tell it, where it is marked H1 or H2.
+def audiences_of(
+    catalogue: Catalogue, record: EntryId, home: Definition, only_by: PublicKey | None = None
+) -> Audiences:
+    """Work out the audiences of a sealed record whose compartment is `home`.
 
-    Cost: O(grants of the record) for each link in the longest chain of tells.
+    `only_by` is the one agency that may share the record, if it is marked H1 or H2. Cost: O(grants of the record) for
+    each link in the longest chain of tells.
     """
-    who, grantees = held.people, frozenset(readers_of(held, home)[0])
-    deserted = not any(who.is_officer(key) for grantee in grantees for key in who.of(grantee))
-    stand_ins = frozenset(key for grantee in grantees for key in who.ever.get(grantee, ()) if deserted)
-    counting = [one for one in held.grants.get(record, ()) if one.counts]
-    backers: dict[tuple[EntryId, Space], set[PublicKey]] = {}
-    for one in counting:
-        backers.setdefault((one.grant.tell or one.id, one.space), set()).add(one.author)
-    tells = sorted(one for one in counting if _is_tell(held, one) and only_by in (None, who.agency(one.author)))
-    result = Audiences(held, record, home, grantees, stand_ins, {})
-    while more := {
-        one.space: one
-        for one in tells
-        if one.space not in result.tells and any(map(result.trusts, backers[one.id, one.space]))
+    people, grantees = catalogue.people, frozenset(readers_of(catalogue, home)[0])
+    has_no_officer = not any(people.is_officer(key) for grantee in grantees for key in people.of(grantee))
+    stand_ins = frozenset(key for grantee in grantees for key in people.ever.get(grantee, ()) if has_no_officer)
+    valid_grants = [grant_entry for grant_entry in catalogue.grants.get(record, ()) if grant_entry.counts]
+    authors_by_tell: dict[tuple[EntryId, Space], set[PublicKey]] = {}
+    for grant_entry in valid_grants:
+        authors_by_tell.setdefault((grant_entry.grant.tell or grant_entry.id, grant_entry.space), set()).add(
+            grant_entry.author
+        )
+    tells = sorted(
+        grant_entry
+        for grant_entry in valid_grants
+        if _is_valid_tell(catalogue, grant_entry) and only_by in (None, people.agency(grant_entry.author))
+    )
+    audiences = Audiences(catalogue, record, home, grantees, stand_ins, {})
+    while new_tells := {
+        grant_entry.space: grant_entry
+        for grant_entry in tells
+        if grant_entry.space not in audiences.tells
+        and any(map(audiences.trusts, authors_by_tell[grant_entry.id, grant_entry.space]))
     }:
-        grantees = grantees.union(*(readers_of(held, held.definitions[space])[0] for space in more))
-        result = Audiences(held, record, home, grantees, stand_ins, {**result.tells, **more})
-    return result
+        grantees = grantees.union(*(readers_of(catalogue, catalogue.definitions[space])[0] for space in new_tells))
+        audiences = Audiences(catalogue, record, home, grantees, stand_ins, {**audiences.tells, **new_tells})
+    return audiences
 
 
-def _is_tell(held: Catalogue, one: GrantEntry) -> bool:
-    audience = held.definitions.get(one.space)
-    if one.grant.tell is not None or audience is None or has_lost_owner(held, audience):
+def _is_valid_tell(catalogue: Catalogue, grant_entry: GrantEntry) -> bool:
+    """Return True if an officer wrote the grant as a tell, for a known compartment that has not lost its owner."""
+    audience = catalogue.definitions.get(grant_entry.space)
+    if grant_entry.grant.tell is not None or audience is None or has_lost_owner(catalogue, audience):
         return False
-    return held.people.is_officer(one.author)
+    return catalogue.people.is_officer(grant_entry.author)
 
 
-def hand_over(pen: Pen, record: EntryId, keys: Mapping[EntryId, bytes], tell: EntryId | None = None) -> Sequence[Draft]:
-    """The entries that give these keys to the pen's compartment; the pen's own drafts are signed before them."""
-    ids, drafts = sorted(keys), []
-    for at in range(0, len(ids), NAMED_ENTRIES_MAX):
-        part = tuple(ids[at : at + NAMED_ENTRIES_MAX])
-        sealed = pen.seal(contents(GRANT, (), b"".join(keys[entry] for entry in part)))
-        drafts.append(Draft(GRANT, pen.space, encode_grant(Grant(record, part, sealed.body, tell))))
+def hand_over(
+    pen: Pen, record: EntryId, body_keys: Mapping[EntryId, bytes], tell: EntryId | None = None
+) -> Sequence[Draft]:
+    """Draft the grants that give these body keys of a record to the pen's compartment.
+
+    The pen's own drafts must be signed first. `tell` is the tell that the grants continue, or None to start one.
+    """
+    ids, drafts = sorted(body_keys), []
+    for start in range(0, len(ids), NAMED_ENTRIES_MAX):
+        batch_ids = tuple(ids[start : start + NAMED_ENTRIES_MAX])
+        sealed = pen.seal(contents(GRANT, (), b"".join(body_keys[entry_id] for entry_id in batch_ids)))
+        drafts.append(Draft(GRANT, pen.space, encode_grant(Grant(record, batch_ids, sealed.body, tell))))
     return drafts

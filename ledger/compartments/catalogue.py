@@ -1,9 +1,9 @@
 """The catalogue of compartments, collected from entries of the kinds `readers`, `keys` and `sealed`.
 
-    who = people(ledger.authority, ledger.acts)          # again whenever authority changes, and then all that follows
-    held = hold(network_id, who)
-    rows, cursor = ledger.kept(cursor, 1000)             # from 0 on, and then as entries come
-    held = held.with_rows(rows)
+    readers = people(ledger.authority, ledger.acts)      # start again from here whenever authority changes
+    catalogue = hold(network_id, readers)
+    rows, cursor = ledger.kept(cursor, 1000)             # from 0 on, and then as entries arrive
+    catalogue = catalogue.with_rows(rows)
 
 Entries that do not count affect neither the readers nor which keys are good. Their boxes are still opened: texts sealed
 under a key must stay readable after its maker's entry becomes void.
@@ -31,7 +31,7 @@ _T = TypeVar("_T")
 
 
 class ReadersChange(NamedTuple):
-    """A change of a compartment's readers, and by whom."""
+    """An entry that adds readers to a compartment or removes them."""
 
     id: EntryId
     author: PublicKey
@@ -42,7 +42,7 @@ class ReadersChange(NamedTuple):
 
 
 class GrantEntry(NamedTuple):
-    """Keys of a record's bodies for the readers of `space`, and who gave them."""
+    """An entry that gives the keys of a record's bodies to the readers of `space`."""
 
     id: EntryId
     author: PublicKey
@@ -54,12 +54,12 @@ class GrantEntry(NamedTuple):
 
     @property
     def key(self) -> tuple[Space, bytes]:
-        """The compartment and the epoch under which they are sealed."""
+        """The compartment and the epoch under which the granted keys are sealed."""
         return self.space, epoch_of(self.grant.keys)
 
 
 class KeyOffer(NamedTuple):
-    """One `keys` entry. id: empty if it is not signed yet."""
+    """One `keys` entry. `id` is empty if it is not signed yet."""
 
     id: EntryId
     author: PublicKey
@@ -74,50 +74,58 @@ class Catalogue:
 
     network_id: NetworkId
     people: People
-    last: Mapping[PublicKey, int]  # of each log the seq of the last act or change of readers
+    last: Mapping[PublicKey, int]  # for each log, the seq of its last act or change of readers
     definitions: Mapping[Space, Definition]  # each is proved by its space, whoever wrote it
     stated: frozenset[Space]  # defined by an entry that counts, which therefore reaches every node
     changes: Mapping[Space, Sequence[ReadersChange]]
     circles: Mapping[Space, Sequence[KeyOffer]]  # circles' keys
     epochs: Mapping[Space, Sequence[KeyOffer]]  # compartments' keys
     used: Mapping[Space, frozenset[bytes]]  # the epochs under which something that counts is sealed
-    places: frozenset[Known] = frozenset()  # held places after `last` that the maker of a key names: see `with_places`
+    places: frozenset[Known] = frozenset()  # stored places after `last` that a key's maker names: see `with_places`
     grants: Mapping[EntryId, Sequence[GrantEntry]] = field(default_factory=dict)  # by record
-    handed: Mapping[EntryId, Sequence[GrantEntry]] = field(default_factory=dict)  # the same by each entry in them
+    # the same grants, by each entry whose key they give
+    handed: Mapping[EntryId, Sequence[GrantEntry]] = field(default_factory=dict)
 
     @property
     def sealed_to(self) -> frozenset[SealingPublic]:
         """The circles' keys to which something that counts is sealed. Cost: O(boxes)."""
         return frozenset(
-            public for found in self.epochs.values() for one in found if one.counts for public in one.keys.circles
+            public
+            for offers in self.epochs.values()
+            for offer in offers
+            if offer.counts
+            for public in offer.keys.circles
         )
 
     def knows(self, one: Known) -> bool:
-        """Whether a place that a key's maker knew is held here, or would be void and so need not arrive."""
+        """Return True if the log position `one`, which a key's maker named, is stored here or is void.
+
+        A void position need not arrive.
+        """
         standing, forked_at = self.people.authority.of(one.log), self.people.forks.get(one.log)
         if standing is None or not standing.counts(one.seq):
-            return True  # its certificate is known, too, where the maker names it
+            return True  # if the log has a certificate, the maker names that too, and it is checked separately
         if one.seq == FORKED:
             return forked_at is not None
         is_held = self.last.get(one.log, -1) >= one.seq or one in self.places
         return is_held or (forked_at is not None and forked_at <= one.seq)
 
     def unknown_places(self) -> set[Known]:
-        """The places that makers of keys name and that `knows` denies. Cost: O(places named)."""
-        offers = (one for found in (*self.circles.values(), *self.epochs.values()) for one in found)
-        return {place for one in offers for place in one.keys.made or () if not self.knows(place)}
+        """Return the log positions that makers of keys name and that are not known here. Cost: O(places named)."""
+        offers = (offer for space_offers in (*self.circles.values(), *self.epochs.values()) for offer in space_offers)
+        return {place for offer in offers for place in offer.keys.made or () if not self.knows(place)}
 
     def with_places(self, places: Iterable[Known]) -> "Catalogue":
-        """The same, knowing that these places are held.
+        """Return a catalogue that also knows that these log positions are stored.
 
         This program's makers name acts and changes of readers. Another program may name any entry, such as the last
         of a log. The caller must have added every act and row that stands before such a place in its log.
         """
-        more = frozenset(places) - self.places
-        return replace(self, places=self.places | more) if more else self
+        new_places = frozenset(places) - self.places
+        return replace(self, places=self.places | new_places) if new_places else self
 
     def with_rows(self, rows: Iterable[Kept]) -> "Catalogue":
-        """A catalogue with these entries added, whether they count or not.
+        """Return a catalogue with these entries added, whether they count or not.
 
         Skips entries of other kinds, malformed or withheld ones, and those whose `space` does not fit their kind. Cost:
         2 us for a sealed entry, and O(compartments).
@@ -138,8 +146,8 @@ class Catalogue:
                     used[space].add(epoch_of(row.body))
                 elif row.kind == "keys":
                     keys = parse_keys(row.body)
-                    kept = epochs if len(keys.key) == EPOCH_BYTES else circles
-                    kept[space].append(KeyOffer(row.id, row.key, row.seq, counts, keys))
+                    offers_by_space = epochs if len(keys.key) == EPOCH_BYTES else circles
+                    offers_by_space[space].append(KeyOffer(row.id, row.key, row.seq, counts, keys))
                 elif row.kind == GRANT:
                     grant = parse_grant(row.body)
                     grants.append(GrantEntry(row.id, row.key, counts, space, grant, row.time_ms, row.arrival))
@@ -154,7 +162,7 @@ class Catalogue:
                         changes[body.space].append(ReadersChange(row.id, row.key, row.seq, body, row.refs, row.arrival))
             except FormatError:
                 continue  # it stays in its log, and is shown there as malformed
-        more_used = {space: self.used.get(space, frozenset()) | names for space, names in used.items()}
+        updated_used = {space: self.used.get(space, frozenset()) | names for space, names in used.items()}
         return replace(
             self._with_grants(grants),
             last=last,
@@ -163,32 +171,37 @@ class Catalogue:
             changes=_merge(self.changes, changes),
             circles=_merge(self.circles, circles),
             epochs=_merge(self.epochs, epochs),
-            used={**self.used, **more_used},
+            used={**self.used, **updated_used},
         )
 
     def _with_grants(self, entries: Sequence[GrantEntry]) -> "Catalogue":
+        """Return a catalogue with these grants added to both of its indexes of grants."""
         if not entries:
             return self
         by_record: dict[EntryId, list[GrantEntry]] = defaultdict(list)
         by_entry: dict[EntryId, list[GrantEntry]] = defaultdict(list)
-        for one in entries:
-            by_record[one.grant.record].append(one)
-            for entry in one.grant.entries:
-                by_entry[entry].append(one)
+        for grant_entry in entries:
+            by_record[grant_entry.grant.record].append(grant_entry)
+            for entry_id in grant_entry.grant.entries:
+                by_entry[entry_id].append(grant_entry)
         return replace(self, grants=_merge(self.grants, by_record), handed=_merge(self.handed, by_entry))
 
     def with_keys(self, author: PublicKey, space: Space, said: Iterable[Keys]) -> "Catalogue":
-        """The same with keys that `author` is about to sign."""
-        more = [KeyOffer(EntryId(b""), author, SEQ_MAX, counts=True, keys=keys) for keys in said]
-        circles = {space: [one for one in more if len(one.keys.key) != EPOCH_BYTES]}
-        epochs = {space: [one for one in more if len(one.keys.key) == EPOCH_BYTES]}
+        """Return a catalogue that also has the `keys` bodies in `said`, which `author` is about to sign."""
+        offers = [KeyOffer(EntryId(b""), author, SEQ_MAX, counts=True, keys=keys) for keys in said]
+        circles = {space: [offer for offer in offers if len(offer.keys.key) != EPOCH_BYTES]}
+        epochs = {space: [offer for offer in offers if len(offer.keys.key) == EPOCH_BYTES]}
         return replace(self, circles=_merge(self.circles, circles), epochs=_merge(self.epochs, epochs))
 
 
 def hold(network_id: NetworkId, people: People) -> Catalogue:
-    """An empty catalogue for these people."""
+    """Return an empty catalogue for these people."""
     return Catalogue(network_id, people, people.last, {}, frozenset(), {}, {}, {}, {})
 
 
-def _merge(known: Mapping[_K, Sequence[_T]], more: Mapping[_K, Sequence[_T]]) -> dict[_K, Sequence[_T]]:
-    return {**known, **{space: (*known.get(space, ()), *found) for space, found in more.items() if found}}
+def _merge(existing: Mapping[_K, Sequence[_T]], additions: Mapping[_K, Sequence[_T]]) -> dict[_K, Sequence[_T]]:
+    """Return a copy of `existing` in which each key's sequence is extended by that in `additions`."""
+    return {
+        **existing,
+        **{key: (*existing.get(key, ()), *new_values) for key, new_values in additions.items() if new_values},
+    }

@@ -1,16 +1,16 @@
-"""Sealing an entry for a compartment, and reading one.
+"""Seals an entry for a compartment, and reads a sealed entry.
 
-    who = people(ledger.authority, ledger.acts)                     # who is who
-    held = hold(ledger.network_id, who).with_rows(rows)             # the catalogue; rows: from `ledger.kept`
-    ring = Ring(officer_key)                                        # what this key can open
+    readers = people(ledger.authority, ledger.acts)                 # the members of all circles
+    catalogue = hold(ledger.network_id, readers).with_rows(rows)    # the rows are from `ledger.kept`
+    ring = Ring(officer_key)                                        # the secrets that this key can decrypt
 
-    pen = prepare(held, ring, definition([Grantee(scc), Grantee(mia, "imt-4")]), system_entropy)
-    drafts = [*pen.drafts, pen.seal(contents("record", (), body))]  # sign them in this order, in one go
+    pen = prepare(catalogue, ring, definition([Grantee(scc), Grantee(mia, "imt-4")]), system_entropy)
+    drafts = [*pen.drafts, pen.seal(contents("record", (), body))]  # sign them together, in this order
 
-    content = read_sealed(held, ring, row)                          # kind, refs and body, or `Unread`
+    content = read_sealed(catalogue, ring, row)                     # kind, refs and body, or `Unread`
 
 `prepare` drafts the entries that must be signed first: the definition if it is not in the ledger, a new key if a reader
-has left, boxes for newcomers. Usually there are none. One pen can seal many entries. Get a new pen for a later write,
+has left, boxes for newcomers. Usually there are none. One `Pen` can seal many entries. Get a new one for a later write,
 since readers may have left meanwhile.
 """
 
@@ -43,7 +43,10 @@ class Pen:
     _entropy: Entropy = field(repr=False)
 
     def seal(self, content: Content) -> Draft:
-        """The entry with this content. Raises FormatError where it is too large, or of a kind that is never sealed."""
+        """Encrypt `content` and return the draft of a `sealed` entry.
+
+        Raises FormatError if the content is too large, or of a kind that is never sealed.
+        """
         body = seal_content(content, self._secret, self.space, self._context, self._entropy)
         return Draft("sealed", self.space, body)
 
@@ -57,7 +60,7 @@ class Unread(Enum):
 
 
 class NoWriterError(LocalError):
-    """The key may not write in a compartment. reason: one word, see `why_not_write`."""
+    """The key may not write in a compartment. `reason` is "removed-owner" or "no-reader"."""
 
     def __init__(self, reason: str, message: str, **values: object) -> None:
         super().__init__(message, **values)
@@ -65,56 +68,63 @@ class NoWriterError(LocalError):
 
 
 def prepare(held: Catalogue, ring: Ring, definition: Definition, entropy: Entropy) -> Pen:
-    """A pen for the writer whose ring this is. Raises NoWriterError.
+    """Return a `Pen` with which the ring's owner seals entries for the compartment. Raises NoWriterError.
 
-    Cost: mostly under 1 ms; 100 us for each person in the writer's circles at first.
+    Its `drafts` state the definition and repair the keys, if that is needed. Cost: usually under 1 ms; the first time,
+    100 us for each person in the writer's circles.
     """
     writer = ring.public
     scope = compartment(held, definition)
-    why = why_not_write(held, definition, scope, writer)
-    if why is not None:
+    reason = why_not_write(held, definition, scope, writer)
+    if reason is not None:
         raise NoWriterError(
-            why,
+            reason,
             "key {writer} cannot write in compartment {space}: {why}",
             writer=writer.hex()[:12],
             space=scope.space.hex()[:12],
-            why=why,
+            why=reason,
         )
     drafts = state(held, definition)
     for reader in readers_of(held, definition)[0]:
-        own = circle(held, reader)
-        if reader.name or writer not in own.people or awaits(held, ring, own):
+        circle_scope = circle(held, reader)
+        if reader.name or writer not in circle_scope.people or awaits(held, ring, circle_scope):
             continue
-        entries = mend(held, ring, own, entropy).entries
-        held = held.with_keys(writer, own.space, entries)
-        drafts += to_sign(own.space, entries)
-    mended = mend(held, ring, scope, entropy)
-    drafts += to_sign(scope.space, mended.entries)
+        entries = mend(held, ring, circle_scope, entropy).entries
+        held = held.with_keys(writer, circle_scope.space, entries)
+        drafts += to_sign(circle_scope.space, entries)
+    repair = mend(held, ring, scope, entropy)
+    drafts += to_sign(scope.space, repair.entries)
     context = context_of(held.network_id, writer, scope.space)
-    return Pen(tuple(drafts), scope.space, mended.secret, context, entropy)
+    return Pen(tuple(drafts), scope.space, repair.secret, context, entropy)
 
 
-def prepare_any(held: Catalogue, ring: Ring, definition: Definition, entropy: Entropy) -> Pen:
-    """As `prepare`, also for a writer who does not read there (SPEC.md 13.8). Raises NoWriterError."""
-    scope = compartment(held, definition)
-    if why_not_write(held, definition, scope, ring.public) != "no-reader":
-        return prepare(held, ring, definition, entropy)
-    offered = offer_key(held, ring, scope, entropy)
-    drafts = (*state(held, definition), *to_sign(scope.space, offered.entries))
-    return Pen(drafts, scope.space, offered.secret, context_of(held.network_id, ring.public, scope.space), entropy)
+def prepare_any(catalogue: Catalogue, ring: Ring, definition: Definition, entropy: Entropy) -> Pen:
+    """Return a `Pen` for the compartment, even if the ring's owner is not one of its readers (SPEC.md 13.8).
+
+    Such a writer makes a new key for the readers. Raises NoWriterError if the compartment has lost its owner.
+    """
+    scope = compartment(catalogue, definition)
+    if why_not_write(catalogue, definition, scope, ring.public) != "no-reader":
+        return prepare(catalogue, ring, definition, entropy)
+    offer = offer_key(catalogue, ring, scope, entropy)
+    drafts = (*state(catalogue, definition), *to_sign(scope.space, offer.entries))
+    return Pen(drafts, scope.space, offer.secret, context_of(catalogue.network_id, ring.public, scope.space), entropy)
 
 
-def read_sealed(held: Catalogue, ring: Ring, row: Kept | Entry, unshown: Container[Space] = ()) -> Content | Unread:
-    """The content of a `sealed` entry, or the reason why it cannot be read.
+def read_sealed(
+    held: Catalogue, ring: Ring, row: Kept | Entry, hidden_spaces: Container[Space] = ()
+) -> Content | Unread:
+    """Decrypt a `sealed` entry. Return its content, or the reason why it cannot be read.
 
-    unshown: compartments whose keys are not used. Whether the entry counts is another question. Cost: about 15 us.
+    The keys of the compartments in `hidden_spaces` are not used. This does not check whether the entry counts. Cost:
+    about 15 us.
     """
     if row.body is None:
         return Unread.WITHHELD
     if row.kind != "sealed" or row.space is None:
         return Unread.BROKEN
     try:
-        key = key_of_body(held, ring, row, unshown)
+        key = key_of_body(held, ring, row, hidden_spaces)
         if key is None:
             return Unread.NO_KEY
         return open_content(row.body, key.key, context_of(held.network_id, row.key, Space(row.space)))
@@ -123,20 +133,25 @@ def read_sealed(held: Catalogue, ring: Ring, row: Kept | Entry, unshown: Contain
 
 
 class BodyKey(NamedTuple):
-    """The key of one sealed body, and the grant in which it came, if it came in one."""
+    """The key of one sealed body, and the grant that supplied it, if any."""
 
     key: bytes
     grant: GrantEntry | None = None
 
 
-def key_of_body(held: Catalogue, ring: Ring, row: Kept | Entry, unshown: Container[Space] = ()) -> BodyKey | None:
-    """What opens a sealed entry and no other; None: the ring has nothing that does. Raises FormatError."""
+def key_of_body(
+    catalogue: Catalogue, ring: Ring, row: Kept | Entry, hidden_spaces: Container[Space] = ()
+) -> BodyKey | None:
+    """Return the key that decrypts this sealed entry and no other, or None if the ring cannot get it.
+
+    It comes from the compartment's secret or from a grant, but never through `hidden_spaces`. Raises FormatError.
+    """
     space, body = Space(row.space or b""), row.body or b""
-    secret = ring.secrets(held, space).get(epoch_of(body))
-    if secret is not None and space not in unshown:
-        return BodyKey(body_key(body, secret, context_of(held.network_id, row.key, space)))
-    for one in held.handed.get(row.id, ()):
-        key = ring.handed(held, one).get(row.id) if one.space not in unshown else None
+    secret = ring.secrets(catalogue, space).get(epoch_of(body))
+    if secret is not None and space not in hidden_spaces:
+        return BodyKey(body_key(body, secret, context_of(catalogue.network_id, row.key, space)))
+    for grant_entry in catalogue.handed.get(row.id, ()):
+        key = ring.handed(catalogue, grant_entry).get(row.id) if grant_entry.space not in hidden_spaces else None
         if key is not None and is_key_of(body, key):
-            return BodyKey(key, one)
+            return BodyKey(key, grant_entry)
     return None

@@ -1,7 +1,7 @@
-"""Who was given the key of a sealed entry, whether they still read there or not. No key is needed to tell.
+"""Works out who was given the key of a sealed entry, whether they are still readers or not. This needs no key.
 
-Void entries are heard, too, since their boxes still open. An outsider's entry is heard only about readers: otherwise
-anybody could put names on these lists.
+Void entries are used too, since their boxes can still be opened. An outsider's entry is used only for what it gives to
+readers: otherwise anybody could put names on these lists.
 """
 
 from collections.abc import Mapping, Set
@@ -18,7 +18,7 @@ from protocol.sealed_keys import EPOCH_BYTES
 
 
 class Envelope(NamedTuple):
-    """What everybody sees of a sealed entry."""
+    """The parts of a sealed entry that everybody can see."""
 
     id: EntryId
     space: Space
@@ -26,68 +26,95 @@ class Envelope(NamedTuple):
 
 
 def envelope_of(entry: Entry) -> Envelope:
-    """The envelope of a sealed entry. One without a body names no key that anybody has."""
+    """Return the envelope of a sealed entry. If its body is missing, the epoch is empty and matches no key."""
     return Envelope(entry.id, Space(entry.space or b""), (entry.body or b"")[1 : 1 + EPOCH_BYTES])
 
 
 class Holders:
-    """Answers about one catalogue. Cost: O(boxes) for each compartment and circle, once."""
+    """Finds who can decrypt what, in one catalogue. Cost: O(boxes) for each compartment and circle, once."""
 
-    def __init__(self, held: Catalogue) -> None:
-        self.held = held
+    def __init__(self, catalogue: Catalogue) -> None:
+        self.held = catalogue
         self._epochs: dict[Space, Mapping[bytes, Set[PublicKey]]] = {}
         self._circles: dict[Grantee, Mapping[bytes, Set[PublicKey]]] = {}
         self._readers: dict[Space, frozenset[PublicKey]] = {}
 
-    def of_entry(self, entry: Envelope) -> Set[PublicKey]:
-        """The keys that open an entry, in its own compartment or by a grant."""
-        keys = self.of_epoch(entry.space, entry.epoch)
-        grants = self.held.handed.get(entry.id, ())
+    def of_entry(self, envelope: Envelope) -> Set[PublicKey]:
+        """Return the keys that can decrypt an entry, in its own compartment or through a grant."""
+        keys = self.of_epoch(envelope.space, envelope.epoch)
+        grants = self.held.handed.get(envelope.id, ())
         if not grants:
             return keys
-        # a new reader hands on their own step, for which they have no box
-        records = {one.grant.record for one in grants}
-        chain = [one for record in records for one in self.held.grants[record]]
-        insiders = set(keys).union(*self._epochs[entry.space].values())
-        while more := {k for one in chain if one.author in insiders for k in self.of_epoch(*one.key)} - insiders:
-            insiders |= more
-        return set(keys).union(*(self.of_epoch(*one.key) for one in grants if one.author in insiders))
+        # A new reader shares their own step, for which they have no box. So follow all grants of the record.
+        records = {grant_entry.grant.record for grant_entry in grants}
+        record_grants = [grant_entry for record in records for grant_entry in self.held.grants[record]]
+        insiders = set(keys).union(*self._epochs[envelope.space].values())
+        while (
+            new_insiders := {
+                key
+                for grant_entry in record_grants
+                if grant_entry.author in insiders
+                for key in self.of_epoch(*grant_entry.key)
+            }
+            - insiders
+        ):
+            insiders |= new_insiders
+        return set(keys).union(
+            *(self.of_epoch(*grant_entry.key) for grant_entry in grants if grant_entry.author in insiders)
+        )
 
     def of_epoch(self, space: Space, epoch: bytes) -> Set[PublicKey]:
-        """The keys that open a compartment's key."""
+        """Return the keys that can decrypt one epoch's secret of a compartment."""
         if space not in self._epochs:
-            self._epochs[space] = self._compartment(space)
+            self._epochs[space] = self._compute_epoch_holders(space)
         return self._epochs[space].get(epoch, frozenset())
 
     def readers(self, space: Space) -> frozenset[PublicKey]:
-        """The keys that read a compartment now."""
+        """Return the keys of a compartment's present readers."""
         if space not in self._readers:
             definition = self.held.definitions.get(space)
             self._readers[space] = frozenset() if definition is None else compartment(self.held, definition).people
         return self._readers[space]
 
-    def meant(self, entry: Envelope) -> frozenset[PublicKey]:
-        """The keys that should open an entry now."""
-        handed = [self.readers(one.space) for one in self.held.handed.get(entry.id, ()) if one.counts]
-        return self.readers(entry.space).union(*handed) if handed else self.readers(entry.space)
+    def meant(self, envelope: Envelope) -> frozenset[PublicKey]:
+        """Return the keys that should be able to decrypt an entry now: its compartment's and its audiences' readers."""
+        audience_readers = [
+            self.readers(grant_entry.space)
+            for grant_entry in self.held.handed.get(envelope.id, ())
+            if grant_entry.counts
+        ]
+        return (
+            self.readers(envelope.space).union(*audience_readers) if audience_readers else self.readers(envelope.space)
+        )
 
-    def _compartment(self, space: Space) -> Mapping[bytes, Set[PublicKey]]:
+    def _compute_epoch_holders(self, space: Space) -> Mapping[bytes, Set[PublicKey]]:
+        """Return, for each epoch of a compartment, the keys that can decrypt its secret."""
         definition = self.held.definitions.get(space)
         grantees = () if definition is None else grantees_ever(self.held, definition)
-        ever = {key for grantee in grantees for key in self.held.people.ever.get(grantee, ())}
-        members = {name: keys for one in grantees if not one.name for name, keys in self._circle(one).items()}
+        all_time_readers = {key for grantee in grantees for key in self.held.people.ever.get(grantee, ())}
+        members = {
+            name: keys
+            for grantee in grantees
+            if not grantee.name
+            for name, keys in self._get_circle_holders(grantee).items()
+        }
         offers = [
-            one.keys
-            if one.author in ever
-            else replace(one.keys, people={k: box for k, box in one.keys.people.items() if k in ever}, carries={})
-            for one in self.held.epochs.get(space, ())
-            if one.author in ever or one.keys.made is not None
+            offer.keys
+            if offer.author in all_time_readers
+            else replace(
+                offer.keys,
+                people={key: box for key, box in offer.keys.people.items() if key in all_time_readers},
+                carries={},
+            )
+            for offer in self.held.epochs.get(space, ())
+            if offer.author in all_time_readers or offer.keys.made is not None
         ]
         return openers(offers, members)
 
-    def _circle(self, grantee: Grantee) -> Mapping[bytes, Set[PublicKey]]:
+    def _get_circle_holders(self, grantee: Grantee) -> Mapping[bytes, Set[PublicKey]]:
+        """Return, for each key of a circle, the people and nodes that can decrypt it. The result is cached."""
         if grantee not in self._circles:
             offers = self.held.circles.get(circle_space(self.held.network_id, grantee.agency, grantee.unit), ())
-            ever = self.held.people.ever.get(grantee, frozenset())
-            self._circles[grantee] = openers([one.keys for one in offers if one.author in ever], {})
+            all_time_members = self.held.people.ever.get(grantee, frozenset())
+            self._circles[grantee] = openers([offer.keys for offer in offers if offer.author in all_time_members], {})
         return self._circles[grantee]

@@ -12,61 +12,64 @@ from protocol.sealed_keys import Keys
 
 
 def reach(starts: Iterable[bytes], carried: Mapping[bytes, Collection[bytes]]) -> set[bytes]:
-    """The keys that can be had from these, themselves included."""
-    found, rest = set[bytes](), list(starts)
-    while rest:
-        one = rest.pop()
-        if one not in found:
-            found.add(one)
-            rest += carried.get(one, ())
-    return found
+    """Return the keys that `starts` carry, directly or indirectly, including `starts` themselves."""
+    reached, pending = set[bytes](), list(starts)
+    while pending:
+        name = pending.pop()
+        if name not in reached:
+            reached.add(name)
+            pending += carried.get(name, ())
+    return reached
 
 
 def layers(carried: Mapping[bytes, Collection[bytes]]) -> list[list[bytes]]:
-    """Group the keys that can all be opened from one another. A group comes before those that it carries.
+    """Group the keys that can all be decrypted from one another. A group comes before those that it carries.
 
-    These are the strongly connected components, as Tarjan finds them.
+    These are the strongly connected components, found by Tarjan's algorithm.
     """
-    number: dict[bytes, int] = {}
-    lowest: dict[bytes, int] = {}
-    open_: list[bytes] = []
-    done = set[bytes]()
+    visit_order: dict[bytes, int] = {}
+    low_link: dict[bytes, int] = {}
+    stack: list[bytes] = []
+    grouped = set[bytes]()
     groups: list[list[bytes]] = []
     for start in carried:
-        walk = [(start, iter(carried[start]))] if start not in number else []
-        while walk:
-            one, below = walk[-1]
-            if one not in number:
-                number[one] = lowest[one] = len(number)
-                open_.append(one)
-            new = next((other for other in below if other not in done), None)
-            if new is None:
-                walk.pop()
-                if walk:
-                    above = walk[-1][0]
-                    lowest[above] = min(lowest[above], lowest[one])
-                if lowest[one] == number[one]:
-                    group = [open_.pop()]
-                    while group[-1] != one:
-                        group.append(open_.pop())
+        path = [(start, iter(carried[start]))] if start not in visit_order else []
+        while path:
+            name, successors = path[-1]
+            if name not in visit_order:
+                visit_order[name] = low_link[name] = len(visit_order)
+                stack.append(name)
+            successor = next((other for other in successors if other not in grouped), None)
+            if successor is None:
+                path.pop()
+                if path:
+                    parent = path[-1][0]
+                    low_link[parent] = min(low_link[parent], low_link[name])
+                if low_link[name] == visit_order[name]:
+                    group = [stack.pop()]
+                    while group[-1] != name:
+                        group.append(stack.pop())
                     groups.append(group)
-                    done.update(group)
-            elif new in number:
-                lowest[one] = min(lowest[one], number[new])
+                    grouped.update(group)
+            elif successor in visit_order:
+                low_link[name] = min(low_link[name], visit_order[successor])
             else:
-                walk.append((new, iter(carried.get(new, ()))))
+                path.append((successor, iter(carried.get(successor, ()))))
     return groups[::-1]
 
 
-def openers(said: Sequence[Keys], members: Mapping[bytes, Set[PublicKey]]) -> dict[bytes, set[PublicKey]]:
-    """Who can open each key: by a box, through a circle's key, or through a key that carries it."""
-    found: dict[bytes, set[PublicKey]] = defaultdict(set)
+def openers(offers: Sequence[Keys], circle_holders: Mapping[bytes, Set[PublicKey]]) -> dict[bytes, set[PublicKey]]:
+    """Return, by key name, who can decrypt it: by a box, through a circle's key, or through a key that carries it.
+
+    `circle_holders` says who has each circle's key.
+    """
+    holders: dict[bytes, set[PublicKey]] = defaultdict(set)
     carried: dict[bytes, set[bytes]] = defaultdict(set)
-    for keys in said:
-        found[keys.key].update(keys.people, *(members.get(one, ()) for one in keys.circles))
+    for keys in offers:
+        holders[keys.key].update(keys.people, *(circle_holders.get(circle_key, ()) for circle_key in keys.circles))
         carried[keys.key].update(keys.carries)
     for group in layers(carried):
-        able = set[PublicKey]().union(*(found[one] for one in group))
-        for older in {*group, *(below for one in group for below in carried.get(one, ()))}:
-            found[older] |= able
-    return found
+        group_holders = set[PublicKey]().union(*(holders[name] for name in group))
+        for older in {*group, *(carried_name for name in group for carried_name in carried.get(name, ()))}:
+            holders[older] |= group_holders
+    return holders

@@ -2,7 +2,7 @@
 
 `mend` repairs the keys of one circle or compartment. Afterwards there is a good key, all readers have it, and it
 carries every other key in use. A writer calls it before sealing. For **newcomers**, the nodes among the readers do it
-unasked, one after another: see `lacks`.
+automatically, one after another: see `lacks`.
 """
 
 from collections.abc import Iterable, Mapping, Sequence, Set
@@ -23,7 +23,9 @@ from protocol.compartment import Definition, Space, encode_readers
 from protocol.sealed_keys import Keys, circle_pair, encode_keys, epoch_name, proof_of
 
 WAIT_MS: Final = 60_000  # between one node's turn to help and the next one's
-_ENTRY_ITEMS: Final = 2200  # boxes and carried keys in one entry: at most 112 bytes each, so that they fit in a body
+_ENTRY_ITEMS_MAX: Final = (
+    2200  # boxes and carried keys in one entry: at most 112 bytes each, so that they fit in a body
+)
 
 
 class Draft(NamedTuple):
@@ -36,7 +38,7 @@ class Draft(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Mended:
-    """The key to write under, and what must be signed before anything is sealed with it."""
+    """The secret to write under, and the `keys` entries that must be signed before anything is sealed with it."""
 
     secret: Secret = field(repr=False)
     entries: tuple[Keys, ...]
@@ -47,125 +49,150 @@ class Lack:
     """A reader lacks a key. This node gives it if no other has done so after `wait_ms`."""
 
     scope: Scope
-    asked: bytes  # who lacks a box, or the space itself: its readers have no good key, or not all older ones
+    asked: bytes  # the key that lacks a box; or the space itself, if its readers lack a good key or some older ones
     wait_ms: int
 
 
 def mend(held: Catalogue, ring: Ring, scope: Scope, entropy: Entropy, only: Set[bytes] | None = None) -> Mended:
-    """Bring the keys of a circle or compartment in order.
+    """Repair the keys of a circle or compartment: return the secret to write under, and the entries to sign first.
 
-    only: where there is a good key, give boxes to these alone. Cost: 100 us for each reader at first.
+    If there is a good key already and `only` is given, only those recipients get boxes. Cost: the first time, 100 us
+    for each reader.
     """
-    return _carry_out(held, ring, scope, _plan(held, ring, scope), entropy, only)
+    return _execute_plan(held, ring, scope, _plan_repair(held, ring, scope), entropy, only)
 
 
-def offer_key(held: Catalogue, ring: Ring, scope: Scope, entropy: Entropy) -> Mended:
-    """A new key for a compartment's readers, from somebody who is none. It is never good: no reader writes under it."""
-    return _carry_out(held, ring, scope, _Plan(None, *recipients(held, scope), ()), entropy, None)
+def offer_key(catalogue: Catalogue, ring: Ring, scope: Scope, entropy: Entropy) -> Mended:
+    """Make a new key for a compartment's readers on behalf of a writer who is not one of them.
+
+    Such a key is never good, so no reader writes under it.
+    """
+    return _execute_plan(catalogue, ring, scope, _Plan(None, *recipients(catalogue, scope), ()), entropy, None)
 
 
-def _carry_out(
-    held: Catalogue, ring: Ring, scope: Scope, plan: "_Plan", entropy: Entropy, only: Set[bytes] | None
+def _execute_plan(
+    catalogue: Catalogue, ring: Ring, scope: Scope, plan: "_Plan", entropy: Entropy, only: Set[bytes] | None
 ) -> Mended:
-    secrets = ring.secrets(held, scope.space)
-    name, made = plan.name, None
+    """Make a new key if the plan needs one, and build the entries with the planned boxes and carried keys.
+
+    `only` limits who gets a box of an existing key.
+    """
+    secrets = ring.secrets(catalogue, scope.space)
+    name, known_places = plan.name, None
     if name is None:
         secret = Secret(entropy(SECRET_BYTES))
         name = circle_pair(secret, scope.space).public if scope.circles is None else epoch_name(secret, scope.space)
         ring.add(scope.space, name, secret)
-        made, only = known_by(held, scope.left), None
+        known_places, only = known_by(catalogue, scope.left), None
     secret, giver = secrets[name], ring.public
     people = {
-        one: box
-        for one in sorted(plan.people)
-        if (only is None or one in only) and (box := seal_to(secret, giver, one)) is not None
+        person: box
+        for person in sorted(plan.people)
+        if (only is None or person in only) and (box := seal_to(secret, giver, person)) is not None
     }
     circles = {
-        one: box
-        for one in sorted(plan.circles)
-        if (only is None or one in only) and (box := seal_secret(secret, giver, one)) is not None
+        circle_key: box
+        for circle_key in sorted(plan.circles)
+        if (only is None or circle_key in only) and (box := seal_secret(secret, giver, circle_key)) is not None
     }
-    carries = {one: carry(secrets[one], secret, giver, one) for one in plan.carries}
-    first = Keys(name, made=made, proof=proof_of(secret, giver))
-    return Mended(secret, tuple(_entries(first, people, circles, carries)))
+    carries = {older_name: carry(secrets[older_name], secret, giver, older_name) for older_name in plan.carries}
+    template = Keys(name, made=known_places, proof=proof_of(secret, giver))
+    return Mended(secret, tuple(_split_into_entries(template, people, circles, carries)))
 
 
 def awaits(held: Catalogue, ring: Ring, scope: Scope) -> bool:
-    """Whether others have a good key that this ring lacks. They will hand it over; another one would cost much more."""
-    found = good(held, scope)
-    return bool(found) and found.isdisjoint(ring.secrets(held, scope.space))
+    """Return True if the scope has good keys, but this ring has none of them yet.
+
+    Others will then supply one, which costs much less than making a new key.
+    """
+    good_keys = good(held, scope)
+    return bool(good_keys) and good_keys.isdisjoint(ring.secrets(held, scope.space))
 
 
 def lacks(held: Catalogue, ring: Ring) -> list[Lack]:
-    """The missing keys that this node can give, and how long it waits before each.
+    """Return the missing keys that this node can supply, and how long it waits before supplying each.
 
-    The nodes among the readers help in the order of SHA-256(asked ‖ node), each a minute after the one before. When
-    the time has come, ask again, and sign what `help_out` gives for what is still lacking. A circle that no compartment
-    names needs no key. Cost: O(boxes held).
+    The nodes among the readers help in the order of SHA-256(subject ‖ node), each a minute after the one before. When
+    the time has come, call this again, and sign what `help_out` returns for the keys that are still missing. A circle
+    that no compartment names needs no key. Cost: O(stored boxes).
     """
     lacking = []
-    for scope, asked in _missing_keys(held, ring):
-        order = _helpers(held, scope, asked)
-        if ring.public in order:
+    for scope, subject in _find_missing_keys(held, ring):
+        helpers = _order_helpers(held, scope, subject)
+        if ring.public in helpers:
             rounds = 1 if scope.circles is None and awaits(held, ring, scope) else 0  # all others have their turn first
-            lacking.append(Lack(scope, asked, WAIT_MS * (rounds * len(order) + order.index(ring.public))))
+            lacking.append(Lack(scope, subject, WAIT_MS * (rounds * len(helpers) + helpers.index(ring.public))))
     return lacking
 
 
 def lacks_now(held: Catalogue, ring: Ring) -> list[Lack]:
-    """The missing keys that a person can give at once, without waiting for nodes."""
+    """Return the missing keys that the person with this ring can supply at once, without waiting for nodes."""
     return [
-        Lack(scope, asked, 0)
-        for scope, asked in _missing_keys(held, ring)
+        Lack(scope, subject, 0)
+        for scope, subject in _find_missing_keys(held, ring)
         if scope.circles is not None or not awaits(held, ring, scope)
     ]
 
 
 def wanting(held: Catalogue, ring: Ring) -> list[tuple[PublicKey, list[PublicKey]]]:
-    """The members of this ring's circles who lack a key, itself included, each with its helper nodes in order."""
-    found = {asked: scope for scope, asked in _missing_keys(held, ring) if asked != scope.space}
-    named = {reader for definition in held.definitions.values() for reader in readers_of(held, definition)[0]}
-    for scope in [circle(held, one) for one in held.people.circles(ring.public) if one in named]:
-        found |= {ring.public: scope} if awaits(held, ring, scope) else {}
-    return [(PublicKey(asked), _helpers(held, scope, asked)) for asked, scope in sorted(found.items())]
+    """Return the members of this ring's circles who lack a key, each with the nodes that will help, in order.
+
+    The ring's own key is included if it lacks one.
+    """
+    scope_by_member = {subject: scope for scope, subject in _find_missing_keys(held, ring) if subject != scope.space}
+    named_readers = {reader for definition in held.definitions.values() for reader in readers_of(held, definition)[0]}
+    for scope in [circle(held, reader) for reader in held.people.circles(ring.public) if reader in named_readers]:
+        scope_by_member |= {ring.public: scope} if awaits(held, ring, scope) else {}
+    return [
+        (PublicKey(subject), _order_helpers(held, scope, subject)) for subject, scope in sorted(scope_by_member.items())
+    ]
 
 
-def _missing_keys(held: Catalogue, ring: Ring) -> list[tuple[Scope, bytes]]:
-    """The scopes in which a reader lacks a key, each with who is affected: see `Lack`."""
-    found: list[tuple[Scope, bytes]] = []
-    named = {reader for definition in held.definitions.values() for reader in readers_of(held, definition)[0]}
-    for reader in [one for one in held.people.circles(ring.public) if one in named]:
-        scope = circle(held, reader)
-        plan = _plan(held, ring, scope)
-        found += [(scope, one) for one in sorted(plan.people if plan.name is not None else ())]
-        found += [(scope, scope.space)] if plan.name is None or plan.carries else []
-    for space in sorted(held.used.keys() & held.definitions.keys()):
-        scope = compartment(held, held.definitions[space])
-        if ring.public in scope.people and (space not in held.stated or _is_left_out(held, ring, scope)):
-            found.append((scope, space))
-    return found
+def _find_missing_keys(catalogue: Catalogue, ring: Ring) -> list[tuple[Scope, bytes]]:
+    """Return (scope, subject) for each key that is missing in this ring's circles and compartments.
+
+    The subject is the member who lacks a box, or the space itself if it needs more than a box.
+    """
+    missing: list[tuple[Scope, bytes]] = []
+    named_readers = {
+        reader for definition in catalogue.definitions.values() for reader in readers_of(catalogue, definition)[0]
+    }
+    for reader in [grantee for grantee in catalogue.people.circles(ring.public) if grantee in named_readers]:
+        scope = circle(catalogue, reader)
+        plan = _plan_repair(catalogue, ring, scope)
+        missing += [(scope, person) for person in sorted(plan.people if plan.name is not None else ())]
+        missing += [(scope, scope.space)] if plan.name is None or plan.carries else []
+    for space in sorted(catalogue.used.keys() & catalogue.definitions.keys()):
+        scope = compartment(catalogue, catalogue.definitions[space])
+        if ring.public in scope.people and (
+            space not in catalogue.stated or _is_any_reader_locked_out(catalogue, ring, scope)
+        ):
+            missing.append((scope, space))
+    return missing
 
 
 def help_out(held: Catalogue, ring: Ring, due: Iterable[Lack], entropy: Entropy) -> list[Draft]:
-    """The entries to be signed for those of `lacks` whose time has come."""
-    asked: dict[Space, tuple[Scope, set[bytes]]] = {}
+    """Draft the entries that supply the missing keys in `due`."""
+    subjects_by_space: dict[Space, tuple[Scope, set[bytes]]] = {}
     for lack in due:
-        asked.setdefault(lack.scope.space, (lack.scope, set()))[1].add(lack.asked)
+        subjects_by_space.setdefault(lack.scope.space, (lack.scope, set()))[1].add(lack.asked)
     drafts = []
-    for space, (scope, ones) in asked.items():
+    for space, (scope, subjects) in subjects_by_space.items():
         drafts += state(held, held.definitions[space]) if scope.circles is not None else []
-        drafts += to_sign(space, mend(held, ring, scope, entropy, None if scope.circles is not None else ones).entries)
+        drafts += to_sign(
+            space, mend(held, ring, scope, entropy, None if scope.circles is not None else subjects).entries
+        )
     return drafts
 
 
 def state(held: Catalogue, definition: Definition) -> list[Draft]:
-    """A draft of the compartment's definition, unless an entry that counts already has it."""
-    stated = definition.space(held.network_id) in held.stated
-    return [] if stated else [Draft("readers", None, encode_readers(definition))]
+    """Draft the entry that states the compartment's definition. Return [] if an entry that counts has it already."""
+    is_stated = definition.space(held.network_id) in held.stated
+    return [] if is_stated else [Draft("readers", None, encode_readers(definition))]
 
 
 def to_sign(space: Space, entries: Iterable[Keys]) -> list[Draft]:
-    """The `keys` entries that say this."""
+    """Return a draft of a `keys` entry for each of these bodies."""
     return [Draft("keys", space, encode_keys(keys)) for keys in entries]
 
 
@@ -173,102 +200,120 @@ def to_sign(space: Space, entries: Iterable[Keys]) -> list[Draft]:
 
 
 class _Plan(NamedTuple):
+    """The repairs that the keys of one circle or compartment need."""
+
     name: bytes | None  # of the key to write under; None: a new one is needed
-    people: frozenset[PublicKey]  # who lack a box of it
+    people: frozenset[PublicKey]  # those who lack a box of that key
     circles: frozenset[SealingPublic]
-    carries: tuple[bytes, ...]  # older keys that are in use and cannot be had from it
+    carries: tuple[bytes, ...]  # older keys that are in use and that it does not carry yet
 
 
-def _plan(held: Catalogue, ring: Ring, scope: Scope) -> _Plan:
-    secrets, counting = ring.secrets(held, scope.space), [one for one in sealings(held, scope) if one.counts]
-    true = ring.true(scope.space, counting)
-    carried = ring.carried(scope.space, true)
+def _plan_repair(catalogue: Catalogue, ring: Ring, scope: Scope) -> _Plan:
+    """Choose the key to write under, and find who lacks a box of it and which older keys it must carry."""
+    secrets, valid_offers = (
+        ring.secrets(catalogue, scope.space),
+        [offer for offer in sealings(catalogue, scope) if offer.counts],
+    )
+    proven_offers = ring.true(scope.space, valid_offers)
+    carried = ring.carried(scope.space, proven_offers)
     groups = layers(carried)
-    made = {one.keys.key for one in true if one.keys.made is not None and one.author in scope.people}
-    name = _head(good(held, scope) & made, groups, carried)  # a reader may say so of a key that an outsider offers
-    people, circles = recipients(held, scope)
-    mine = [one for one in scope.circles or () if ring.public in one.people]
-    if mine and all(awaits(held, ring, one) for one in mine):
+    made_by_readers = {
+        offer.keys.key for offer in proven_offers if offer.keys.made is not None and offer.author in scope.people
+    }
+    # A reader may claim to have made a key that an outsider offered, so only proven offers are considered.
+    name = _choose_write_key(good(catalogue, scope) & made_by_readers, groups, carried)
+    people, circles = recipients(catalogue, scope)
+    own_circles = [circle_scope for circle_scope in scope.circles or () if ring.public in circle_scope.people]
+    if own_circles and all(awaits(catalogue, ring, circle_scope) for circle_scope in own_circles):
         people |= {ring.public}  # a newcomer must be able to read their own entries
-    people = frozenset(one for one in people if sealing_public(one) is not None)
-    have = ring.have(scope.space, [one for one in true if one.keys.key == name])
-    used = held.sealed_to if scope.circles is None else held.used.get(scope.space, frozenset())
-    had, carries = reach([] if name is None else [name], carried), []
-    lost = (used & secrets.keys()) - had
-    for one in (one for group in groups for one in sorted(group)) if lost else ():
-        if one in lost - had and one in _to_pass_on(held, ring, scope):
-            carries.append(one)
-            had |= reach([one], carried)
-    return _Plan(name, people - have, circles - have, tuple(carries))
+    people = frozenset(person for person in people if sealing_public(person) is not None)
+    with_box = ring.have(scope.space, [offer for offer in proven_offers if offer.keys.key == name])
+    used = catalogue.sealed_to if scope.circles is None else catalogue.used.get(scope.space, frozenset())
+    reachable, carries = reach([] if name is None else [name], carried), []
+    unreachable = (used & secrets.keys()) - reachable
+    for older_name in (older_name for group in groups for older_name in sorted(group)) if unreachable else ():
+        if older_name in unreachable - reachable and older_name in _find_shareable_keys(catalogue, ring, scope):
+            carries.append(older_name)
+            reachable |= reach([older_name], carried)
+    return _Plan(name, people - with_box, circles - with_box, tuple(carries))
 
 
-def _head(able: Set[bytes], groups: Iterable[Sequence[bytes]], carried: Mapping[bytes, Set[bytes]]) -> bytes | None:
-    """The key to write under: the smallest name among the usable keys that no other usable key carries."""
-    heads, below = set[bytes](), set[bytes]()
+def _choose_write_key(
+    usable_keys: Set[bytes], groups: Iterable[Sequence[bytes]], carried: Mapping[bytes, Set[bytes]]
+) -> bytes | None:
+    """Return the smallest name among the usable keys that no other usable key carries, or None.
+
+    `groups` is the result of `layers(carried)`.
+    """
+    heads, superseded = set[bytes](), set[bytes]()
     for group in groups:
-        if not below.isdisjoint(group):
-            below.update(group)
-        elif found := able & set(group):
-            heads |= found
-        if not below.isdisjoint(group) or not heads.isdisjoint(group):
-            below.update(older for one in group for older in carried[one] if older not in group)
+        if not superseded.isdisjoint(group):
+            superseded.update(group)
+        elif usable_in_group := usable_keys & set(group):
+            heads |= usable_in_group
+        if not superseded.isdisjoint(group) or not heads.isdisjoint(group):
+            superseded.update(older for name in group for older in carried[name] if older not in group)
     return min(heads, default=None)
 
 
-def _to_pass_on(held: Catalogue, ring: Ring, scope: Scope) -> set[bytes]:
-    """The keys that are safe to pass on: their makers knew of no departure that is unknown here.
+def _find_shareable_keys(catalogue: Catalogue, ring: Ring, scope: Scope) -> set[bytes]:
+    """Return the keys that are safe to give to others: their makers knew of no departure that is unknown here.
 
-    A former reader may have made a key, but can no longer stop it from being passed on.
+    A former reader may have made a key, but can no longer stop it from being shared.
     """
     claims = [
-        (one.keys.key, is_known(held, one.keys.made), one.counts and one.author in scope.people)
-        for one in ring.true(scope.space, sealings(held, scope))
-        if one.keys.made is not None
+        (offer.keys.key, is_known(catalogue, offer.keys.made), offer.counts and offer.author in scope.people)
+        for offer in ring.true(scope.space, sealings(catalogue, scope))
+        if offer.keys.made is not None
     ]
-    return {key for key, known, _ in claims if known} - {key for key, known, reads in claims if reads and not known}
+    return {key for key, places_known, _ in claims if places_known} - {
+        key for key, places_known, by_reader in claims if by_reader and not places_known
+    }
 
 
-def _is_left_out(held: Catalogue, ring: Ring, scope: Scope) -> bool:
-    """Whether some reader cannot open a key that is in use and that this ring opens.
+def _is_any_reader_locked_out(catalogue: Catalogue, ring: Ring, scope: Scope) -> bool:
+    """Return True if some reader cannot decrypt a key that is in use and that this ring has.
 
     If there is no good key, the boxes are trusted unchecked: the next writer makes a new key for everybody.
     """
-    plan = _plan(held, ring, scope)
+    plan = _plan_repair(catalogue, ring, scope)
     if plan.name is not None:
         return bool(plan.people or plan.circles or plan.carries)
-    secrets = ring.secrets(held, scope.space)
-    used = held.used.get(scope.space, frozenset()) & secrets.keys() & _to_pass_on(held, ring, scope)
+    secrets = ring.secrets(catalogue, scope.space)
+    used = catalogue.used.get(scope.space, frozenset()) & secrets.keys() & _find_shareable_keys(catalogue, ring, scope)
     if not used:
         return False
     members: dict[bytes, set[PublicKey]] = {}
-    for one in scope.circles or ():
-        members |= openers([said.keys for said in sealings(held, one) if said.counts], {})
-    holders = openers([one.keys for one in ring.true(scope.space, sealings(held, scope)) if one.counts], members)
-    can = {one for one in scope.people if sealing_public(one) is not None}
-    return any(not can <= holders.get(name, set()) for name in used)
+    for circle_scope in scope.circles or ():
+        members |= openers([offer.keys for offer in sealings(catalogue, circle_scope) if offer.counts], {})
+    holders = openers(
+        [offer.keys for offer in ring.true(scope.space, sealings(catalogue, scope)) if offer.counts], members
+    )
+    recipient_keys = {person for person in scope.people if sealing_public(person) is not None}
+    return any(not recipient_keys <= holders.get(name, set()) for name in used)
 
 
-def _helpers(held: Catalogue, scope: Scope, asked: bytes) -> list[PublicKey]:
-    """The nodes that help, in order."""
-    nodes = [one for one in scope.people if held.people.authority.is_node(one) and one != asked]
-    return sorted(nodes, key=lambda node: sha256(asked + node).digest())
+def _order_helpers(catalogue: Catalogue, scope: Scope, subject: bytes) -> list[PublicKey]:
+    """Return the scope's nodes in the order in which they supply a key that `subject` lacks (SPEC.md 13.5)."""
+    nodes = [key for key in scope.people if catalogue.people.authority.is_node(key) and key != subject]
+    return sorted(nodes, key=lambda node: sha256(subject + node).digest())
 
 
 # -- entries --------------------------------------------------------------------------------------
 
 
-def _entries(
-    first: Keys,
+def _split_into_entries(
+    template: Keys,
     people: Mapping[PublicKey, bytes],
     circles: Mapping[SealingPublic, bytes],
     carries: Mapping[bytes, bytes],
 ) -> Iterable[Keys]:
-    """Split boxes and carried keys over as many entries as needed. first: the fields that they share."""
-    rest = iter(people.items()), iter(circles.items()), iter(carries.items())
+    """Split boxes and carried keys over as many `keys` bodies as needed. `template` has the fields that they share."""
+    remaining = iter(people.items()), iter(circles.items()), iter(carries.items())
     while True:
-        some = dict(islice(rest[0], _ENTRY_ITEMS))
-        groups = dict(islice(rest[1], _ENTRY_ITEMS - len(some)))
-        older = dict(islice(rest[2], _ENTRY_ITEMS - len(some) - len(groups)))
-        if not some and not groups and not older:
+        people_part = dict(islice(remaining[0], _ENTRY_ITEMS_MAX))
+        circles_part = dict(islice(remaining[1], _ENTRY_ITEMS_MAX - len(people_part)))
+        carries_part = dict(islice(remaining[2], _ENTRY_ITEMS_MAX - len(people_part) - len(circles_part)))
+        if not people_part and not circles_part and not carries_part:
             return
-        yield replace(first, people=some, circles=groups, carries=older)
+        yield replace(template, people=people_part, circles=circles_part, carries=carries_part)

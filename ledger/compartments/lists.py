@@ -1,4 +1,4 @@
-"""Named lists of readers: finding them, changing them, and noticing changes that crossed (SPEC.md 13.9).
+"""Finds and changes named lists of readers, and detects concurrent changes that conflict (SPEC.md 13.9).
 
 A list is a compartment with an owner; `scope.py` says who is on it.
 """
@@ -14,57 +14,79 @@ from protocol.limits import REFS_MAX
 
 
 class Crossing(NamedTuple):
-    """An addition that lost to a removal; neither author had heard of the other's entry."""
+    """An addition that lost to a concurrent removal: neither author had seen the other's entry."""
 
     grantee: Grantee
     addition: ReadersChange
     removal: ReadersChange
 
 
-def named_lists(held: Catalogue) -> list[Definition]:
-    """The lists to which their owners have added somebody, by name. Anybody can state a definition, so that is none."""
+def named_lists(catalogue: Catalogue) -> list[Definition]:
+    """Return the lists to which their owners have added somebody, sorted by name.
+
+    A definition alone is not enough, because anybody can state one.
+    """
     lists = [
-        one
-        for space in held.changes.keys() & held.definitions.keys()
-        if list_name(one := held.definitions[space])
-        and any(isinstance(entry.change, Addition) for _, entry in effective_changes(held, one))
+        definition
+        for space in catalogue.changes.keys() & catalogue.definitions.keys()
+        if list_name(definition := catalogue.definitions[space])
+        and any(isinstance(entry.change, Addition) for _, entry in effective_changes(catalogue, definition))
     ]
-    return sorted(lists, key=lambda one: (list_name(one), one.raw))
+    return sorted(lists, key=lambda definition: (list_name(definition), definition.raw))
 
 
-def members_of(held: Catalogue, definition: Definition) -> list[Grantee]:
-    """The readers of a compartment now, without the one that only holds a list's name."""
-    label = definition.readers[0] if list_name(definition) else None
-    return [one for one in readers_of(held, definition)[0] if one != label or held.people.of(one)]
+def members_of(catalogue: Catalogue, definition: Definition) -> list[Grantee]:
+    """Return a compartment's present readers, without the placeholder that only holds a list's name."""
+    name_placeholder = definition.readers[0] if list_name(definition) else None
+    return [
+        reader
+        for reader in readers_of(catalogue, definition)[0]
+        if reader != name_placeholder or catalogue.people.of(reader)
+    ]
 
 
 def change_list(
-    held: Catalogue, definition: Definition, add: Iterable[Grantee], remove: Iterable[Grantee]
+    catalogue: Catalogue, definition: Definition, add: Iterable[Grantee], remove: Iterable[Grantee]
 ) -> list[Draft]:
-    """The `readers` entries that make these changes, one for each reader. Raises FormatError."""
-    space, drafts = definition.space(held.network_id), list[Draft]()
+    """Draft the `readers` entries that make these changes to a list, one for each reader. Raises FormatError."""
+    space, drafts = definition.space(catalogue.network_id), list[Draft]()
     for grantee in sorted(set(remove)):
-        last = {one.author: one.id for one in _about(held, definition, grantee, Addition)}
-        drafts.append(("readers", encode_readers(Removal(space, (grantee,))), tuple(sorted(last.values())[:REFS_MAX])))
+        last_additions = {
+            addition.author: addition.id for addition in _list_changes(catalogue, definition, grantee, Addition)
+        }
+        drafts.append(
+            ("readers", encode_readers(Removal(space, (grantee,))), tuple(sorted(last_additions.values())[:REFS_MAX]))
+        )
     for grantee in sorted(set(add)):
-        saw = tuple(sorted(one.id for one in _about(held, definition, grantee, Removal)))
+        saw = tuple(sorted(removal.id for removal in _list_changes(catalogue, definition, grantee, Removal)))
         drafts.append(("readers", encode_readers(Addition(space, (grantee,), saw)), ()))
     return drafts
 
 
-def crossings(held: Catalogue, definition: Definition) -> Iterator[Crossing]:
-    """Who is off a list although somebody added them meanwhile. Adding or removing them again settles it."""
-    named = {grantee for grantee, _ in effective_changes(held, definition)}
-    for grantee in sorted(named.difference(readers_of(held, definition)[0])):
-        removals = _about(held, definition, grantee, Removal)
-        for addition in {one.author: one for one in _about(held, definition, grantee, Addition)}.values():
-            if isinstance(addition.change, Addition) and not any(addition.id in one.refs for one in removals):
-                yield Crossing(grantee, addition, min(one for one in removals if one.id not in addition.change.saw))
+def crossings(catalogue: Catalogue, definition: Definition) -> Iterator[Crossing]:
+    """Yield each addition to the list that a concurrent removal defeated.
+
+    Adding or removing that reader again settles the conflict.
+    """
+    changed_grantees = {grantee for grantee, _ in effective_changes(catalogue, definition)}
+    for grantee in sorted(changed_grantees.difference(readers_of(catalogue, definition)[0])):
+        removals = _list_changes(catalogue, definition, grantee, Removal)
+        for addition in {
+            entry.author: entry for entry in _list_changes(catalogue, definition, grantee, Addition)
+        }.values():
+            if isinstance(addition.change, Addition) and not any(addition.id in removal.refs for removal in removals):
+                yield Crossing(
+                    grantee, addition, min(removal for removal in removals if removal.id not in addition.change.saw)
+                )
 
 
-def _about(held: Catalogue, definition: Definition, grantee: Grantee, kind: type) -> list[ReadersChange]:
-    """The additions or the removals of one reader, each log's in its order."""
+def _list_changes(
+    catalogue: Catalogue, definition: Definition, grantee: Grantee, change_type: type
+) -> list[ReadersChange]:
+    """Return the valid additions or removals of one reader, sorted by author and seq."""
     entries = [
-        one for who, one in effective_changes(held, definition) if who == grantee and isinstance(one.change, kind)
+        entry
+        for reader, entry in effective_changes(catalogue, definition)
+        if reader == grantee and isinstance(entry.change, change_type)
     ]
-    return sorted(entries, key=lambda one: (one.author, one.seq))
+    return sorted(entries, key=lambda entry: (entry.author, entry.seq))

@@ -23,111 +23,110 @@ class People:
     """The present members of all circles. The maps omit empty ones."""
 
     authority: Authority
-    roots: Mapping[PublicKey, PublicKey]  # every root key that ever was -> the first one of its agency
-    readers: Mapping[Grantee, frozenset[PublicKey]]  # every circle and person -> the keys that write today
+    roots: Mapping[PublicKey, PublicKey]  # every present or former root key -> the first root key of its agency
+    readers: Mapping[Grantee, frozenset[PublicKey]]  # every circle and person -> its active keys
     left: Mapping[Grantee, frozenset[Known]]  # the acts by which former members left
     stopped: Mapping[PublicKey, frozenset[Known]]  # the acts that ended an agency's certifiers
     leaving: Leaving
-    last: Mapping[PublicKey, int]  # the seq of the last act that is held of each log
+    last: Mapping[PublicKey, int]  # for each log, the seq of its last stored act
     forks: Mapping[PublicKey, int]  # the logs that are forked, and at which seq
     teams: Mapping[str, frozenset[PublicKey]] = field(default_factory=dict)  # as the caller's agency defines them
     ever: Mapping[Grantee, frozenset[PublicKey]] = field(default_factory=dict)  # all keys that were certified for it
 
     def of(self, reader: Grantee) -> frozenset[PublicKey]:
-        """The keys by which a circle or a person reads now."""
+        """Return the active keys of a circle or a person."""
         return self.readers.get(reader, frozenset())
 
     def left_of(self, reader: Grantee) -> frozenset[Known]:
-        """The departures that the maker of a key for `reader` must know: of members, and of their certifiers.
+        """Return the departures, of members and of their certifiers, that the maker of a key for `reader` must know.
 
-        A maker who missed a certifier's departure would take the keys that it still certifies for newcomers.
+        A maker who missed a certifier's departure would mistake the keys that it still certifies for newcomers.
         """
         return self.left.get(reader, frozenset()) | self.stopped.get(reader.agency, frozenset())
 
     def agency(self, key: PublicKey) -> PublicKey | None:
-        """The first root key of the agency that a key is or was of."""
+        """Return the first root key of the agency that the key belongs or belonged to, or None."""
         return self.authority.first_root(key)
 
     def member(self, code: str) -> PublicKey | None:
-        """The first root key of a member of the council, as readers name it; None: there is no such member."""
+        """Return the first root key of the council member with this code, or None if there is no such member."""
         member = self.authority.council.members.get(code)
         return None if member is None else self.roots[member.key]
 
     def circles(self, key: PublicKey) -> list[Grantee]:
-        """The circles that a key is in: its unit's, where it has one, and then its agency's."""
-        return [one for one in self.grantees(key) if not one.name and key in self.of(one)]
+        """Return the circles that the key is in now: its unit's, if it has one, and then its agency's."""
+        return [grantee for grantee in self.grantees(key) if not grantee.name and key in self.of(grantee)]
 
     def grantees(self, key: PublicKey) -> list[Grantee]:
-        """The circles and the person that a key's certificate fits, even if the key has ended."""
+        """Return the circles and the person that the key's certificate matches, even if the key has ended."""
         standing, agency = self.authority.of(key), self.agency(key)
-        return [] if standing is None or agency is None else _readers(agency, standing)
+        return [] if standing is None or agency is None else _list_grantees(agency, standing)
 
     def is_officer(self, key: PublicKey) -> bool:
-        """Whether a key is or was an officer's."""
+        """Return True if the key is or was an officer's."""
         standing = self.authority.of(key)
         return standing is not None and standing.rank == "officer"
 
 
 def members(authority: Authority) -> People:
-    """Only which agency a key is of. Cost: O(agencies)."""
+    """Return a `People` that only knows which agency each key belongs to, and has no circles. Cost: O(agencies)."""
     return People(authority, authority.council.first_roots, {}, {}, {}, Leaving(authority, (), {}), {}, {})
 
 
 def people(authority: Authority, acts: Iterable[ActEntry], forks: Mapping[PublicKey, int] | None = None) -> People:
     """Compute the members of all circles.
 
-    acts: every act held, void ones too.
-    forks: key -> seq, for forked logs. Such a key is in two hands, so it stops being a reader.
-    Cost: O(keys + acts), about 10 us each.
+    `acts` must be every stored act, including void ones. `forks` maps the key of each forked log to the fork's seq. Two
+    parties may have such a key, so it stops being a reader. Cost: O(keys + acts), about 10 us each.
     """
-    roots, forked, held = authority.council.first_roots, forks or {}, list(acts)
-    leaving = Leaving(authority, ((entry, read(entry)) for entry in held), forked)
-    members = People(authority, roots, {}, {}, {}, leaving, {}, forked)
+    roots, forked, all_acts = authority.council.first_roots, forks or {}, list(acts)
+    leaving = Leaving(authority, ((entry, read(entry)) for entry in all_acts), forked)
+    base = People(authority, roots, {}, {}, {}, leaving, {}, forked)
     readers: dict[Grantee, set[PublicKey]] = defaultdict(set)
     for key, standing in authority.standings.items():
-        agency = members.agency(key)
+        agency = base.agency(key)
         if agency is not None and standing.ended is None and key not in forked:
-            for reader in _readers(agency, standing):
+            for reader in _list_grantees(agency, standing):
                 readers[reader].add(key)
-    last: dict[PublicKey, int] = {}
-    for entry in held:
-        last[entry.key] = max(entry.seq, last.get(entry.key, 0))
-    left: dict[Grantee, set[Known]] = defaultdict(set)
-    stopped: dict[PublicKey, set[Known]] = defaultdict(set)
-    ever = defaultdict(set, {reader: set(keys) for reader, keys in readers.items()})
+    last_act_seqs: dict[PublicKey, int] = {}
+    for entry in all_acts:
+        last_act_seqs[entry.key] = max(entry.seq, last_act_seqs.get(entry.key, 0))
+    departures: dict[Grantee, set[Known]] = defaultdict(set)
+    certifier_departures: dict[PublicKey, set[Known]] = defaultdict(set)
+    all_time_keys = defaultdict(set, {reader: set(keys) for reader, keys in readers.items()})
     for key in authority.council.roots:
-        stopped[roots[key]].update(leaving.why(key))
+        certifier_departures[roots[key]].update(leaving.why(key))
     for signer, act in leaving.certified():
-        agency = members.agency(signer)
+        agency = base.agency(signer)
         if agency is None:
             continue
-        said = Standing(act.subject, act.rank, act.name, act.agency, act.unit, act.roles)
-        for reader in _readers(agency, said):
-            ever[reader].add(act.subject)
+        certified_as = Standing(act.subject, act.rank, act.name, act.agency, act.unit, act.roles)
+        for reader in _list_grantees(agency, certified_as):
+            all_time_keys[reader].add(act.subject)
             if act.subject not in readers.get(reader, ()):
-                left[reader].update(leaving.why(act.subject))
-        now = authority.of(act.subject)
+                departures[reader].update(leaving.why(act.subject))
+        current_standing = authority.of(act.subject)
         if act.rank == "admin" and not (
-            act.subject in readers.get(Grantee(agency), ()) and now and now.rank == "admin"
+            act.subject in readers.get(Grantee(agency), ()) and current_standing and current_standing.rank == "admin"
         ):
-            stopped[agency].update(leaving.why(act.subject))
+            certifier_departures[agency].update(leaving.why(act.subject))
     return replace(
-        members,
+        base,
         readers={reader: frozenset(keys) for reader, keys in readers.items()},
-        left={reader: frozenset(places) for reader, places in left.items()},
-        stopped={agency: frozenset(places) for agency, places in stopped.items()},
-        last=last,
-        ever={reader: frozenset(keys) for reader, keys in ever.items()},
+        left={reader: frozenset(places) for reader, places in departures.items()},
+        stopped={agency: frozenset(places) for agency, places in certifier_departures.items()},
+        last=last_act_seqs,
+        ever={reader: frozenset(keys) for reader, keys in all_time_keys.items()},
     )
 
 
-def _readers(agency: PublicKey, standing: Standing) -> list[Grantee]:
-    """The circles and the person that a key with this standing is."""
+def _list_grantees(agency: PublicKey, standing: Standing) -> list[Grantee]:
+    """Return the circles and the person that a key with this standing belongs to."""
     if standing.rank == "agency":
         return []  # a root key is kept away from daily work
     grantees = [Grantee(agency, standing.unit)] if standing.unit else []
     if standing.rank != "node":
         return [*grantees, Grantee(agency), Grantee(agency, name=standing.name)]
-    where = standing.unit or standing.name
-    own = where == standing.agency or where.startswith(f"{standing.agency}-")
-    return [*grantees, Grantee(agency)] if own else grantees
+    workplace = standing.unit or standing.name
+    is_agency_node = workplace == standing.agency or workplace.startswith(f"{standing.agency}-")
+    return [*grantees, Grantee(agency)] if is_agency_node else grantees

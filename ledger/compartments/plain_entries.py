@@ -1,4 +1,4 @@
-"""Turns the sealed entries that one key opens into plain entries."""
+"""Turns the sealed entries that one key can decrypt into plain entries."""
 
 from collections.abc import Container, Iterable
 from dataclasses import replace
@@ -10,17 +10,20 @@ from ledger.entries.ledger import Arrived
 from protocol.compartment import Space
 
 
-def open_all(held: Catalogue, ring: Ring, sealed: Iterable[Arrived], unshown: Container[Space] = ()) -> list[Arrived]:
-    """Those entries that the ring opens, as if they had been written in plain.
+def open_all(
+    held: Catalogue, ring: Ring, sealed: Iterable[Arrived], hidden_spaces: Container[Space] = ()
+) -> list[Arrived]:
+    """Return those of the sealed entries that the ring decrypts, as if they had been written unencrypted.
 
-    An entry that was handed on arrives with its grant. unshown: see `read_sealed`. Cost: 25 us each.
+    An entry that was shared through a grant counts as arriving no earlier than the grant. The keys of the compartments
+    in `hidden_spaces` are not used. Cost: 25 us each.
     """
-    found = []
-    for item in sealed:
-        content = read_sealed(held, ring, item.entry, unshown)
+    decrypted = []
+    for arrived in sealed:
+        content = read_sealed(held, ring, arrived.entry, hidden_spaces)
         if not isinstance(content, Unread):
-            entry = replace(item.entry, kind=content.kind, refs=content.refs, space=None, body=content.body)
-            key = key_of_body(held, ring, item.entry, unshown) if entry.id in held.handed else None
-            arrival = max(item.arrival, key.grant.arrival) if key and key.grant else item.arrival
-            found.append(Arrived(arrival, entry, item.disputed, item.entry.space))
-    return found
+            entry = replace(arrived.entry, kind=content.kind, refs=content.refs, space=None, body=content.body)
+            key = key_of_body(held, ring, arrived.entry, hidden_spaces) if entry.id in held.handed else None
+            arrival = max(arrived.arrival, key.grant.arrival) if key and key.grant else arrived.arrival
+            decrypted.append(Arrived(arrival, entry, arrived.disputed, arrived.entry.space))
+    return decrypted

@@ -10,13 +10,13 @@ from protocol.proof import Seal
 
 
 def seal_of(held: Catalogue, ring: Ring, entry: Entry) -> Seal:
-    """The key that opens this entry and no other, with its compartment's definition. The ring must open it.
+    """Return the key that decrypts this entry and no other, with its compartment's definition.
 
-    Raises LocalError if the compartment's definition has not arrived.
+    The ring must be able to decrypt the entry. Raises LocalError if the definition has not arrived.
     """
-    found = held.definitions.get(Space(entry.space or b""))
-    if found is None:
+    definition = held.definitions.get(Space(entry.space or b""))
+    if definition is None:
         raise LocalError("the list of readers of entry {id} has not arrived yet", id=entry.id.hex()[:12])
     key = key_of_body(held, ring, entry)
     assert key is not None, "the ring opens it"
-    return Seal(key.key, found.raw)
+    return Seal(key.key, definition.raw)

@@ -1,4 +1,4 @@
-"""The secrets that one person or node can open: from its own boxes, its circles' boxes, and the keys these carry."""
+"""The secrets that one person or node can decrypt: from its boxes, its circles' boxes, and the keys these carry."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
@@ -15,47 +15,50 @@ from protocol.sealed_keys import EPOCH_BYTES, Keys, circle_pair, epoch_name, pro
 
 
 class Ring:
-    """Secrets, found as they are asked for and kept from then on. They never leave the process."""
+    """One key's key ring. Secrets are decrypted on demand and then cached. They never leave the process."""
 
     def __init__(self, key: SigningKey) -> None:
         self.public = key.public
-        self._own = SealingPair.of(key)
+        self._own_pair = SealingPair.of(key)
         self._secrets: dict[Space, dict[bytes, Secret]] = {}
         self._pairs: dict[SealingPublic, SealingPair] = {}  # of circles
-        self._right: dict[EntryId, set[bytes]] = {}  # for whom an entry has right boxes
-        self._tried: set[tuple[EntryId, bytes]] = set()  # boxes and carried keys: each costs its try once
-        self._handed: dict[EntryId, Mapping[EntryId, bytes]] = {}  # by grant
-        self._held: Catalogue | None = None
-        self._looked: set[Space] = set()
+        self._correct_boxes: dict[EntryId, set[bytes]] = {}  # for each entry, the recipients whose boxes are correct
+        self._tried: set[tuple[EntryId, bytes]] = set()  # boxes and carried keys, so that each is tried only once
+        self._granted_keys: dict[EntryId, Mapping[EntryId, bytes]] = {}  # by grant
+        self._catalogue: Catalogue | None = None
+        self._searched_spaces: set[Space] = set()
 
     def secrets(self, held: Catalogue, space: Space) -> Mapping[bytes, Secret]:
-        """The secrets of a circle or compartment that can be opened, by the names of its keys.
+        """Return the secrets of a circle or compartment that this ring can decrypt, by key name.
 
         Cost: 200 us for each box of this key or its circles, once per catalogue.
         """
-        if self._held is not held:
-            self._held, self._looked = held, set()
-            for circle, said in held.circles.items():
-                self._open(circle, said)
-        if space not in self._looked:
-            self._looked.add(space)
-            self._open(space, held.epochs.get(space, ()))
+        if self._catalogue is not held:
+            self._catalogue, self._searched_spaces = held, set()
+            for circle, offers in held.circles.items():
+                self._open_offers(circle, offers)
+        if space not in self._searched_spaces:
+            self._searched_spaces.add(space)
+            self._open_offers(space, held.epochs.get(space, ()))
         return self._secrets[space]
 
-    def handed(self, held: Catalogue, entry: GrantEntry) -> Mapping[EntryId, bytes]:
-        """The keys of bodies in a grant; none where it is for others, or was sealed wrongly."""
-        space, epoch = entry.key
-        if entry.id not in self._handed and (secret := self.secrets(held, space).get(epoch)) is not None:
-            context, sealed = context_of(held.network_id, entry.author, space), entry.grant.keys
+    def handed(self, catalogue: Catalogue, grant_entry: GrantEntry) -> Mapping[EntryId, bytes]:
+        """Return the body keys in a grant, by entry id; none if the grant is for others or was sealed wrongly."""
+        space, epoch = grant_entry.key
+        if (
+            grant_entry.id not in self._granted_keys
+            and (secret := self.secrets(catalogue, space).get(epoch)) is not None
+        ):
+            context, sealed = context_of(catalogue.network_id, grant_entry.author, space), grant_entry.grant.keys
             try:
-                keys = handed_keys(entry.grant, open_content(sealed, body_key(sealed, secret, context), context))
+                keys = handed_keys(grant_entry.grant, open_content(sealed, body_key(sealed, secret, context), context))
             except FormatError:
-                keys = {}  # an audit with this key names it
-            self._handed[entry.id] = keys
-        return self._handed.get(entry.id, {})
+                keys = {}  # an audit with this key reports it
+            self._granted_keys[grant_entry.id] = keys
+        return self._granted_keys.get(grant_entry.id, {})
 
     def add(self, space: Space, name: bytes, secret: Secret | None) -> None:
-        """Keep a secret if it matches the name."""
+        """Store a secret of `space`, if it really is the secret of the key called `name`."""
         secrets = self._secrets.setdefault(space, {})
         if secret is None or name in secrets:
             return
@@ -69,77 +72,80 @@ class Ring:
             self._pairs[pair.public] = pair
 
     def take(self, held: Catalogue, other: "Ring") -> None:
-        """Add every secret that another ring opens, such as the ring of the same person's former key."""
+        """Add every secret that another ring can decrypt, such as the ring of the same person's former key."""
         for space in held.circles.keys() | held.epochs.keys():
             for name, secret in other.secrets(held, space).items():
                 self.add(space, name, secret)
 
     def true(self, space: Space, said: Iterable[KeyOffer]) -> list[KeyOffer]:
-        """The offers whose key is open here and whose author proved to have it. Cost: 1 us each."""
-        known = self._secrets.get(space, {})
+        """Return the offers whose key this ring has, and whose author proved to have it too. Cost: 1 us each."""
+        secrets = self._secrets.get(space, {})
         return [
-            one
-            for one in said
-            if (secret := known.get(one.keys.key)) is not None and proof_of(secret, one.author) == one.keys.proof
+            offer
+            for offer in said
+            if (secret := secrets.get(offer.keys.key)) is not None
+            and proof_of(secret, offer.author) == offer.keys.proof
         ]
 
     def carried(self, space: Space, said: Iterable[KeyOffer]) -> dict[bytes, set[bytes]]:
-        """For each open key, the keys that these offers correctly carry under it."""
+        """Return, for each key of `space` in this ring, the older keys that the offers correctly carry under it."""
         secrets = self._secrets.get(space, {})
-        found: dict[bytes, set[bytes]] = {name: set() for name in secrets}
-        for one in said:
-            under = secrets[one.keys.key]
-            found[one.keys.key].update(
+        carried_names: dict[bytes, set[bytes]] = {name: set() for name in secrets}
+        for offer in said:
+            newer_secret = secrets[offer.keys.key]
+            carried_names[offer.keys.key].update(
                 name
-                for name in one.keys.carries.keys() & secrets.keys()
-                if carry(secrets[name], under, one.author, name) == one.keys.carries[name]
+                for name in offer.keys.carries.keys() & secrets.keys()
+                if carry(secrets[name], newer_secret, offer.author, name) == offer.keys.carries[name]
             )
-        return found
+        return carried_names
 
     def have(self, space: Space, said: Iterable[KeyOffer]) -> set[bytes]:
-        """The people and circles that have a correct box in these offers. Cost: 100 us for each box, once."""
-        known, found = self._secrets.get(space, {}), set[bytes]()
-        for one in said:
-            right = self._right.get(one.id)
-            if right is None:
-                secret, giver, keys = known[one.keys.key], one.author, one.keys
-                right = {key for key, box in keys.people.items() if seal_to(secret, giver, key) == box}
-                right |= {key for key, box in keys.circles.items() if seal_secret(secret, giver, key) == box}
-            if one.id:
-                self._right[one.id] = right
-            found |= right
-        return found
+        """Return the people and circles that have a correct box in these offers. Cost: 100 us for each box, once."""
+        secrets, recipients = self._secrets.get(space, {}), set[bytes]()
+        for offer in said:
+            correct = self._correct_boxes.get(offer.id)
+            if correct is None:
+                secret, giver, keys = secrets[offer.keys.key], offer.author, offer.keys
+                correct = {key for key, box in keys.people.items() if seal_to(secret, giver, key) == box}
+                correct |= {key for key, box in keys.circles.items() if seal_secret(secret, giver, key) == box}
+            if offer.id:
+                self._correct_boxes[offer.id] = correct
+            recipients |= correct
+        return recipients
 
-    def _open(self, space: Space, said: Sequence[KeyOffer]) -> None:
-        """Open the boxes, then the keys that they carry. Nothing is tried twice."""
+    def _open_offers(self, space: Space, offers: Sequence[KeyOffer]) -> None:
+        """Decrypt this ring's boxes in the offers, then the older keys that they carry. Nothing is tried twice."""
         secrets = self._secrets.setdefault(space, {})
-        under: dict[bytes, list[KeyOffer]] = defaultdict(list)
-        for one in said:
-            if one.keys.carries:
-                under[one.keys.key].append(one)
-            for pair, box in self._boxes(one.keys) if one.keys.key not in secrets else ():
-                if (one.id, pair.public) not in self._tried:
-                    self._tried.add((one.id, pair.public))
-                    self.add(space, one.keys.key, pair.open(box, one.author))
-        rest = list(secrets)
-        while rest:
-            name = rest.pop()
-            for one in self.true(space, under.pop(name, ())):
-                for older in one.keys.carries.keys() - secrets.keys():
-                    if (one.id, older) not in self._tried:
-                        self._tried.add((one.id, older))
-                        self.add(space, older, carry(Secret(one.keys.carries[older]), secrets[name], one.author, older))
-                        rest += [older] if older in secrets else []
+        carriers_by_name: dict[bytes, list[KeyOffer]] = defaultdict(list)
+        for offer in offers:
+            if offer.keys.carries:
+                carriers_by_name[offer.keys.key].append(offer)
+            for pair, box in self._find_boxes(offer.keys) if offer.keys.key not in secrets else ():
+                if (offer.id, pair.public) not in self._tried:
+                    self._tried.add((offer.id, pair.public))
+                    self.add(space, offer.keys.key, pair.open(box, offer.author))
+        pending_names = list(secrets)
+        while pending_names:
+            name = pending_names.pop()
+            for offer in self.true(space, carriers_by_name.pop(name, ())):
+                for older in offer.keys.carries.keys() - secrets.keys():
+                    if (offer.id, older) not in self._tried:
+                        self._tried.add((offer.id, older))
+                        self.add(
+                            space, older, carry(Secret(offer.keys.carries[older]), secrets[name], offer.author, older)
+                        )
+                        pending_names += [older] if older in secrets else []
 
-    def _boxes(self, keys: Keys) -> Iterable[tuple[SealingPair, bytes]]:
-        """The boxes that may be for this key or its circles."""
+    def _find_boxes(self, keys: Keys) -> Iterable[tuple[SealingPair, bytes]]:
+        """Yield (key pair, box) for each box that is addressed to this key or to one of its circles."""
         if self.public in keys.people:
-            yield self._own, keys.people[self.public]
+            yield self._own_pair, keys.people[self.public]
         for public in keys.circles.keys() & self._pairs.keys():
             yield self._pairs[public], keys.circles[public]
 
 
 def seal_to(secret: Secret, giver: PublicKey, key: PublicKey) -> bytes | None:
-    """The box of a secret for a person or node; None: nothing can be sealed to that key."""
+    """Return the box of a secret for a person's or node's key, or None if nothing can be sealed to that key."""
     public = sealing_public(key)
     return None if public is None else seal_secret(secret, giver, public)

@@ -23,31 +23,31 @@ class Scope:
     space: Space
     people: frozenset[PublicKey]
     left: frozenset[Known]  # the departures that the maker of a key must know
-    persons: frozenset[PublicKey]  # those of the people to whom keys are sealed one by one
-    circles: tuple["Scope", ...] | None  # to which a compartment's keys are sealed; None: this is a circle itself
+    persons: frozenset[PublicKey]  # the people who get a box of their own
+    circles: tuple["Scope", ...] | None  # the circles that a compartment's keys are sealed to; None if this is a circle
 
 
 def circle(held: Catalogue, reader: Grantee) -> Scope:
-    """The scope of a circle's own keys."""
-    found = held.people.of(reader)
+    """Return the scope of a circle's own keys, which is its present members."""
+    members = held.people.of(reader)
     space = circle_space(held.network_id, reader.agency, reader.unit)
-    return Scope(space, found, held.people.left_of(reader), found, None)
+    return Scope(space, members, held.people.left_of(reader), members, None)
 
 
 def compartment(held: Catalogue, definition: Definition) -> Scope:
-    """The scope of a compartment's keys."""
+    """Return the scope of a compartment's keys, which is its present readers."""
     space = definition.space(held.network_id)
     readers, removals = readers_of(held, definition)
-    circles = tuple(circle(held, one) for one in readers if not one.name)
-    persons = frozenset(key for one in readers if one.name for key in held.people.of(one))
-    left = removals.union(*(held.people.left_of(one) for one in readers))
+    circles = tuple(circle(held, reader) for reader in readers if not reader.name)
+    persons = frozenset(key for reader in readers if reader.name for key in held.people.of(reader))
+    departures = removals.union(*(held.people.left_of(reader) for reader in readers))
     if definition.owner is not None:
-        left |= held.people.left_of(Grantee(definition.owner))  # who could add readers
-    return Scope(space, persons.union(*(one.people for one in circles)), left, persons, circles)
+        departures |= held.people.left_of(Grantee(definition.owner))  # because they could add readers
+    return Scope(space, persons.union(*(circle_scope.people for circle_scope in circles)), departures, persons, circles)
 
 
 def readers_of(held: Catalogue, definition: Definition) -> tuple[Sequence[Grantee], frozenset[Known]]:
-    """A compartment's present readers, ascending, and the places of the valid removals.
+    """Return a compartment's present readers, sorted, and the log positions of the valid removals.
 
     Cost: O(readers named in its definition and changes).
     """
@@ -55,59 +55,66 @@ def readers_of(held: Catalogue, definition: Definition) -> tuple[Sequence[Grante
         return definition.readers, frozenset()
     granted: dict[Grantee, list[frozenset[EntryId]]] = {reader: [frozenset()] for reader in definition.readers}
     removals: dict[Grantee, dict[EntryId, Known]] = defaultdict(dict)
-    for reader, one in effective_changes(held, definition):
-        if isinstance(one.change, Addition):
-            granted.setdefault(reader, []).append(frozenset(one.change.saw))
+    for reader, entry in effective_changes(held, definition):
+        if isinstance(entry.change, Addition):
+            granted.setdefault(reader, []).append(frozenset(entry.change.saw))
         else:
-            removals[reader][one.id] = Known(one.author, one.seq)
-    found = [
+            removals[reader][entry.id] = Known(entry.author, entry.seq)
+    readers = [
         reader
         for reader, additions in granted.items()
         if any(removals.get(reader, {}).keys() <= saw for saw in additions)
     ]
-    return sorted(found), frozenset(place for reader in granted for place in removals.get(reader, {}).values())
+    return sorted(readers), frozenset(place for reader in granted for place in removals.get(reader, {}).values())
 
 
-def effective_changes(held: Catalogue, definition: Definition) -> Iterator[tuple[Grantee, ReadersChange]]:
-    """Each reader that an entry adds or removes whose author may do so, with that entry."""
-    for one in held.changes.get(definition.space(held.network_id), ()) if definition.owner is not None else ():
-        owners = is_of_owner(held, definition, one.author)
-        for reader in one.change.readers:
-            if owners or (isinstance(one.change, Removal) and may_leave(held, one.author, reader)):
-                yield reader, one
+def effective_changes(catalogue: Catalogue, definition: Definition) -> Iterator[tuple[Grantee, ReadersChange]]:
+    """Yield (reader, entry) for each addition or removal of a reader that its author was allowed to make."""
+    for entry in (
+        catalogue.changes.get(definition.space(catalogue.network_id), ()) if definition.owner is not None else ()
+    ):
+        by_owner = is_of_owner(catalogue, definition, entry.author)
+        for reader in entry.change.readers:
+            if by_owner or (isinstance(entry.change, Removal) and may_leave(catalogue, entry.author, reader)):
+                yield reader, entry
 
 
-def grantees_ever(held: Catalogue, definition: Definition) -> set[Grantee]:
-    """Who reads a compartment, or once did."""
-    added = [reader for reader, one in effective_changes(held, definition) if isinstance(one.change, Addition)]
+def grantees_ever(catalogue: Catalogue, definition: Definition) -> set[Grantee]:
+    """Return the present and former readers of a compartment."""
+    added = [reader for reader, entry in effective_changes(catalogue, definition) if isinstance(entry.change, Addition)]
     return {*definition.readers, *added}
 
 
-def has_lost_owner(held: Catalogue, definition: Definition) -> bool:
-    """Whether the council has removed the agency that owns a compartment."""
-    members = held.people.authority.council.members.values()
-    return definition.owner is not None and definition.owner not in {held.people.roots[one.key] for one in members}
+def has_lost_owner(catalogue: Catalogue, definition: Definition) -> bool:
+    """Return True if the council has removed the agency that owns the compartment."""
+    members = catalogue.people.authority.council.members.values()
+    return definition.owner is not None and definition.owner not in {
+        catalogue.people.roots[member.key] for member in members
+    }
 
 
 def why_not_write(held: Catalogue, definition: Definition, scope: Scope, key: PublicKey) -> str | None:
-    """Why `key` cannot write in a compartment, in one word, or None: `removed-owner`, `no-reader`."""
+    """Return "removed-owner" or "no-reader" if `key` cannot write in the compartment, or None if it can."""
     if has_lost_owner(held, definition):
         return "removed-owner"
     return None if key in scope.people else "no-reader"
 
 
-def is_of_owner(held: Catalogue, definition: Definition, author: PublicKey) -> bool:
-    """Whether an entry's author is or was an officer, an admin or a root key of the owner.
+def is_of_owner(catalogue: Catalogue, definition: Definition, author: PublicKey) -> bool:
+    """Return True if `author` is or was an officer, an admin or a root key of the compartment's owner.
 
-    What somebody said whose key has ended since, and which counts, still holds.
+    An entry that counts keeps its effect even if its author's key has ended since.
     """
-    standing = held.people.authority.of(author)
-    return standing is not None and standing.rank != "node" and held.people.agency(author) == definition.owner
+    standing = catalogue.people.authority.of(author)
+    return standing is not None and standing.rank != "node" and catalogue.people.agency(author) == definition.owner
 
 
-def may_leave(held: Catalogue, author: PublicKey, reader: Grantee) -> bool:
-    """Whether a non-owner may remove a reader: only that person, or an admin of the reader's agency."""
-    standing = held.people.authority.of(author)
-    if standing is None or held.people.agency(author) != reader.agency:
+def may_leave(catalogue: Catalogue, author: PublicKey, reader: Grantee) -> bool:
+    """Return True if `author` may remove `reader` without being the compartment's owner.
+
+    Only that person may, or an admin or root key of the reader's agency.
+    """
+    standing = catalogue.people.authority.of(author)
+    if standing is None or catalogue.people.agency(author) != reader.agency:
         return False
     return standing.rank in ("agency", "admin") or (standing.rank == "officer" and standing.name == reader.name)

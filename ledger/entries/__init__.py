@@ -1,5 +1,5 @@
-"""Which entries are held, and which of them count? The ledger itself, and the one door into it.
+"""The ledger itself: stores entries, admits new ones, and works out which of them count.
 
-Begin with `ledger.py` (reading), then `ingest.py` (admission, and the order of its checks); `what_counts.py` says how
-much of each log has effect, `checkpoint_store.py` what nodes attest.
+Start with `ledger.py` (reading), then `ingest.py` (admission, the only way in, and the order of its checks).
+`what_counts.py` computes how much of each log has effect, and `checkpoint_store.py` reads what nodes attest.
 """

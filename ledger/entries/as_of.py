@@ -33,7 +33,10 @@ _BATCH_BYTES: Final = 8 * FRAME_BYTES_TARGET
 
 @dataclass(frozen=True, slots=True)
 class Lacking:
-    """Entries of a state that are not held here. other: the log is, on another branch."""
+    """The entries of one log that a state needs and that are not stored here.
+
+    `other` is True if the log is long enough here, but follows another branch.
+    """
 
     key: PublicKey
     count: int
@@ -41,9 +44,9 @@ class Lacking:
 
 
 def checkpoint_at(reader: Reader, node: PublicKey, time_ms: int) -> Stated | None:
-    """A node's last whole checkpoint that counts and that it dates at or before `time_ms`.
+    """Return the node's last complete checkpoint that counts and is dated at or before `time_ms`, or None.
 
-    Dates never go back along a log. Cost: O(log n) reads, and `latest`'s.
+    Dates never go back along a log, so this is a binary search. Cost: O(log n) reads, plus that of `latest`.
     """
     log = log_of(reader, node)
     low, high = 0, log.size if log is not None else 0
@@ -57,65 +60,73 @@ def checkpoint_at(reader: Reader, node: PublicKey, time_ms: int) -> Stated | Non
 
 
 def lacking(reader: Reader, state: State) -> list[Lacking]:
-    """The parts of a state that are missing here, by key. Cost: O(logs + entries on other branches)."""
-    found = []
+    """Return the parts of a checkpoint's state that are missing here, ordered by key.
+
+    Cost: O(logs + entries on other branches).
+    """
+    missing = []
     for key in sorted(state):
-        size, known = state[key]
+        size, last_id = state[key]
         log = log_of(reader, key)
-        held = log.held if log is not None else 0
-        if log is None or _beside(reader, log, size, known) is None:
-            found.append(Lacking(key, max(1, size - held), held >= size))
-    return found
+        stored_count = log.held if log is not None else 0
+        if log is None or _read_branch_rows(reader, log, size, last_id) is None:
+            missing.append(Lacking(key, max(1, size - stored_count), stored_count >= size))
+    return missing
 
 
 def replay(source: Storage, target: Ledger, state: State, told: Callable[[int], object] = lambda _: None) -> None:
-    """Copy a state's entries from `source` into `target`, as far as `target` admits them.
+    """Copy the entries of a checkpoint's state from `source` into `target`, as far as `target` admits them.
 
-    told: called with the number admitted so far. Cost: as admission, 10 us an entry and 55 us for each group in which
-    they came. Views of `source` are held for one batch each. Raises StorageError.
+    `told` is a progress callback: it gets the number of entries admitted so far. Cost: that of admission, 10 us an
+    entry and 55 us for each group in which they arrived. Each view of `source` stays open for one batch only. Raises
+    StorageError.
     """
     with source.read() as reader:
-        acting = [key for key, (size, _) in state.items() if _acts(reader, key, size)]
-    _complete(source, target, state, acting)
-    planned = {key: _held(target, key) for key in state}
+        keys_with_acts = [key for key, (size, _) in state.items() if _has_act(reader, key, size)]
+    _admit_remaining(source, target, state, keys_with_acts)
+    planned = {key: _count_stored(target, key) for key in state}
     arrival: int | None = 0
     while arrival is not None:
         with source.read() as reader:
-            runs, arrival = _batch(reader, state, planned, arrival)
+            runs, arrival = _read_batch(reader, state, planned, arrival)
         _admit(target, runs)
         told(target.arrival())
-    _complete(source, target, state, state)
+    _admit_remaining(source, target, state, state)
     told(target.arrival())
 
 
 # -- in the order of arrival ----------------------------------------------------------------------
 
 
-def _batch(reader: Reader, state: State, planned: dict[PublicKey, int], arrival: int) -> tuple[list[Run], int | None]:
-    """The next runs from `arrival` on, and the arrival number to continue from (None at the end).
+def _read_batch(
+    reader: Reader, state: State, planned: dict[PublicKey, int], arrival: int
+) -> tuple[list[Run], int | None]:
+    """Return the state's next runs from `arrival` on, and the arrival number to continue from (None at the end).
 
-    planned: how far each log has been read. A group that does not continue its log is left for `_complete`.
+    `planned` says how far each log has been read, and is updated. A group of entries that does not continue its log is
+    left for `_admit_remaining`.
     """
     runs: list[Run] = []
-    rows = size_bytes = 0
-    for raw, value in reader.scan("arrivals", U64.pack(arrival)):
-        if rows >= _BATCH_ROWS or size_bytes >= _BATCH_BYTES:
-            return runs, U64.unpack(raw)[0]
-        number, first, count = ARRIVAL.unpack(value)
-        key = PublicKey(reader.get("numbers", U32.pack(number)) or b"")
+    row_count = size_bytes = 0
+    for arrival_key, packed_group in reader.scan("arrivals", U64.pack(arrival)):
+        if row_count >= _BATCH_ROWS or size_bytes >= _BATCH_BYTES:
+            return runs, U64.unpack(arrival_key)[0]
+        log_number, first, count = ARRIVAL.unpack(packed_group)
+        key = PublicKey(reader.get("numbers", U32.pack(log_number)) or b"")
         log = log_of(reader, key)
-        at, stop = planned.get(key, 0), min(first + count, state[key][0] if key in state else 0)
-        while log is not None and first <= at < stop:
-            taken = _rows(reader, log, at, stop)
-            if not taken:
-                break  # they made way for another branch
-            runs.append(Run(key, at, held_id(reader, log, at - 1), taken))
-            rows, size_bytes = rows + len(taken), size_bytes + sum(map(len, taken))
-            at = planned[key] = at + len(taken)
+        seq, stop = planned.get(key, 0), min(first + count, state[key][0] if key in state else 0)
+        while log is not None and first <= seq < stop:
+            run_rows = _read_rows(reader, log, seq, stop)
+            if not run_rows:
+                break  # these rows were replaced by another branch
+            runs.append(Run(key, seq, held_id(reader, log, seq - 1), run_rows))
+            row_count, size_bytes = row_count + len(run_rows), size_bytes + sum(map(len, run_rows))
+            seq = planned[key] = seq + len(run_rows)
     return runs, None
 
 
 def _admit(target: Ledger, runs: Iterable[Run]) -> None:
+    """Commit and apply the runs in one transaction. Each is a separate item, so a refused one stops no other."""
     items: list[Offered] = [(run,) for run in runs]
     if items:
         target.apply(target.commit(items))
@@ -124,38 +135,44 @@ def _admit(target: Ledger, runs: Iterable[Run]) -> None:
 # -- log by log -----------------------------------------------------------------------------------
 
 
-def _complete(source: Storage, target: Ledger, state: State, keys: Iterable[PublicKey]) -> None:
-    """Admit the rest of these logs in rounds, because a log waits for the acts that certify its key."""
-    left = sorted(keys)
-    before = -1
-    while left and target.arrival() != before:
-        before = target.arrival()
-        for key in left:
-            at, grown = _held(target, key), True
-            while grown and at < state[key][0]:
+def _admit_remaining(source: Storage, target: Ledger, state: State, keys: Iterable[PublicKey]) -> None:
+    """Copy what `target` still lacks of the state's logs with these keys, until no more is admitted.
+
+    This takes several rounds, because a log waits for the acts that certify its key.
+    """
+    unfinished_keys = sorted(keys)
+    previous_arrival = -1
+    while unfinished_keys and target.arrival() != previous_arrival:
+        previous_arrival = target.arrival()
+        for key in unfinished_keys:
+            seq, has_grown = _count_stored(target, key), True
+            while has_grown and seq < state[key][0]:
                 with source.read() as reader:
-                    run = _next_run(reader, target.network_id, key, at, *state[key])
+                    run = _read_next_run(reader, target.network_id, key, seq, *state[key])
                 _admit(target, [run] if run is not None else [])
-                grown, at = _held(target, key) > at, _held(target, key)
-        left = [key for key in left if _held(target, key) < state[key][0]]
+                has_grown, seq = _count_stored(target, key) > seq, _count_stored(target, key)
+        unfinished_keys = [key for key in unfinished_keys if _count_stored(target, key) < state[key][0]]
 
 
-def _next_run(
-    reader: Reader, network_id: NetworkId, key: PublicKey, first: int, size: int, last: EntryId
+def _read_next_run(
+    reader: Reader, network_id: NetworkId, key: PublicKey, first: int, size: int, last_id: EntryId
 ) -> Run | None:
-    """Entries of a state's log from `first` on, up to one whose own signature holds; None where there are none."""
+    """Return a run from seq `first` of the log that has `size` entries and ends with `last_id`, or None.
+
+    The run ends on an entry whose own signature is valid. It may follow a branch that is stored beside the log.
+    """
     log = log_of(reader, key)
-    beside = _beside(reader, log, size, last) if log is not None else None
-    if log is None or beside is None:
+    branch_rows = _read_branch_rows(reader, log, size, last_id) if log is not None else None
+    if log is None or branch_rows is None:
         return None
-    own = size - len(beside)  # from here on the state follows another branch
-    if first < own:
-        rows, prev = list(_rows(reader, log, first, own)), held_id(reader, log, first - 1)
-        rows += [row for _, row in beside[: _ROWS_MAX - len(rows)]] if first + len(rows) == own else []
+    branch_start = size - len(branch_rows)  # from here on the state follows another branch
+    if first < branch_start:
+        rows, prev = list(_read_rows(reader, log, first, branch_start)), held_id(reader, log, first - 1)
+        rows += [row for _, row in branch_rows[: _ROWS_MAX - len(rows)]] if first + len(rows) == branch_start else []
     else:
-        part = beside[first - own :][:_ROWS_MAX]
-        prev = beside[first - own - 1][0] if first > own else held_id(reader, log, first - 1)
-        rows = [row for _, row in part]
+        next_rows = branch_rows[first - branch_start :][:_ROWS_MAX]
+        prev = branch_rows[first - branch_start - 1][0] if first > branch_start else held_id(reader, log, first - 1)
+        rows = [row for _, row in next_rows]
     entries, place = [], Place(key, first, prev)
     for row in rows:
         entries.append(open_row(row, place))
@@ -165,10 +182,16 @@ def _next_run(
     return Run(key, first, prev, tuple(rows[: len(entries)])) if entries else None
 
 
-def _beside(reader: Reader, log: LogState, size: int, last: EntryId) -> Sequence[tuple[EntryId, bytes]] | None:
-    """(id, row) of a state's entries that are on another branch; None if they are not held."""
-    found: list[tuple[EntryId, bytes]] = []
-    entry_id: EntryId | None = last
+def _read_branch_rows(
+    reader: Reader, log: LogState, size: int, last_id: EntryId
+) -> Sequence[tuple[EntryId, bytes]] | None:
+    """Return (id, row) for the part of the chain ending at `last_id` that is on another branch than the log.
+
+    `size` is the chain's length. The result is in log order. It is empty if the whole chain is in the log, and None if
+    some of the chain is not stored.
+    """
+    branch_rows: list[tuple[EntryId, bytes]] = []
+    entry_id: EntryId | None = last_id
     for seq in range(size - 1, -1, -1):
         if seq < log.held and held_id(reader, log, seq) == entry_id:
             break
@@ -176,27 +199,28 @@ def _beside(reader: Reader, log: LogState, size: int, last: EntryId) -> Sequence
         if raw is None:
             return None
         _, prev, row = unpack_row(raw)
-        found.append((entry_id or EntryId(b""), cast("bytes", row)))
+        branch_rows.append((entry_id or EntryId(b""), cast("bytes", row)))
         entry_id = EntryId(cast("bytes", prev)) if prev else None
-    return found[::-1]
+    return branch_rows[::-1]
 
 
 # -- rows -----------------------------------------------------------------------------------------
 
 
-def _held(ledger: Ledger, key: PublicKey) -> int:
+def _count_stored(ledger: Ledger, key: PublicKey) -> int:
+    """Return how many entries of the key's log are stored, whether they count or not."""
     log = ledger.log(key)
     return log.held if log is not None else 0
 
 
-def _acts(reader: Reader, key: PublicKey, size: int) -> bool:
-    """Whether there is an act among the first `size` entries of a log."""
+def _has_act(reader: Reader, key: PublicKey, size: int) -> bool:
+    """Return True if there is an act among the first `size` entries of the key's log."""
     log = log_of(reader, key)
     return log is not None and next(seqs_of(reader, log, "act", 0, size), None) is not None
 
 
-def _rows(reader: Reader, log: LogState, first: int, stop: int) -> tuple[bytes, ...]:
-    """Rows held from `first` on: at least one, then as many as fit in a run."""
+def _read_rows(reader: Reader, log: LogState, first: int, stop: int) -> tuple[bytes, ...]:
+    """Return the log's stored rows from `first` to below `stop`: as many as fit in a run, but at least one."""
     rows: list[bytes] = []
     size_bytes = 0
     for _, raw in reader.scan("rows", PLACE.pack(log.number, first), PLACE.pack(log.number, stop)):

@@ -15,79 +15,87 @@ from ledger.entries.ledger import Ledger
 from protocol.acts import Act, Certify, Propose, Rekey, Remove, Revoke, parse_act
 from protocol.entry import Entry, EntryId
 
-NAMED_MAX: Final = 8  # acts that one entry names
-_LOOK_BACK: Final = 64  # entries of a log that may have named an act already
-_PAGE: Final = 1000
+NAMED_MAX: Final = 8  # acts that one entry names in its `refs`
+_LOOK_BACK_ENTRIES: Final = 64  # how many of a log's last entries are searched for acts that they named already
+_PAGE_ENTRIES: Final = 1000
 
 
 def acts_to_name(ledger: Ledger, key: PublicKey) -> list[EntryId]:
-    """Each log's newest valid act that `key`'s recent entries have not named; its certifiers' acts first.
+    """Return the ids of the acts that the next entry of `key` should name in its `refs` (SPEC.md 4.3).
 
-    At most NAMED_MAX. Cost: O(acts), and 64 entries read.
+    These are the newest valid act of each other log, unless a recent entry of `key` named it already. The acts of the
+    key's certifiers come first. At most NAMED_MAX are returned. Cost: O(acts), and 64 entries read.
     """
     newest: dict[PublicKey, ActEntry] = {}
     for act in ledger.acts:
-        known = newest.get(act.key)
-        if act.key != key and act.seq < ledger.heads.get(act.key).size and (known is None or act.seq > known.seq):
+        newest_so_far = newest.get(act.key)
+        if (
+            act.key != key
+            and act.seq < ledger.heads.get(act.key).size
+            and (newest_so_far is None or act.seq > newest_so_far.seq)
+        ):
             newest[act.key] = act
     size = ledger.heads.get(key).size
-    named = ledger.refs_named(key, max(0, size - _LOOK_BACK), size) if newest else set()
-    above = [step.key for step in ledger.authority.chain(key)[1:]]
-    ordered = [*above, *sorted(newest.keys() - set(above))]
-    return [newest[one].id for one in ordered if one in newest and newest[one].id not in named][:NAMED_MAX]
+    named_ids = ledger.refs_named(key, max(0, size - _LOOK_BACK_ENTRIES), size) if newest else set()
+    certifier_keys = [standing.key for standing in ledger.authority.chain(key)[1:]]
+    ordered_keys = [*certifier_keys, *sorted(newest.keys() - set(certifier_keys))]
+    return [newest[author].id for author in ordered_keys if author in newest and newest[author].id not in named_ids][
+        :NAMED_MAX
+    ]
 
 
 def causal_past(ledger: Ledger, entry: Entry) -> dict[PublicKey, int]:
-    """How many entries of each log the writer of `entry` knew; the entry itself is left out.
+    """Return, by key, how many entries of each log the writer of `entry` knew. The entry itself is not counted.
 
-    Refs to entries that are not held are ignored. Cost: O(entries in the past), about 20 us each.
+    Refs to entries that are not stored are ignored. Cost: O(entries in the past), about 20 us each.
     """
     past: dict[PublicKey, int] = {}
-    reached: dict[PublicKey, int] = {entry.key: entry.seq}
-    named = list(entry.refs)
-    while reached or named:
-        for ref in named:
-            found = ledger.entry(ref)
-            if found is not None and found.seq >= past.get(found.key, 0):
-                reached[found.key] = max(reached.get(found.key, 0), found.seq + 1)
-        named = []
-        if reached:
-            key, size = reached.popitem()
+    pending_sizes: dict[PublicKey, int] = {entry.key: entry.seq}
+    pending_refs = list(entry.refs)
+    while pending_sizes or pending_refs:
+        for ref in pending_refs:
+            referenced = ledger.entry(ref)
+            if referenced is not None and referenced.seq >= past.get(referenced.key, 0):
+                pending_sizes[referenced.key] = max(pending_sizes.get(referenced.key, 0), referenced.seq + 1)
+        pending_refs = []
+        if pending_sizes:
+            key, size = pending_sizes.popitem()
             first = past.get(key, 0)
             past[key] = max(first, size)
             while first < size:
-                page = ledger.log_entries(key, first, min(_PAGE, size - first))
+                page = ledger.log_entries(key, first, min(_PAGE_ENTRIES, size - first))
                 if not page:
                     break
-                named += [ref for item in page for ref in item.entry.refs]
+                pending_refs += [ref for arrived in page for ref in arrived.entry.refs]
                 first += len(page)
     return {key: size for key, size in past.items() if size}
 
 
 def known_acts(ledger: Ledger, past: Mapping[PublicKey, int]) -> list[ActEntry]:
-    """The acts held here that are within a causal past."""
+    """Return the stored acts that are within `past`, a result of `causal_past`."""
     return [act for act in ledger.acts if act.seq < past.get(act.key, 0)]
 
 
 def known_authority(ledger: Ledger, past: Mapping[PublicKey, int]) -> Authority:
-    """The authority that follows from the acts within a causal past."""
+    """Return the authority that follows from the acts within `past`, a result of `causal_past`."""
     return evaluate(ledger.charter, known_acts(ledger, past))
 
 
 def unknown_acts(ledger: Ledger, past: Mapping[PublicKey, int], key: PublicKey) -> list[ActEntry]:
-    """The acts outside a causal past that concern `key` or its certifiers, then or now."""
+    """Return the acts outside a causal past that concern `key` or its certifiers, then or now."""
     chain = [*known_authority(ledger, past).chain(key), *ledger.authority.chain(key)]
-    keys = {key, *(step.key for step in chain)}
-    agencies = {step.agency for step in chain}
-    found = []
+    keys = {key, *(standing.key for standing in chain)}
+    agencies = {standing.agency for standing in chain}
+    relevant_acts = []
     for act in ledger.acts:
-        said = read(act)
-        if act.seq >= past.get(act.key, 0) and said is not None and _concerns(said, keys, agencies):
-            found.append(act)
-    return sorted(found, key=lambda act: (act.key, act.seq))
+        parsed_act = read(act)
+        if act.seq >= past.get(act.key, 0) and parsed_act is not None and _concerns(parsed_act, keys, agencies):
+            relevant_acts.append(act)
+    return sorted(relevant_acts, key=lambda act: (act.key, act.seq))
 
 
 def _concerns(act: Act, keys: set[PublicKey], agencies: set[str]) -> bool:
+    """Return True if the act certifies or revokes one of `keys`, or proposes to remove or rekey one of `agencies`."""
     match act:
         case Revoke() | Certify():
             return act.subject in keys
@@ -98,7 +106,7 @@ def _concerns(act: Act, keys: set[PublicKey], agencies: set[str]) -> bool:
 
 
 def read(act: ActEntry) -> Act | None:
-    """Parse an act; None if its body is missing or malformed."""
+    """Parse an act's body. Return None if it is missing or malformed."""
     try:
         return None if act.body is None else parse_act(act.body)
     except FormatError:

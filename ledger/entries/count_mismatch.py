@@ -3,7 +3,7 @@
 A correct checkpoint root only matches the entries that the checkpoint names. It does not show that these are the
 entries that count. That follows from the acts alone (4.4). Suppose a node attests every act that counts here, and we
 hold every act that it attests. Then every entry that it attests must count here too, or one of us misreads the acts.
-The same goes for entries that it held and left out. We know of those only in the council's logs: peers announce all
+The same goes for entries that it held and omitted. We know of those only in the council's logs: peers announce all
 that they hold of these (6.2), so two nodes can count different parts and still have one digest.
 """
 
@@ -26,47 +26,51 @@ def counted_otherwise(
     logs: Mapping[PublicKey, LogState],
     held: Mapping[PublicKey, int],
 ) -> list[PublicKey]:
-    """The logs in which a node's state counts different entries than here, despite the same acts; ascending.
+    """Return the sorted keys of the logs that another node's state counts differently, despite the same acts.
 
-    held: the sizes that it had of the council's logs when it attested. The result is empty if it may know other acts,
-    or may have missed a fork. Cost: O(logs), plus a few reads per certifier if any log differs.
+    `held` has the sizes of the council's logs at that node when it attested. The result is empty if the node may know
+    other acts, or may have missed a fork. Cost: O(logs), plus a few reads per certifier if any log differs.
     """
-    found = {key for key in state if state[key][0] > _end(authority, key)}
-    had = {key: min(size, logs[key].size) for key, size in held.items() if authority.speaks(key) and key in logs}
-    found |= {key for key, size in had.items() if state.get(key, (0, None))[0] < size}
-    if not found:
+    differing_keys = {key for key in state if state[key][0] > _get_size_limit(authority, key)}
+    peer_sizes = {key: min(size, logs[key].size) for key, size in held.items() if authority.speaks(key) and key in logs}
+    differing_keys |= {key for key, size in peer_sizes.items() if state.get(key, (0, None))[0] < size}
+    if not differing_keys:
         return []
-    certifying = [key for key in logs.keys() | state.keys() if authority.certifies(key) or authority.speaks(key)]
-    same = all(_same_acts(view, authority, state, key, logs.get(key), had.get(key, 0)) for key in certifying)
-    return sorted(found) if same else []
+    certifier_keys = [key for key in logs.keys() | state.keys() if authority.certifies(key) or authority.speaks(key)]
+    same_acts = all(
+        _knew_same_acts(view, authority, state, key, logs.get(key), peer_sizes.get(key, 0)) for key in certifier_keys
+    )
+    return sorted(differing_keys) if same_acts else []
 
 
 def held_then(held: Mapping[PublicKey, int] | None, node: PublicKey, seq: int, state: State) -> Mapping[PublicKey, int]:
-    """The log sizes that a node held when it wrote the checkpoint ending at `seq`; empty if that predates `held`.
+    """Return `held` if the node wrote the checkpoint that ends at `seq` after it reported those sizes, else {}.
 
-    held: its log sizes when it last matched this node. The size of its own log shows which checkpoints came later.
+    `held` has the node's log sizes from when it last matched this node. The size of its own log shows which checkpoints
+    came later.
     """
     first = seq - len(state) // CHECKPOINT_HEADS_MAX
     return held if held is not None and first >= held.get(node, 0) else {}
 
 
-def _end(authority: Authority, key: PublicKey) -> int:
-    """How many entries of a log may count, forks left out."""
+def _get_size_limit(authority: Authority, key: PublicKey) -> int:
+    """Return how many entries of the key's log may count, ignoring forks."""
     return 0 if authority.of(key) is None else end_of(authority.cutoff(key))
 
 
-def _same_acts(
-    view: Reader, authority: Authority, state: State, key: PublicKey, log: LogState | None, had: int
+def _knew_same_acts(
+    view: Reader, authority: Authority, state: State, key: PublicKey, log: LogState | None, peer_size: int
 ) -> bool:
-    """Whether a node knew the acts of a log that count here, and no others; more may follow after a cutoff.
+    """Return True if the node with this state knew exactly those acts of the key's log that count here.
 
-    had: how many of its entries the node held at least, whether they are in its state or not.
+    More acts may follow after a cutoff. `peer_size` is how many of the log's entries the node held at least, whether
+    they are in its state or not.
     """
-    size, last = state.get(key, (0, None))
-    end = _end(authority, key)
+    size, last_id = state.get(key, (0, None))
+    end = _get_size_limit(authority, key)
     if log is None or log.forked_at is not None or min(size, end) > log.held:
         return log is None and size == 0
-    if 0 < size <= end and held_id(view, log, size - 1) != last:
+    if 0 < size <= end and held_id(view, log, size - 1) != last_id:
         return False
-    read = log.held if authority.speaks(key) else log.size  # the council's acts are read whether they count or not
-    return next(seqs_of(view, log, "act", max(size, had), read), None) is None
+    acts_end = log.held if authority.speaks(key) else log.size  # the council's acts are read whether they count or not
+    return next(seqs_of(view, log, "act", max(size, peer_size), acts_end), None) is None

@@ -30,14 +30,15 @@ from protocol.erasure import ERASABLE, TEXTS, Erasure, parse_erasure
 
 GONE: Final = b"gone\x00"
 _GONE_END: Final = b"gone\x01"
-FILE: Final = b"file\x00"  # and the list of a file whose step was erased, until its chunks are deleted
+# followed by the hash of a file's chunk list, from when its step is erased until its chunks are deleted
+FILE: Final = b"file\x00"
 _FILE_END: Final = b"file\x01"
 NAMED, ERASED, RECORD, CLOSED = b"\x00", b"\x01", b"\x02", b"\x03"
-_OPEN: Final = frozenset({NAMED, CLOSED})  # texts that are still here
+_NOT_ERASED: Final = frozenset({NAMED, CLOSED})  # states in which the text is still stored
 
 
 class ErasedText(NamedTuple):
-    """A text that was here and is erased."""
+    """A text that was stored here and has been erased."""
 
     key: PublicKey  # of its log
     space: bytes | None
@@ -45,7 +46,7 @@ class ErasedText(NamedTuple):
 
 
 def without_body(row: bytes) -> bytes:
-    """A row as it is kept and sent once its text is gone."""
+    """Return the row with its body replaced by the body's size and hash, as it is stored and sent after erasure."""
     if is_bare(row):
         return row
     kind, time_ms, refs, space, body, signature = unpack_row(row)
@@ -55,78 +56,90 @@ def without_body(row: bytes) -> bytes:
 
 
 def opened(reader: Reader, rows: Iterable[Kept]) -> Iterator[Kept]:
-    """The rows, with the bodies of closed texts removed."""
+    """Yield the rows, with the bodies of closed texts removed."""
     closed = Closed(reader)
     return (row._replace(body=None) if closed.hides(row.id, row.kind, row.refs) else row for row in rows)
 
 
 def is_erased(reader: Reader, entry_id: bytes) -> bool:
-    """Whether that text was erased here."""
-    found = reader.get("meta", GONE + entry_id)
-    return found is not None and found[:1] not in _OPEN
+    """Return True if the entry's text was erased here."""
+    status = reader.get("meta", GONE + entry_id)
+    return status is not None and status[:1] not in _NOT_ERASED
 
 
 def text_state(reader: Reader, known: bytes, kind: str, refs: Iterable[bytes]) -> str:
-    """The state of a text here: "kept", "closed" (awaiting a second key) or "erased"."""
+    """Return "kept", "closed" (awaiting a second key) or "erased" for the text of the entry with the id `known`."""
     if is_erased(reader, known):
         return "erased"
     return "closed" if Closed(reader).hides(known, kind, refs) else "kept"
 
 
-_Whose: TypeAlias = Callable[[PublicKey], frozenset[str]]  # the agencies that answer for what a key wrote
+_OwnerLookup: TypeAlias = Callable[[PublicKey], frozenset[str]]  # returns the agencies that own what a key wrote
 
 
 def emptied(reader: Reader) -> int:
-    """How often texts were closed, opened again or erased."""
-    found = reader.get("meta", EMPTIED)
-    return 0 if found is None else int(U64.unpack(found)[0])
+    """Return a counter that grows whenever texts are closed, reopened or erased."""
+    packed_count = reader.get("meta", EMPTIED)
+    return 0 if packed_count is None else int(U64.unpack(packed_count)[0])
 
 
 def tell_copy(reader: Reader, copy: Writer) -> None:
     """Record in a partial copy of the ledger which of its texts are closed or erased now, but not by whom."""
-    for at, value in reader.scan("meta", GONE, _GONE_END):
-        known = at[len(GONE) :]
-        if value[:1] != NAMED and (copy.get("ids", known) or copy.get("branches", known)) is not None:
-            copy.put("meta", at, value[:1])
+    for meta_key, status in reader.scan("meta", GONE, _GONE_END):
+        entry_id = meta_key[len(GONE) :]
+        if status[:1] != NAMED and (copy.get("ids", entry_id) or copy.get("branches", entry_id)) is not None:
+            copy.put("meta", meta_key, status[:1])
     copy.put("meta", EMPTIED, U64.pack(emptied(reader)))
 
 
 def erased_records(reader: Reader) -> int:
-    """How many records were erased here. Cost: 1 us for each text that an erasure ever named, or that went with one."""
+    """Count the records that were erased here.
+
+    Cost: 1 us for each text that an erasure ever named, or that was erased with its record.
+    """
     if reader.get("meta", EMPTIED) is None:
         return 0
-    return sum(value[:1] == RECORD for _, value in reader.scan("meta", GONE, _GONE_END))
+    return sum(status[:1] == RECORD for _, status in reader.scan("meta", GONE, _GONE_END))
 
 
 def records_gone(reader: Reader, grown: Mapping[int, int]) -> Iterator[tuple[EntryId, str]]:
-    """Yield (id, "closed" or "erased") of the records that a recent erasure names. grown: as `Ledger.grown`."""
+    """Yield (id, "closed" or "erased") for each record that a recent erasure names.
+
+    `grown` is a result of `Ledger.grown`, and says which entries are recent.
+    """
     closed = Closed(reader)
-    for at, value in reader.scan("meta", GONE, _GONE_END):
-        known = EntryId(at[len(GONE) :])
-        if any(seq >= grown.get(number, seq + 1) for number, seq in PLACE.iter_unpack(value[1:])):
-            if value[:1] == RECORD:
-                yield known, "erased"
-            elif closed.is_record(known):
-                yield known, "closed"
+    for meta_key, status in reader.scan("meta", GONE, _GONE_END):
+        entry_id = EntryId(meta_key[len(GONE) :])
+        if any(seq >= grown.get(number, seq + 1) for number, seq in PLACE.iter_unpack(status[1:])):
+            if status[:1] == RECORD:
+                yield entry_id, "erased"
+            elif closed.is_record(entry_id):
+                yield entry_id, "closed"
 
 
 class Closed:
-    """Tells which texts are hidden because one key has closed them, or their record."""
+    """Checks whether texts are hidden because one key has closed them, or has closed their record."""
 
     def __init__(self, reader: Reader) -> None:
         self._reader = reader
-        self._any = reader.get("meta", EMPTIED) is not None
+        self._any_closed = reader.get("meta", EMPTIED) is not None
 
     def hides(self, known: bytes, kind: str, refs: Iterable[bytes]) -> bool:
-        """Cost: nothing before the first erasure, then 2 us."""
-        return self._any and (self._is(known) or (kind == "step" and any(map(self.is_record, refs))))
+        """Return True if the entry with the id `known` is closed, or is a step on a closed record.
 
-    def is_record(self, known: bytes) -> bool:
-        """Whether it is a closed record. A closed step hides no step that names it: that may be another agency's."""
-        return self._is(known) and (_row(self._reader, known) or b"")[1:8] == b"\xa6record"
+        Cost: nothing before the first erasure, then 2 us.
+        """
+        return self._any_closed and (self._is_closed(known) or (kind == "step" and any(map(self.is_record, refs))))
 
-    def _is(self, known: bytes) -> bool:
-        return (self._reader.get("meta", GONE + known) or NAMED)[:1] == CLOSED
+    def is_record(self, entry_id: bytes) -> bool:
+        """Return True if the entry is a closed record.
+
+        A closed step does not hide the steps that refer to it, because they may belong to another agency.
+        """
+        return self._is_closed(entry_id) and (_read_row(self._reader, entry_id) or b"")[1:8] == b"\xa6record"
+
+    def _is_closed(self, entry_id: bytes) -> bool:
+        return (self._reader.get("meta", GONE + entry_id) or NAMED)[:1] == CLOSED
 
 
 class Eraser:
@@ -134,242 +147,273 @@ class Eraser:
 
     def __init__(self, txn: Writer, log_of_key: Callable[[PublicKey], LogState]) -> None:
         self._txn = txn
-        self._log = log_of_key
-        self._any = next(txn.scan("meta", GONE, _GONE_END), None) is not None
-        self.changed = False  # other texts are closed, or erased, than before
-        self._open: set[EntryId] = set()  # texts with a new erasure, or that arrived after one
-        self._said: dict[bytes, Erasure | None] = {}  # erasures by their place
+        self._log_of_key = log_of_key
+        self._any_named = next(txn.scan("meta", GONE, _GONE_END), None) is not None
+        self.changed = False  # whether this transaction closed, reopened or erased a stored text
+        self._pending_ids: set[EntryId] = set()  # texts with a new erasure, or that arrived after one
+        self._erasures_by_place: dict[bytes, Erasure | None] = {}  # parsed erasure entries
 
-    # -- what comes -------------------------------------------------------------------------------
+    # -- arriving entries -------------------------------------------------------------------------
 
     def gone(self, ids: Sequence[EntryId], rows: Sequence[bytes], authority: Authority, key: PublicKey) -> set[int]:
-        """The indexes of those new entries whose texts were erased before they arrived.
+        """Return the indexes of those new entries of the key's log whose texts were erased before they arrived.
 
-        Cost: nothing before the first erasure, then 3 us each.
+        Steps on erased records are included, and are marked as erased. Cost: nothing before the first erasure, then 3
+        us each.
         """
-        if not self._any:
+        if not self._any_named:
             return set()
-        found = self._txn.get_many("meta", [GONE + known for known in ids])
-        self._open.update(known for known in ids if found.get(GONE + known, ERASED)[:1] in _OPEN)
-        late = {at for at, known in enumerate(ids) if found.get(GONE + known, NAMED)[:1] not in _OPEN}
-        for at, row in enumerate(rows):
-            if at not in late and self._is_said_on_erased(row, authority, key):
-                self._txn.put("meta", GONE + ids[at], ERASED)
-                late.add(at)
-        return late
+        statuses = self._txn.get_many("meta", [GONE + entry_id for entry_id in ids])
+        self._pending_ids.update(
+            entry_id for entry_id in ids if statuses.get(GONE + entry_id, ERASED)[:1] in _NOT_ERASED
+        )
+        erased_indexes = {
+            index for index, entry_id in enumerate(ids) if statuses.get(GONE + entry_id, NAMED)[:1] not in _NOT_ERASED
+        }
+        for index, row in enumerate(rows):
+            if index not in erased_indexes and self._is_step_on_erased_record(row, authority, key):
+                self._txn.put("meta", GONE + ids[index], ERASED)
+                erased_indexes.add(index)
+        return erased_indexes
 
-    def _is_said_on_erased(self, row: bytes, authority: Authority, key: PublicKey) -> bool:
+    def _is_step_on_erased_record(self, row: bytes, authority: Authority, key: PublicKey) -> bool:
+        """Return True if the row is a step on an erased record. Steps that nodes wrote are exempt."""
         if row[1:6] != b"\xa4step" or _is_node(authority, key):
             return False
         refs = unpack_row(row)[2]
-        found = self._txn.get_many("meta", [GONE + ref for ref in cast("list[bytes]", refs)])
-        return any(value[:1] == RECORD for value in found.values())
+        statuses = self._txn.get_many("meta", [GONE + ref for ref in cast("list[bytes]", refs)])
+        return any(status[:1] == RECORD for status in statuses.values())
 
     def heard(self, place: bytes, body: bytes | None) -> None:
-        """Record an erasure entry that arrived at `place`."""
-        said = _read(body)
-        for known in said.entries if said is not None else ():
-            found = self._txn.get("meta", GONE + known) or NAMED
-            self._txn.put("meta", GONE + known, found + place)
-            self._open.add(known)
-            self._any = True
+        """Record an erasure entry that arrived at `place`, so that `due` examines the texts that it names."""
+        erasure = _parse_or_none(body)
+        for entry_id in erasure.entries if erasure is not None else ():
+            status = self._txn.get("meta", GONE + entry_id) or NAMED
+            self._txn.put("meta", GONE + entry_id, status + place)
+            self._pending_ids.add(entry_id)
+            self._any_named = True
 
     def reconsider(self) -> None:
-        """Other acts count now: so other erasures may."""
-        if self._any:
-            for at, value in self._txn.scan("meta", GONE, _GONE_END):
-                self._open.update([EntryId(at[len(GONE) :])] if value[:1] in _OPEN else [])
+        """Make `due` examine all named and closed texts again.
 
-    # -- what goes --------------------------------------------------------------------------------
+        After a change of authority, other erasures may count.
+        """
+        if self._any_named:
+            for meta_key, status in self._txn.scan("meta", GONE, _GONE_END):
+                self._pending_ids.update([EntryId(meta_key[len(GONE) :])] if status[:1] in _NOT_ERASED else [])
+
+    # -- erasing ----------------------------------------------------------------------------------
 
     def due(self, authority: Authority, acts: Iterable[ActEntry]) -> list[EntryId]:
         """Mark as erased the texts that valid erasures now require, with their steps, and return their ids.
 
-        acts: all that are held.
+        Texts that only one key has ordered erased are marked as closed. `acts` must be all stored acts.
         """
-        found: list[EntryId] = []
-        records: set[bytes] = set()
+        erased_ids: list[EntryId] = []
+        record_ids: set[bytes] = set()
 
         @cache
-        def whose(author: PublicKey) -> frozenset[str]:
+        def find_owners(author: PublicKey) -> frozenset[str]:
             return agencies_of(authority, author, acts)
 
-        for known in sorted(self._open):
-            value = self._txn.get("meta", GONE + known) or NAMED
-            state = self._judge(known, value, authority, whose) if value[:1] in _OPEN else value[:1]
-            if state == value[:1]:
+        for entry_id in sorted(self._pending_ids):
+            status = self._txn.get("meta", GONE + entry_id) or NAMED
+            state = (
+                self._decide_state(entry_id, status, authority, find_owners)
+                if status[:1] in _NOT_ERASED
+                else status[:1]
+            )
+            if state == status[:1]:
                 continue
-            self._txn.put("meta", GONE + known, state + value[1:])
-            row = _row(self._txn, known)
+            self._txn.put("meta", GONE + entry_id, state + status[1:])
+            row = _read_row(self._txn, entry_id)
             self.changed = self.changed or (row is not None and not is_bare(row))
-            found += [] if state in _OPEN else [known]
-            records.update([known] if state == RECORD else [])
-        self._open.clear()
-        for step in self._steps_on(records, authority) if records else ():
-            if not is_erased(self._txn, step):
-                self._txn.put("meta", GONE + step, ERASED)
-                found.append(step)
-        return found
+            erased_ids += [] if state in _NOT_ERASED else [entry_id]
+            record_ids.update([entry_id] if state == RECORD else [])
+        self._pending_ids.clear()
+        for step_id in self._find_erasable_steps(record_ids, authority) if record_ids else ():
+            if not is_erased(self._txn, step_id):
+                self._txn.put("meta", GONE + step_id, ERASED)
+                erased_ids.append(step_id)
+        return erased_ids
 
-    def _judge(self, known: EntryId, value: bytes, authority: Authority, whose: _Whose) -> bytes:
-        """The state that valid erasures give a text; NAMED if they do nothing, or the text is not here."""
-        place, row = self._txn.get("ids", known), _row(self._txn, known)
+    def _decide_state(self, entry_id: EntryId, status: bytes, authority: Authority, find_owners: _OwnerLookup) -> bytes:
+        """Return the state that valid erasures give a text: CLOSED, ERASED or RECORD.
+
+        Return NAMED if they have no effect, or the text is not here. `status` is the text's value in table `meta`.
+        """
+        place, row = self._txn.get("ids", entry_id), _read_row(self._txn, entry_id)
         log = None if place is None else log_numbered(self._txn, PLACE.unpack(place)[0])
         kind = None if row is None else unpack_row(row)[0]
         if log is None or kind not in ERASABLE:
             return NAMED
-        words = agreed(authority, whose(log.key), self._words(known, value[1:]))
-        if len(words) < KEYS_MIN:
-            return CLOSED if words else NAMED
+        orders = agreed(authority, find_owners(log.key), self._read_orders(entry_id, status[1:]))
+        if len(orders) < KEYS_MIN:
+            return CLOSED if orders else NAMED
         return RECORD if kind == "record" else ERASED
 
-    def _words(self, known: EntryId, places: bytes) -> Iterator[ErasureOrder]:
+    def _read_orders(self, entry_id: EntryId, places: bytes) -> Iterator[ErasureOrder]:
+        """Yield the erasures at the packed `places` that count and that name the entry."""
         for start in range(0, len(places), PLACE.size):
             place = places[start : start + PLACE.size]
             number, seq = PLACE.unpack(place)
             log = log_numbered(self._txn, number)
-            if log is None or seq >= self._log(log.key).size:
+            if log is None or seq >= self._log_of_key(log.key).size:
                 continue  # it does not count
-            if place not in self._said:
+            if place not in self._erasures_by_place:
                 kind, _, _, space, body, _ = unpack_row((self._txn.get("rows", place) or b"")[32:])
-                self._said[place] = _read(cast("bytes", body)) if kind == "erasure" and space is None else None
-            said = self._said[place]  # an endorsed branch may have put another entry in this place
-            if said is not None and said.entries[bisect_left(said.entries, known) % len(said.entries)] == known:
-                yield ErasureOrder(log.key, seq, said)
+                self._erasures_by_place[place] = (
+                    _parse_or_none(cast("bytes", body)) if kind == "erasure" and space is None else None
+                )
+            erasure = self._erasures_by_place[place]  # an endorsed branch may have put another entry in this place
+            if (
+                erasure is not None
+                and erasure.entries[bisect_left(erasure.entries, entry_id) % len(erasure.entries)] == entry_id
+            ):
+                yield ErasureOrder(log.key, seq, erasure)
 
-    def _steps_on(self, records: set[bytes], authority: Authority) -> Iterator[EntryId]:
-        """The steps on these records, except nodes' steps. Cost: 2 us for each entry of the ledger."""
-        numbers: dict[bytes, bool] = {}
-        for place, step in list(self._steps(records)):
+    def _find_erasable_steps(self, record_ids: set[bytes], authority: Authority) -> Iterator[EntryId]:
+        """Yield the ids of the steps on these records, except nodes' steps. Cost: 2 us for each entry of the ledger."""
+        erasable_by_log: dict[bytes, bool] = {}
+        for place, step_id in list(self._scan_steps(record_ids)):
             number = place[:4]
-            if number not in numbers:
+            if number not in erasable_by_log:
                 log = log_numbered(self._txn, PLACE.unpack(place)[0])
-                numbers[number] = log is not None and not _is_node(authority, log.key)
-            if numbers[number]:
-                yield step
+                erasable_by_log[number] = log is not None and not _is_node(authority, log.key)
+            if erasable_by_log[number]:
+                yield step_id
 
-    def _steps(self, records: set[bytes]) -> Iterator[tuple[bytes, EntryId]]:
-        """Place and id of every step on some records, those on branches beside the logs included."""
-        for place, value in Undamaged(self._txn).scan("rows"):
-            if _is_step_on(records, value[32:]):
-                yield place, EntryId(value[:32])
-        for known, aside in self._txn.scan("branches"):
-            place, _, row = cast("list[bytes]", unpack_row(aside))
-            if _is_step_on(records, row):
-                yield place, EntryId(known)
+    def _scan_steps(self, record_ids: set[bytes]) -> Iterator[tuple[bytes, EntryId]]:
+        """Yield the place and id of every step on these records, including steps on other branches."""
+        for place, id_and_row in Undamaged(self._txn).scan("rows"):
+            if _is_step_on(record_ids, id_and_row[32:]):
+                yield place, EntryId(id_and_row[:32])
+        for entry_id, branch_entry in self._txn.scan("branches"):
+            place, _, row = cast("list[bytes]", unpack_row(branch_entry))
+            if _is_step_on(record_ids, row):
+                yield place, EntryId(entry_id)
 
     def drop(self, ids: Iterable[EntryId]) -> list[tuple[bytes | None, ErasedText | None]]:
-        """Strip the bodies from these entries. Returns each one's place (None on a branch) and former text."""
-        gone: list[tuple[bytes | None, ErasedText | None]] = []
-        for known in ids:
-            aside, place = self._txn.get("branches", known), self._txn.get("ids", known) or b""
-            if aside is not None:
-                at, prev, row = cast("list[bytes]", unpack_row(aside))
-                self._txn.put("branches", known, pack([at, prev, without_body(row)]))
-                gone.append((None, self._text(at, row)))
-            value = self._txn.get("rows", place)
-            if value is None or value[:32] != known:
+        """Strip the bodies from these entries. Return each one's place (None on a branch) and former text."""
+        dropped: list[tuple[bytes | None, ErasedText | None]] = []
+        for entry_id in ids:
+            branch_entry, place = self._txn.get("branches", entry_id), self._txn.get("ids", entry_id) or b""
+            if branch_entry is not None:
+                branch_place, prev, row = cast("list[bytes]", unpack_row(branch_entry))
+                self._txn.put("branches", entry_id, pack([branch_place, prev, without_body(row)]))
+                dropped.append((None, self._extract_text(branch_place, row)))
+            id_and_row = self._txn.get("rows", place)
+            if id_and_row is None or id_and_row[:32] != entry_id:
                 continue
             self._txn.delete("rows", place)  # or the block would keep the old text under the new row
-            self._txn.put("rows", place, known + without_body(value[32:]))
-            gone.append((place, self._text(place, value[32:])))
-        return gone
+            self._txn.put("rows", place, entry_id + without_body(id_and_row[32:]))
+            dropped.append((place, self._extract_text(place, id_and_row[32:])))
+        return dropped
 
-    def _text(self, place: bytes, row: bytes) -> ErasedText | None:
+    def _extract_text(self, place: bytes, row: bytes) -> ErasedText | None:
+        """Return the row's body with its author and space, or None if the row has no body."""
         _, _, _, space, body, _ = unpack_row(row)
         key = PublicKey(self._txn.get("numbers", place[: U32.size]) or b"")
         return ErasedText(key, cast("bytes | None", space), body) if isinstance(body, bytes) else None
 
 
-def _row(reader: Reader, known: bytes) -> bytes | None:
-    """An entry's row, in its log or on a branch beside it."""
-    aside = reader.get("branches", known)
-    if aside is not None:
-        return cast("bytes", unpack_row(aside)[2])
-    row = reader.get("rows", reader.get("ids", known) or b"")
-    return None if row is None or row[:32] != known else row[32:]
+def _read_row(reader: Reader, entry_id: bytes) -> bytes | None:
+    """Return an entry's row, from its log or from another branch, or None if it is not stored."""
+    branch_entry = reader.get("branches", entry_id)
+    if branch_entry is not None:
+        return cast("bytes", unpack_row(branch_entry)[2])
+    row = reader.get("rows", reader.get("ids", entry_id) or b"")
+    return None if row is None or row[:32] != entry_id else row[32:]
 
 
-def _is_step_on(records: set[bytes], row: bytes) -> bool:
-    return row[1:6] == b"\xa4step" and not records.isdisjoint(cast("list[bytes]", unpack_row(row)[2]))
+def _is_step_on(record_ids: set[bytes], row: bytes) -> bool:
+    """Return True if the row is a plain step whose `refs` name one of these records."""
+    return row[1:6] == b"\xa4step" and not record_ids.isdisjoint(cast("list[bytes]", unpack_row(row)[2]))
 
 
 def void_texts(reader: Reader, log: LogState) -> Iterator[tuple[EntryId, str, bool]]:
-    """Yield a log's erasable texts that are held and do not count: id, kind, whether it is closed.
+    """Yield (id, kind, whether it is closed) for a log's erasable texts that are stored but do not count.
 
     Includes those on other branches. Cost: O(these entries + all branches).
     """
     start, end = PLACE.pack(log.number, log.size), PLACE.pack(log.number, log.held)
-    rows = [(value[:32], value[32:]) for _, value in Undamaged(reader).scan("rows", start, end)]
-    for known, aside in reader.scan("branches"):
-        place, _, row = cast("list[bytes]", unpack_row(aside))
-        rows += [(known, row)] if place[: U32.size] == start[: U32.size] else []
-    for known, row in rows:
+    rows = [(id_and_row[:32], id_and_row[32:]) for _, id_and_row in Undamaged(reader).scan("rows", start, end)]
+    for entry_id, branch_entry in reader.scan("branches"):
+        place, _, row = cast("list[bytes]", unpack_row(branch_entry))
+        rows += [(entry_id, row)] if place[: U32.size] == start[: U32.size] else []
+    for entry_id, row in rows:
         kind = str(unpack_row(row)[0])
         if kind in TEXTS and not is_bare(row):
-            yield EntryId(known), kind, (reader.get("meta", GONE + known) or NAMED)[:1] == CLOSED
+            yield EntryId(entry_id), kind, (reader.get("meta", GONE + entry_id) or NAMED)[:1] == CLOSED
 
 
 def file_of(body: bytes) -> bytes | None:
-    """The list of the file that a step with that body attaches."""
+    """Return the hash of the chunk list of the file that a step's body attaches, or None if it attaches none."""
     if b"\xa6chunks" not in body:
         return None
     try:
-        said = parse_step(body)
-        return bytes.fromhex(str(said.fields.get("chunks"))) if said.step == "attach" else None
+        step = parse_step(body)
+        return bytes.fromhex(str(step.fields.get("chunks"))) if step.step == "attach" else None
     except (FormatError, ValueError):
         return None
 
 
 def files_to_go(reader: Reader) -> tuple[set[bytes], set[bytes]]:
-    """The file lists that only erased steps attach, and those still attached. Cost: that of `attached`, if any."""
-    gone = {at[len(FILE) :] for at, _ in reader.scan("meta", FILE, _FILE_END)}
-    kept = attached(reader) if gone else set()
-    return gone - kept, kept
+    """Return the chunk list hashes of the files that only erased steps attach, and of those still attached.
+
+    Both sets are empty if no erased step attached a file. Otherwise the cost is that of `attached`.
+    """
+    erased_files = {meta_key[len(FILE) :] for meta_key, _ in reader.scan("meta", FILE, _FILE_END)}
+    attached_files = attached(reader) if erased_files else set()
+    return erased_files - attached_files, attached_files
 
 
 def attached(reader: Reader) -> set[bytes]:
-    """The lists of all files that are attached in plain. Cost: 1 us an entry."""
-    return {known for known, _place in attachments(reader)}
+    """Return the chunk list hashes of all files that unencrypted steps attach. Cost: 1 us an entry."""
+    return {list_hash for list_hash, _place in attachments(reader)}
 
 
 def attachments(reader: Reader) -> Iterator[tuple[bytes, bytes]]:
-    """The list of each file that is attached in plain, and the place of the step. Cost: 1 us an entry."""
-    for place, value in Undamaged(reader).scan("rows"):
-        if value[33:38] == b"\xa4step" and b"\xa6chunks" in value:
-            body = unpack_row(value[32:])[4]
-            known = file_of(body) if isinstance(body, bytes) else None
-            if known is not None:
-                yield known, place
+    """Yield (chunk list hash, place of the step) for each unencrypted attachment. Cost: 1 us an entry."""
+    for place, id_and_row in Undamaged(reader).scan("rows"):
+        if id_and_row[33:38] == b"\xa4step" and b"\xa6chunks" in id_and_row:
+            body = unpack_row(id_and_row[32:])[4]
+            list_hash = file_of(body) if isinstance(body, bytes) else None
+            if list_hash is not None:
+                yield list_hash, place
 
 
 def goes_with(reader: Reader, entry_id: EntryId, refs: Iterable[EntryId]) -> EntryId:
-    """The id whose erasures apply to an entry: its own, or for a step its record's."""
-    for known in (entry_id, *refs):
-        value = reader.get("meta", GONE + known) or NAMED
-        if len(value) > 1 and (known == entry_id or value[:1] == RECORD or Closed(reader).is_record(known)):
-            return known
+    """Return the id whose erasures apply to an entry: its own, or for a step that of its record."""
+    for candidate_id in (entry_id, *refs):
+        status = reader.get("meta", GONE + candidate_id) or NAMED
+        if len(status) > 1 and (
+            candidate_id == entry_id or status[:1] == RECORD or Closed(reader).is_record(candidate_id)
+        ):
+            return candidate_id
     return entry_id
 
 
 def words_on(reader: Reader, entry_id: bytes) -> list[tuple[LogState, int, EntryId]]:
-    """The erasures that name an entry and are held, counting or not: their logs, seqs and ids."""
-    found, places = [], (reader.get("meta", GONE + entry_id) or NAMED)[1:]
+    """Return (log, seq, id) of each stored erasure that names the entry, whether it counts or not."""
+    erasures, places = [], (reader.get("meta", GONE + entry_id) or NAMED)[1:]
     for start in range(0, len(places), PLACE.size):
         number, seq = PLACE.unpack(places[start : start + PLACE.size])
         log = log_numbered(reader, number)
-        known = None if log is None else held_id(reader, log, seq)
-        found += [] if log is None or known is None else [(log, seq, known)]
-    return found
+        erasure_id = None if log is None else held_id(reader, log, seq)
+        erasures += [] if log is None or erasure_id is None else [(log, seq, erasure_id)]
+    return erasures
 
 
 def _is_node(authority: Authority, key: PublicKey) -> bool:
-    known = authority.of(key)
-    return known is not None and known.rank == "node"
+    """Return True if the key has the rank of a node, even if it was revoked."""
+    standing = authority.of(key)
+    return standing is not None and standing.rank == "node"
 
 
-def _read(body: bytes | None) -> Erasure | None:
+def _parse_or_none(body: bytes | None) -> Erasure | None:
+    """Parse the body of an erasure entry. Return None if it is missing or malformed."""
     try:
         return parse_erasure(body or b"")
     except FormatError:
-        return None  # it says nothing, and is shown as malformed
+        return None  # it has no effect, and is shown as malformed

@@ -1,6 +1,6 @@
-"""Bodies that arrive after their entries: which to request, and which have arrived (lists: `missing_bodies.py`).
+"""Chooses which missing bodies to request from peers. `missing_bodies.py` has the lists.
 
-rows, cursor = late(ledger, cursor, 1000)     # readers of entries with a `space` need this and `Ledger.kept`
+Code that reads entries with a `space` must follow `Ledger.late` as well as `Ledger.kept`, to get these bodies.
 """
 
 from typing import Final, cast
@@ -14,15 +14,15 @@ from ledger.storage.damage import Undamaged
 from ledger.storage.layout import PLACE, U64, LogState
 from protocol.codec import unpack_row
 
-LOGS_MAX: Final = 64  # asked for at once
-_BYTES_MAX: Final = 256 * 1024  # of bodies, beside the last: so mostly one frame answers
-_APART_MAX: Final = 16  # complete entries between two missing bodies that are requested along with them
+LOGS_MAX: Final = 64  # logs in one request
+_BYTES_MAX: Final = 256 * 1024  # of bodies, not counting the last, so that the answer usually fits in one frame
+_GAP_ENTRIES_MAX: Final = 16  # complete entries between two missing bodies that are requested along with them
 
 Span = tuple[PublicKey, int, int]  # log, first, end
 
 
 def wanted(ledger: Ledger, start: int) -> tuple[list[Span], int]:
-    """The spans to request for missing bodies from list position `start`, and the position to continue from.
+    """Return the spans to request for missing bodies from list position `start`, and the position to continue from.
 
     At most one span per log. It ends on a validly signed entry, so that a peer can send it. Entries that do not count
     are skipped, since peers do not send them. Cost: 60 us for each log, 10 us for each entry.
@@ -31,25 +31,25 @@ def wanted(ledger: Ledger, start: int) -> tuple[list[Span], int]:
     size_bytes = 0
     with ledger.storage.read() as txn:
         view = Undamaged(txn)
-        for at, value in txn.scan("meta", WANTED + U64.pack(start), WANTED + b"\xff"):
-            number, seq, _ = SEEN.unpack(value)
+        for meta_key, packed_place in txn.scan("meta", WANTED + U64.pack(start), WANTED + b"\xff"):
+            number, seq, _ = SEEN.unpack(packed_place)
             log = log_numbered(view, number)
-            row = view.get("rows", value[: PLACE.size])
+            row = view.get("rows", packed_place[: PLACE.size])
             if log is not None and seq < ledger.heads.get(log.key).size and row is not None and is_bare(row[32:]):
                 _, first, end = spans.get(log.key, (log, seq, seq))
-                full = size_bytes >= _BYTES_MAX or (log.key not in spans and len(spans) == LOGS_MAX)
-                if full or not first <= seq <= end + _APART_MAX:
+                is_full = size_bytes >= _BYTES_MAX or (log.key not in spans and len(spans) == LOGS_MAX)
+                if is_full or not first <= seq <= end + _GAP_ENTRIES_MAX:
                     break
                 spans[log.key] = log, first, max(end, seq + 1)
                 size_bytes += cast("list[int]", unpack_row(row[32:])[4])[0] + len(row)
-            start = U64.unpack(at[len(WANTED) :])[0] + 1
+            start = U64.unpack(meta_key[len(WANTED) :])[0] + 1
         else:
             start = ends(txn)[1]
         measure = Measure(ledger.network_id, view)
-        return [(key, first, _own_end(measure, log, end)) for key, (log, first, end) in spans.items()], start
+        return [(key, first, _extend_to_signed(measure, log, end)) for key, (log, first, end) in spans.items()], start
 
 
-def _own_end(measure: Measure, log: LogState, end: int) -> int:
+def _extend_to_signed(measure: Measure, log: LogState, end: int) -> int:
     """Extend `end` until the entry before it has a valid signature of its own."""
     try:
         while end < log.held and not measure.is_own(log.key, measure.fact_at(log, end - 1)):

@@ -1,4 +1,4 @@
-"""A writer's steps that were closed or erased because they stand on another agency's record (SPEC.md 14.2)."""
+"""Finds a writer's steps that were closed or erased along with another agency's record (SPEC.md 14.2)."""
 
 from collections import Counter
 from typing import NamedTuple, cast
@@ -13,7 +13,7 @@ from protocol.entry import Entry, EntryId
 
 
 class LostSteps(NamedTuple):
-    """One record, and how many of the writer's steps went with it."""
+    """A closed or erased record, and how many of the writer's steps were closed or erased with it."""
 
     record: Entry
     state: str  # "closed" or "erased"
@@ -21,9 +21,10 @@ class LostSteps(NamedTuple):
 
 
 def lost_steps(ledger: Ledger, writer: PublicKey, cursor: int) -> list[LostSteps]:
-    """The records that an order closed or erased which arrived from `cursor` on, oldest first.
+    """Return the other agencies' records on which `writer` lost steps to a recent erasure, oldest first.
 
-    Cost: nothing before the first erasure; then O(texts named by erasures), and O(the writer's log) after a new one.
+    An erasure is recent if its arrival number is at least `cursor`. Cost: nothing before the first erasure; then
+    O(texts named by erasures), and O(the writer's log) after a new one.
     """
     log = ledger.log(writer)
     if log is None or not ledger.emptied():
@@ -31,14 +32,18 @@ def lost_steps(ledger: Ledger, writer: PublicKey, cursor: int) -> list[LostSteps
     grown = ledger.grown(cursor)
     counts = Counter[EntryId]()
     with ledger.storage.read() as view:
-        gone = dict(records_gone(view, grown))
-        rows = Undamaged(view).scan("rows", PLACE.pack(log.number, 0), PLACE.pack(log.number, log.size)) if gone else ()
-        for _, value in rows:
-            if value[33:38] == b"\xa4step":
-                counts.update(gone.keys() & cast("list[EntryId]", unpack_row(value[32:])[2]))
+        record_states = dict(records_gone(view, grown))
+        rows = (
+            Undamaged(view).scan("rows", PLACE.pack(log.number, 0), PLACE.pack(log.number, log.size))
+            if record_states
+            else ()
+        )
+        for _, id_and_row in rows:
+            if id_and_row[33:38] == b"\xa4step":
+                counts.update(record_states.keys() & cast("list[EntryId]", unpack_row(id_and_row[32:])[2]))
     first_root = ledger.authority.first_root
     return [
-        LostSteps(record, gone[known], count)
-        for known, count in counts.items()
-        if (record := ledger.entry(known)) is not None and first_root(record.key) != first_root(writer)
+        LostSteps(record, record_states[record_id], count)
+        for record_id, count in counts.items()
+        if (record := ledger.entry(record_id)) is not None and first_root(record.key) != first_root(writer)
     ]

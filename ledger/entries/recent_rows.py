@@ -12,10 +12,10 @@ from keys.signing import PublicKey
 from protocol.entry import Chain, EntryId
 from protocol.frame import Run
 
-_LOG_ROWS_MAX: Final = 128  # of one log; more come in bulk, and are read in bulk
-_BYTES_MAX: Final = 2 * 1024 * 1024  # of all; those that were added to longest ago go first
-_ROW_BYTES: Final = 33 + 8 + 65 + 8  # what a row takes beside its own bytes: two objects, and who holds them
-_LOG_BYTES: Final = 600  # the same of a log
+_LOG_ROWS_MAX: Final = 128  # per log; larger numbers of rows arrive in bulk, and are read in bulk
+_BYTES_MAX: Final = 2 * 1024 * 1024  # of all logs; the log that was extended longest ago is evicted first
+_ROW_BYTES: Final = 33 + 8 + 65 + 8  # memory overhead per row: two objects, and the references to them
+_LOG_BYTES: Final = 600  # memory overhead per log
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,7 +24,7 @@ class Tail:
 
     key: PublicKey
     first: int
-    ids: Sequence[EntryId | None]  # that of the entry before the first row, and one for each row
+    ids: Sequence[EntryId | None]  # the id of the entry before the first row, then the id of each row
     rows: Sequence[bytes]
 
     @property
@@ -39,7 +39,7 @@ class Tail:
 
 
 class RecentRows:
-    """The last rows of each log, if they arrived consecutively and in small numbers."""
+    """Caches the last rows of each log, if they arrived consecutively and in small numbers."""
 
     def __init__(self) -> None:
         self.tails: OrderedDict[PublicKey, Tail] = OrderedDict()
@@ -47,7 +47,7 @@ class RecentRows:
         self._size_bytes = 0
 
     def add(self, chain: Chain) -> None:
-        """Rows were written at the end of a log."""
+        """Cache rows that were appended to a log."""
         place = chain.place
         self._add(Tail(place.key, place.seq, [place.prev, *chain.ids], chain.rows))
 
@@ -59,15 +59,16 @@ class RecentRows:
             self._add(tail)
 
     def _add(self, tail: Tail) -> None:
-        key, first, most = tail.key, tail.first, _LOG_ROWS_MAX - len(tail.rows)
-        before = self.tails.get(key)
+        """Append `tail` to its log's cached rows, or replace them if it does not continue them. Evict if needed."""
+        key, first, old_rows_max = tail.key, tail.first, _LOG_ROWS_MAX - len(tail.rows)
+        old_tail = self.tails.get(key)
         self.drop(key)
-        if most < 0:
+        if old_rows_max < 0:
             return
-        if before is not None and before.end == first and before.ids[-1] == tail.ids[0]:
-            start = max(0, len(before.rows) - most)
-            ids = [*before.ids[start:-1], *tail.ids]
-            tail = Tail(key, before.first + start, ids, [*before.rows[start:], *tail.rows])
+        if old_tail is not None and old_tail.end == first and old_tail.ids[-1] == tail.ids[0]:
+            start = max(0, len(old_tail.rows) - old_rows_max)
+            ids = [*old_tail.ids[start:-1], *tail.ids]
+            tail = Tail(key, old_tail.first + start, ids, [*old_tail.rows[start:], *tail.rows])
         self.tails[key] = tail
         self._size_bytes += tail.size_bytes
         while self._size_bytes > _BYTES_MAX:
@@ -79,15 +80,15 @@ class RecentRows:
         self.changed.add(key)
 
     def drop(self, key: PublicKey) -> None:
-        """Forget the rows of a log."""
+        """Remove a log's rows from this cache."""
         tail = self.tails.pop(key, None)
         if tail is not None:
             self._size_bytes -= tail.size_bytes
 
     def run(self, key: PublicKey, first: int, size: int, bytes_max: int, entries_max: int) -> Run | None:
-        """Entries `first` to below `size`, the end of the log; None unless all are here and within both bounds.
+        """Return the run from `first` to the end of the log, which has `size` entries, if it is cached.
 
-        bytes_max: of the rows and their ids.
+        Return None if some rows are missing, or if several rows exceed a limit. `bytes_max` counts rows and ids.
         """
         tail = self.tails.get(key)
         if tail is None or tail.end != size or not tail.first <= first < size:

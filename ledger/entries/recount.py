@@ -12,16 +12,16 @@ from ledger.storage.layout import MEASURED, measured
 
 
 def measure_anew(storage: Storage) -> int:
-    """Measure all logs where this program has not done it; how many have another size now.
+    """Measure all logs again, unless this program measured them last. Return how many logs changed.
 
-    Cost: nothing where it has; else O(acts), and about 0.1 ms a log.
+    Cost: nothing if it did; else O(acts), and about 0.1 ms a log.
     """
     with storage.read() as view:
         if view.get("meta", MEASURED) == measured(view.get("meta", b"arrival") or b""):
             return 0
-    before = load(storage)
+    ledger = load(storage)
     with storage.write() as txn:
-        admission = Admission(before.charter, before.authority, before.all_acts, txn)
-        changed = admission.measure_all()
+        admission = Admission(ledger.charter, ledger.authority, ledger.all_acts, txn)
+        changed_count = admission.measure_all()
         admission.finish()
-    return changed
+    return changed_count

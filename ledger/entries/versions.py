@@ -2,7 +2,7 @@
 
     lacking(ledger, "sealed", keys)     # {} if each of these keys has a node with that capability
 
-On a link the peer's `hello` counts: a node may have gone back to an older program.
+For a connected peer, its `hello` takes precedence: a node may have gone back to an older program.
 """
 
 from collections.abc import Collection, Mapping
@@ -20,7 +20,7 @@ from protocol.version import RELEASED, THIS, UNKNOWN, Version, parse_version
 
 
 def versions(ledger: Ledger) -> dict[PublicKey, Version]:
-    """The version that each certified node last stated, by key.
+    """Return the version that each certified node last stated, by key.
 
     It is UNKNOWN if the node's log is empty here, and RELEASED if the log has entries but states no version.
     Cost: O(addresses that each has published since), because a `version` entry directly precedes an address.
@@ -28,44 +28,53 @@ def versions(ledger: Ledger) -> dict[PublicKey, Version]:
     authority = ledger.authority
     with ledger.storage.read() as view:
         sizes = {key: ledger.heads.get(key).size for key in sorted(authority.standings) if authority.is_node(key)}
-        return {key: (_last_version(view, key, size) or RELEASED) if size else UNKNOWN for key, size in sizes.items()}
+        return {
+            key: (_read_last_version(view, key, size) or RELEASED) if size else UNKNOWN for key, size in sizes.items()
+        }
 
 
 def lacking(
-    ledger: Ledger, word: str, keys: Collection[PublicKey], said: Mapping[PublicKey, Version] | None = None
+    ledger: Ledger, word: str, keys: Collection[PublicKey], node_versions: Mapping[PublicKey, Version] | None = None
 ) -> dict[PublicKey, Version]:
-    """The nodes that lack capability `word`, among `keys` and the nodes where those people serve.
+    """Return the nodes that lack the capability `word`, among `keys` and the nodes where those people serve.
 
-    said: in place of `versions(ledger)`, where links have told more.
+    `node_versions` replaces `versions(ledger)`, for a caller that has newer information from its peers.
     """
     standings = ledger.authority.standings
-    places = {_place(standings[key]) for key in keys if key in standings and standings[key].rank != "node"}
+    workplaces = {_get_workplace(standings[key]) for key in keys if key in standings and standings[key].rank != "node"}
     return {
         node: version
-        for node, version in (said or versions(ledger)).items()
-        if word not in version.can and (node in keys or _place(standings[node]) in places)
+        for node, version in (node_versions or versions(ledger)).items()
+        if word not in version.can and (node in keys or _get_workplace(standings[node]) in workplaces)
     }
 
 
 def cannot_read(
-    ledger: Ledger, words: Collection[str], me: PublicKey | None, said: Mapping[PublicKey, Version] | None = None
+    ledger: Ledger,
+    capabilities: Collection[str],
+    own_key: PublicKey | None,
+    node_versions: Mapping[PublicKey, Version] | None = None,
 ) -> dict[PublicKey, Version]:
-    """The certified nodes that lack one of these capabilities. me: this node, known to run this program."""
-    said = {**(said or versions(ledger)), **({} if me is None else {me: THIS})}
-    return {node: version for node, version in said.items() if not set(words) <= set(version.can)}
+    """Return the certified nodes that lack one of the capabilities, with their versions.
+
+    `own_key` is this node, which is known to run this program. `node_versions` replaces `versions(ledger)`.
+    """
+    node_versions = {**(node_versions or versions(ledger)), **({} if own_key is None else {own_key: THIS})}
+    return {node: version for node, version in node_versions.items() if not set(capabilities) <= set(version.can)}
 
 
-def _place(standing: Standing) -> str:
+def _get_workplace(standing: Standing) -> str:
+    """Return the code of the key's unit, or of its agency if it has no unit."""
     return standing.unit or standing.agency
 
 
-def _last_version(view: Reader, key: PublicKey, size: int) -> Version | None:
-    """The last `version` entry that counts and can be read."""
+def _read_last_version(view: Reader, key: PublicKey, size: int) -> Version | None:
+    """Return the last readable version that a node stated in the first `size` entries of its log, or None."""
     log = log_of(view, key)
     if log is None:
         return None
     for seq in seqs_back(view, log, "address", size):
-        with suppress(FormatError, StorageError):  # `hamkor log` shows the one, an audit tells of the other
+        with suppress(FormatError, StorageError):  # `hamkor log` shows a malformed entry, and an audit reports damage
             row = view.get("rows", PLACE.pack(log.number, seq - 1)) if seq else None
             if row is not None:
                 kind, _, _, space, body, _ = unpack_row(row[32:])

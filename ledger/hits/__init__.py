@@ -1,13 +1,13 @@
 """Hit or no hit: two agencies that are after one target find out, and nobody else does (SPEC.md 20).
 
-Pure functions of the entries held, in whatever order they came:
+Everything here is a pure function of the stored entries, whatever their order of arrival:
 
     desks = desks_of(people, desk_entries)                     # `desks.py`: who is at each agency's desk
     clerk = Clerk(Papers("mia", desks, people))
-    clerk.papers.take(opened)                                  # `papers.py`: the entries that count, sorted
+    clerk.papers.take(decrypted)                               # `papers.py`: indexes the entries that count
     for readers, body in clerk.due(now_ms, entropy): ...       # `clerk.py`: what the desk writes next
     standings(clerk.papers)                                    # `standing.py`: what people are shown
 
-Begin with `clerk.py`. Below it, `matching.py` recognises targets in questions. `forms.py` reads what an officer types,
-`turns.py` lets the nodes of one desk write as one, and `companions.py` finds what is erased together.
+Start with `clerk.py`. It uses `matching.py` to recognise targets in questions. `forms.py` normalises what an officer
+types, `turns.py` coordinates the nodes of one desk, and `companions.py` finds what must be erased together.
 """

@@ -1,11 +1,11 @@
-"""What a desk writes next, from the entries that it holds and the time (SPEC.md 20.4).
+"""Decides what a desk writes next, from the stored entries and the time (SPEC.md 20.4).
 
-    1. a naming, if it has no good one
-    2. else questions about the targets that may be asked
-    3. else answers (`answers.py`), and what units are to hear (`reports.py`)
+    1. a `naming` entry with a new secret, if the desk has no usable key
+    2. else questions about the targets that may be asked about
+    3. else answers to other desks (`answers.py`), and reports to its own units (`reports.py`)
 
-The caller seals and signs what is due, hands the entries back through `papers.take`, and asks again. Asking changes
-nothing: what was due stays due until an entry says it.
+The caller seals and signs what is due, feeds the entries back through `papers.take`, and asks again. Asking changes
+nothing: what is due stays due until an entry for it is fed back.
 """
 
 from collections import defaultdict
@@ -25,109 +25,124 @@ from protocol.entry import EntryId
 from protocol.hit import NamingBody, Progress
 from protocol.question import DeskKey
 
-OFFICER_MEASURE: Final = 200  # selectors a day
+OFFICER_MEASURE: Final = 200  # daily quota of selectors for one officer
 KEY_MS: Final = 365 * 86_400_000
 _FORMS_AT_ONCE: Final = 500  # 0.2 s
-_SALTS: Final = 4  # among which a day's questions are spread
+_SALTS: Final = 4  # how many salts a day's questions are spread over
 
 
 class Clerk:
-    """The work of one agency's desk. measure: an officer's; other desks have their own, whatever this is."""
+    """Does the work of one agency's desk.
 
-    def __init__(self, papers: Papers, measure: int = OFFICER_MEASURE) -> None:
+    `officer_quota` is how many selectors one officer may ask about in a day. Other desks apply their own quotas,
+    whatever this one is.
+    """
+
+    def __init__(self, papers: Papers, officer_quota: int = OFFICER_MEASURE) -> None:
         self.papers = papers
         self.matcher = Matcher(papers)
         self.answerer = Answerer(self.matcher)
         self.reporter = Reporter(self.matcher)
-        self._measure = measure
+        self._officer_quota = officer_quota
         self._settled: set[EntryId] = set()  # targets that every desk was asked about
 
     def due(self, now_ms: int, entropy: Entropy) -> list[Letter]:
-        """The entries that the desk owes now, or the first of them. entropy: is drawn from only for a naming."""
+        """Return the entries that the desk must write now, or the first batch of them.
+
+        `entropy` is used only if the desk needs a new secret.
+        """
         while self.matcher.step(now_ms):
             continue
         key = self.key(now_ms)
         if key is None:
             naming = NamingBody(Secret(entropy(SECRET_BYTES)), self.papers.desk.without)
             return [Letter((self.papers.desk.circle,), naming)]
-        passing, waiting = self.sort_targets(now_ms)
-        if passing:
-            return list(self._questions(key, passing, now_ms))
+        ready, waiting = self.sort_targets(now_ms)
+        if ready:
+            return list(self._draft_questions(key, ready, now_ms))
         return [*self.answerer.due(key, now_ms), *self.reporter.due(waiting, now_ms)]
 
     def next_ms(self, now_ms: int) -> int:
-        """When something may be due although no entry has come."""
+        """Return the next time at which something may become due even if no entry arrives."""
         round_ms = self.papers.desk.said.round_ms
         times = [(now_ms // round_ms + 1) * round_ms, (day_of(now_ms) + 1) * 86_400_000]
         return min(*times, self.reporter.gathered_ms if self.reporter.gathered_ms > now_ms else times[0])
 
     def key(self, now_ms: int) -> DeskKey | None:
-        """The key for new questions: not a year old, and drawn by a member since the last one left."""
+        """Return the desk's key for new questions, or None if it needs a new one.
+
+        The key must be less than a year old, and made by a member after the last member left.
+        """
         desk = self.papers.desk
-        good = [
+        usable_namings = [
             (paper.id, naming.secret)
             for paper, naming in self.papers.namings
             if paper.author in desk.members and naming.without == desk.without and abs(now_ms - paper.time_ms) < KEY_MS
         ]
-        return self.papers.keys[DeskKey(min(good)[1]).name] if good else None
+        return self.papers.keys[DeskKey(min(usable_namings)[1]).name] if usable_namings else None
 
     def sort_targets(self, now_ms: int) -> tuple[list[OwnTarget], list[OwnTarget]]:
-        """The targets that are to be asked about now, and those that wait for the next day or a second person."""
-        papers, passing, waiting = self.papers, list[OwnTarget](), list[OwnTarget]()
+        """Return the targets to ask about now, and those that wait for the next day or a second person's approval."""
+        papers, ready, waiting = self.papers, list[OwnTarget](), list[OwnTarget]()
         unsettled = sorted(
             map(papers.targets.__getitem__, papers.targets.keys() - self._settled),
             key=lambda target: (target.from_ms, target.id),
         )
-        spent = self._spent(day_of(now_ms)) if unsettled else {}
+        used_quota = self._count_used_quota(day_of(now_ms)) if unsettled else {}
         for target in unsettled:
-            told, stands = papers.told(target), now_ms < papers.until_ms(target)
+            results, stands = papers.told(target), now_ms < papers.until_ms(target)
             if target.id in self.matcher.asked:
-                if not self._unasked(target):
+                if not self._find_desks_to_ask(target):
                     self._settled.add(target.id)
                 elif stands:  # a desk has been set up since
-                    passing.append(target)
-            elif any(one not in papers.questions for one in told.questions):
-                continue  # its question was erased, or is yet to come from the desk's other node
+                    ready.append(target)
+            elif any(question_id not in papers.questions for question_id in results.questions):
+                continue  # its question was erased, or has yet to arrive from the desk's other node
             elif (target.id, target.readers) in papers.dropped:
                 self._settled.add(target.id)
             elif papers.has_second(target):
-                passing.append(target)
-            elif stands or told.progress.get(papers.agency) != Progress.WAITS:
-                name = papers.name_of(target.author)
-                total = spent.get(name, 0) + len(target.body.selectors)
-                fits = total <= self._measure and not target.is_silent
-                spent.update({name: total} if fits else {})
-                (passing if fits else waiting).append(target)
-        return passing, waiting
+                ready.append(target)
+            elif stands or results.progress.get(papers.agency) != Progress.WAITS:
+                officer_name = papers.name_of(target.author)
+                total = used_quota.get(officer_name, 0) + len(target.body.selectors)
+                fits = total <= self._officer_quota and not target.is_silent
+                used_quota.update({officer_name: total} if fits else {})
+                (ready if fits else waiting).append(target)
+        return ready, waiting
 
-    def _spent(self, day: int) -> dict[str, int]:
-        """By officer, the selectors that were first asked about that day on their word alone."""
-        spent: dict[str, int] = defaultdict(int)
-        for known, questions in self.matcher.asked.items():
-            target = self.papers.targets[known]
-            if day_of(min(one.time_ms for one in questions)) == day and not self.papers.has_second(target):
-                spent[self.papers.name_of(target.author)] += len(target.body.selectors)
-        return spent
+    def _count_used_quota(self, day: int) -> dict[str, int]:
+        """Return, by officer, the number of selectors first asked about on `day` without a second person's approval."""
+        used_quota: dict[str, int] = defaultdict(int)
+        for target_id, questions in self.matcher.asked.items():
+            target = self.papers.targets[target_id]
+            if day_of(min(question.time_ms for question in questions)) == day and not self.papers.has_second(target):
+                used_quota[self.papers.name_of(target.author)] += len(target.body.selectors)
+        return used_quota
 
-    def _unasked(self, target: OwnTarget) -> set[Grantee]:
-        """The desks for which no question about a target was sealed."""
+    def _find_desks_to_ask(self, target: OwnTarget) -> set[Grantee]:
+        """Return the circles of the desks for which no question about the target was sealed."""
         desks = {desk.circle for desk in self.papers.desks.values()}
-        return desks.difference(*(one.readers for one in self.matcher.asked.get(target.id, ())))
+        return desks.difference(*(question.readers for question in self.matcher.asked.get(target.id, ())))
 
-    def _questions(self, key: DeskKey, targets: list[OwnTarget], now_ms: int) -> Iterator[Letter]:
-        """A question for each target. No form stands twice under one salt: its items would be the same."""
-        day, forms, used = day_of(now_ms), 0, defaultdict[bytes, set[str]](set)
-        for known, asked in self.matcher.target_of.items():
-            question = self.papers.questions[known]
+    def _draft_questions(self, key: DeskKey, targets: list[OwnTarget], now_ms: int) -> Iterator[Letter]:
+        """Yield a question for each target, up to a batch of forms.
+
+        No form is used twice under one salt, because its items would be equal.
+        """
+        day, form_count, forms_by_salt = day_of(now_ms), 0, defaultdict[bytes, set[str]](set)
+        for question_id, asked_target in self.matcher.target_of.items():
+            question = self.papers.questions[question_id]
             if day_of(question.time_ms) >= day - 1:
-                used[question.body.salt].update(asked.masks)
+                forms_by_salt[question.body.salt].update(asked_target.masks)
         for target in targets:
             tag = key.tag(target.id)
-            numbers = ((tag[0] + at) % _SALTS if at < _SALTS else at for at in count())
-            salt = next(salt for number in numbers if used[salt := key.salt(day, number)].isdisjoint(target.masks))
-            used[salt].update(target.masks)
+            numbers = ((tag[0] + attempt) % _SALTS if attempt < _SALTS else attempt for attempt in count())
+            salt = next(
+                salt for number in numbers if forms_by_salt[salt := key.salt(day, number)].isdisjoint(target.masks)
+            )
+            forms_by_salt[salt].update(target.masks)
             body = key.question(target.body, self.matcher.caller(target, key.words(tag)), tag, salt, target.from_ms)
-            yield Letter(tuple(sorted({self.papers.desk.circle, *self._unasked(target)})), body)
-            forms += len(target.masks)
-            if forms >= _FORMS_AT_ONCE:
+            yield Letter(tuple(sorted({self.papers.desk.circle, *self._find_desks_to_ask(target)})), body)
+            form_count += len(target.masks)
+            if form_count >= _FORMS_AT_ONCE:
                 return

@@ -1,4 +1,4 @@
-"""Which unit is each agency's desk, and who is there (SPEC.md 20.1)."""
+"""Works out which unit is each agency's desk, and who its members are (SPEC.md 20.1)."""
 
 from collections.abc import Iterable
 from contextlib import suppress
@@ -25,29 +25,39 @@ class AgencyDesk:
     said: DeskBody
     circle: Grantee
     members: frozenset[PublicKey]  # its people and nodes today
-    nodes: frozenset[PublicKey]  # all that ever were there: what they wrote is the desk's
+    nodes: frozenset[PublicKey]  # present and former nodes: what they wrote counts as written by the desk
     without: bytes  # the hash of the keys that have left it
 
 
-def desks_of(who: People, given: Iterable[Entry]) -> dict[str, AgencyDesk]:
-    """The desks of the council's members, by agency. given: `desk` entries that count; bad ones are skipped."""
+def desks_of(people: People, desk_entries: Iterable[Entry]) -> dict[str, AgencyDesk]:
+    """Return the desks of the council's members, by agency code.
+
+    `desk_entries` must be entries that count. Malformed and unauthorised ones are skipped.
+    """
     chosen: dict[str, tuple[int, bytes, DeskBody]] = {}
-    for entry in given:
-        standing = who.authority.of(entry.key)
+    for entry in desk_entries:
+        standing = people.authority.of(entry.key)
         if entry.kind != DESK or entry.plain is None or standing is None or standing.rank not in KINDS[DESK].writers:
             continue
         with suppress(FormatError):
-            said, code = parse_desk(entry.plain), standing.agency
-            if who.member(code) == who.agency(entry.key) and owner_of(said.unit, who.authority.agencies) == code:
-                chosen[code] = max(chosen.get(code, (-1, b"", said)), (said.number, entry.id, said))
-    return {code: desk_at(who, code, said) for code, (_, _, said) in sorted(chosen.items())}
+            desk_body, code = parse_desk(entry.plain), standing.agency
+            if (
+                people.member(code) == people.agency(entry.key)
+                and owner_of(desk_body.unit, people.authority.agencies) == code
+            ):
+                chosen[code] = max(chosen.get(code, (-1, b"", desk_body)), (desk_body.number, entry.id, desk_body))
+    return {code: desk_at(people, code, desk_body) for code, (_, _, desk_body) in sorted(chosen.items())}
 
 
-def desk_at(who: People, agency: str, said: DeskBody) -> AgencyDesk:
-    """The desk that a member of the council has named."""
-    root = who.member(agency)
+def desk_at(people: People, agency: str, desk_body: DeskBody) -> AgencyDesk:
+    """Return the desk that `desk_body` defines for `agency`, which must be a member of the council."""
+    root = people.member(agency)
     assert root is not None
-    circle = Grantee(root, said.unit)
-    ever, members = who.ever.get(circle, frozenset()), who.of(circle)
-    nodes = frozenset(key for key in ever if (one := who.authority.of(key)) is not None and one.rank == "node")
-    return AgencyDesk(said, circle, members, nodes, sha256(b"".join(sorted(ever - members))).digest())
+    circle = Grantee(root, desk_body.unit)
+    all_time_members, members = people.ever.get(circle, frozenset()), people.of(circle)
+    nodes = frozenset(
+        key
+        for key in all_time_members
+        if (standing := people.authority.of(key)) is not None and standing.rank == "node"
+    )
+    return AgencyDesk(desk_body, circle, members, nodes, sha256(b"".join(sorted(all_time_members - members))).digest())

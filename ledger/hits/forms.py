@@ -1,10 +1,10 @@
-"""One form for what people write in many ways, so that two agencies that never met compare the same bytes.
+"""Normalises plates, phones and names to forms, so that agencies compare the same bytes however they were typed.
 
     01 а 777 вс           1 number 01A777BC           a plate, a paper or a device
     8 (90) 123-45-67      1 phone +998901234567
     Каримов Олим 1985     1 person alim karimau 1985  how surname and given name sound, and the year of birth
 
-The 1 is the version of these rules. Kept targets hold the forms of their day, so a program that makes other forms must
+The 1 is the version of these rules. Kept targets retain their original forms, so a program that makes other forms must
 give them another version and ask for both. `tests/unit/test_hit_forms.py` fails when they change.
 """
 
@@ -26,26 +26,28 @@ from protocol.limits import NAME_BYTES_MAX
 
 _YEAR: Final = re.compile(r"(?<!\d)(?:19|20)\d\d(?!\d)")
 _NUMBER: Final = re.compile(r"(?=.*\d)[0-9A-Z]{4,24}")
-_SPOILT: Final = re.compile(r"^\(?\+|\d[.,]\d+[Ee]\+?\d+$|^\d+[.,]0+$")  # half a phone; a number by a spreadsheet
+# Part of a phone number, or a number that a spreadsheet has reformatted.
+_MANGLED: Final = re.compile(r"^\(?\+|\d[.,]\d+[Ee]\+?\d+$|^\d+[.,]0+$")
 _FIELDS: Final = ("plate", "vehicles", "vin", "msisdn", "phones", "imei", "imsi")
 _NAME_LETTERS_MAX: Final = 40
 
 
 def read_selector(typed: str) -> Selector:
-    """What an officer typed, with its forms: one, or for a person up to four. Raises UsageError."""
+    """Parse what an officer typed into a selector with one form, or up to four for a person. Raises UsageError."""
     text = " ".join(plain_gaps(normalize("NFC", typed)).split())
-    fits = text.isprintable() and len(text.encode()) <= NAME_BYTES_MAX
-    found = _forms(normalize("NFKC", text.replace("№", " "))) if fits else []
-    if not found:
+    is_valid_text = text.isprintable() and len(text.encode()) <= NAME_BYTES_MAX
+    forms = _make_forms(normalize("NFKC", text.replace("№", " "))) if is_valid_text else []
+    if not forms:
         raise UsageError(
             "{text} is no plate, phone, or number of a paper or device, and no name with a year of birth, "
             "such as 'Karimov Olim 1985'",
             text=repr(text[:40]),
         )
-    return Selector(text, tuple(f"1 {form}" for form in found))
+    return Selector(text, tuple(f"1 {form}" for form in forms))
 
 
-def _forms(text: str) -> list[str]:
+def _make_forms(text: str) -> list[str]:
+    """Return the forms of a person, a phone or a number, without their version. Return [] for any other text."""
     words = words_of(fold(text))
     names = [word[:_NAME_LETTERS_MAX] for word in words if word.isalpha() and word.isascii() and len(word) > 1]
     years = _YEAR.findall(text)
@@ -55,27 +57,37 @@ def _forms(text: str) -> list[str]:
     if (phone := phone_written(text)) is not None and not text.endswith((".0", ",0")):
         return [f"phone {phone}"]
     number = compact_number(text)
-    has_more = any(len(name) > 4 for name in names) or {*plates(text), *phones(text)} - {number}  # "01A777BC DAF"
-    return [f"number {number}"] if _NUMBER.fullmatch(number) and not has_more and not _SPOILT.search(text) else []
+    has_other_text = any(len(name) > 4 for name in names) or {*plates(text), *phones(text)} - {number}  # "01A777BC DAF"
+    return (
+        [f"number {number}"] if _NUMBER.fullmatch(number) and not has_other_text and not _MANGLED.search(text) else []
+    )
 
 
 def named_in(type_name: str, fields: Mapping[str, Value]) -> list[Selector]:
-    """The selectors in a record's own fields for them. Its free text may name a source; witnesses are no targets."""
+    """Return the selectors in those fields of a record that are meant for plates, phones, numbers and persons.
+
+    Free text is ignored, because it may name a source. Witnesses and victims yield no selectors.
+    """
     if type_name == "person" and fields.get("role") in ("witness", "victim"):
         return []
-    texts = [text for name in _FIELDS for text in _texts(fields.get(name))]
-    texts += _texts(fields.get("number")) if type_name == "document" else []
-    people = [*_texts(fields.get("names")), *_texts(fields.get("aliases"))]
-    texts += [f"{name} {born[:4]}" for born in _texts(fields.get("date_of_birth")) for name in people]
-    found: dict[tuple[str, ...], Selector] = {}
-    for text in (*texts, *_texts(fields.get("persons"))):
-        with suppress(UsageError):  # such as a name without a year: the writer is told what was taken
+    texts = [text for name in _FIELDS for text in _extract_texts(fields.get(name))]
+    texts += _extract_texts(fields.get("number")) if type_name == "document" else []
+    person_names = [*_extract_texts(fields.get("names")), *_extract_texts(fields.get("aliases"))]
+    texts += [
+        f"{name} {birth_date[:4]}"
+        for birth_date in _extract_texts(fields.get("date_of_birth"))
+        for name in person_names
+    ]
+    selectors: dict[tuple[str, ...], Selector] = {}
+    for text in (*texts, *_extract_texts(fields.get("persons"))):
+        with suppress(UsageError):  # such as a name without a year; the writer is shown which selectors were used
             selector = read_selector(text)
-            found.setdefault(selector.forms, selector)
-    return list(found.values())
+            selectors.setdefault(selector.forms, selector)
+    return list(selectors.values())
 
 
-def _texts(value: Value) -> list[str]:
-    values = value if isinstance(value, list) else [value]
-    items = (one.get("name") if isinstance(one, dict) else one for one in values)
-    return [item for item in items if isinstance(item, str)]
+def _extract_texts(field_value: Value) -> list[str]:
+    """Return the strings in a field's value, which may be a list. A map stands for its "name"."""
+    elements = field_value if isinstance(field_value, list) else [field_value]
+    candidates = (element.get("name") if isinstance(element, dict) else element for element in elements)
+    return [text for text in candidates if isinstance(text, str)]

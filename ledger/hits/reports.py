@@ -1,6 +1,7 @@
-"""What a desk owes its own units: the answers to their targets, and who has asked (SPEC.md 20.4, rules 6, 7).
+"""Drafts a desk's reports to its own units: answers about their targets, and who asked (SPEC.md 20.4, rules 6, 7).
 
-A unit hears at once whenever a desk has come further with its question, hit or not. All else waits for the next round.
+A unit is told at once whenever a desk makes progress with its question, hit or not. Everything else waits for the next
+round.
 """
 
 from collections import defaultdict
@@ -14,127 +15,179 @@ from protocol.entry import EntryId
 from protocol.hit import WORDS_BYTES, AnswerBody, AskedAs, HeardBody, Inquirer, Inquiry, Progress, Response, filled
 from protocol.question import proof_of_hit
 
-GATHER_MS: Final = 1500  # so long after a question its answers wait for one another, to share an entry
+GATHER_MS: Final = 1500  # for this long after a question, its answers are collected so that they share one entry
 
 
 class Reporter:
-    """Reports for the desk whose matcher this is. gathered_ms: when the first gathering ends, as of the last `due`."""
+    """Drafts the reports of the matcher's desk to its own units.
+
+    `gathered_ms` is the earliest time at which answers that the last `due` held back must be reported, or 0.
+    """
 
     def __init__(self, matcher: Matcher) -> None:
         self._matcher, self._papers = matcher, matcher.papers
-        self._cursor = self._linked = 0
-        self._stirred: set[EntryId] = set()  # targets of which there may be something to tell at once
-        self._proofs: dict[EntryId, dict[bytes, int]] = {}  # by own question: the masks by their proofs
+        self._cursor = self._linked_cursor = 0
+        self._changed_targets: set[EntryId] = set()  # targets for which there may be something to report at once
+        self._proofs: dict[EntryId, dict[bytes, int]] = {}  # for each question of this desk, the masks by proof
         self.gather_ms = GATHER_MS
         self.gathered_ms = 0
 
     def due(self, waiting: Iterable[OwnTarget], now_ms: int) -> Iterator[Letter]:
-        """An entry for each unit that has something to hear, or else its round. waiting: targets that may not pass."""
+        """Yield an entry for each unit that has news. If no unit has any, yield the rounds that are due.
+
+        `waiting` has the targets that may not be asked about yet.
+        """
         papers, agency = self._papers, self._papers.agency
-        askings: dict[Circles, list[AskedAs]] = defaultdict(list)
+        asked_rows: dict[Circles, list[AskedAs]] = defaultdict(list)
         responses: dict[Circles, list[Response]] = defaultdict(list)
         for target in waiting:
             if agency not in papers.told(target).progress and len(responses[target.readers]) < ROWS_AT_ONCE:
-                responses[target.readers].append(_response(target, agency, Progress.WAITS))
-        for target, further in self._further(now_ms):
-            if len(responses[target.readers]) + len(askings[target.readers]) < ROWS_AT_ONCE:
-                asked = {one.id for one in self._matcher.asked[target.id]} - papers.told(target).questions
-                askings[target.readers] += [AskedAs(target.id, known) for known in sorted(asked)]
-                responses[target.readers] += [self._first_row(target, *one, now_ms) for one in further.items()]
-        prompt = [where for where in sorted(responses) if responses[where] or askings[where]]
-        yield from (Letter(where, HeardBody(tuple(askings[where]), tuple(responses[where]))) for where in prompt)
-        if not prompt:
-            yield from self._rounds(now_ms)
+                responses[target.readers].append(_build_response(target, agency, Progress.WAITS))
+        for target, new_progress in self._find_new_progress(now_ms):
+            if len(responses[target.readers]) + len(asked_rows[target.readers]) < ROWS_AT_ONCE:
+                unreported_ids = {question.id for question in self._matcher.asked[target.id]} - papers.told(
+                    target
+                ).questions
+                asked_rows[target.readers] += [
+                    AskedAs(target.id, question_id) for question_id in sorted(unreported_ids)
+                ]
+                responses[target.readers] += [
+                    self._draft_response(target, *agency_progress, now_ms) for agency_progress in new_progress.items()
+                ]
+        units_with_news = [readers for readers in sorted(responses) if responses[readers] or asked_rows[readers]]
+        yield from (
+            Letter(readers, HeardBody(tuple(asked_rows[readers]), tuple(responses[readers])))
+            for readers in units_with_news
+        )
+        if not units_with_news:
+            yield from self._draft_rounds(now_ms)
 
     def progress(self, target: OwnTarget) -> dict[str, Progress]:
-        """How far each desk that has replied has come with a target that was asked about."""
+        """Return, by agency, the progress of each desk that has replied about a target that was asked about."""
         papers, questions = self._papers, self._matcher.asked[target.id]
-        found = {agency: max(papers.replies[one.id, agency].progress for one in questions) for agency in papers.desks}
-        return {agency: far for agency, far in (found | {papers.agency: Progress.DONE}).items() if far}
+        by_agency = {
+            agency: max(papers.replies[question.id, agency].progress for question in questions)
+            for agency in papers.desks
+        }
+        return {
+            agency: progress for agency, progress in (by_agency | {papers.agency: Progress.DONE}).items() if progress
+        }
 
     def hits(self, target: OwnTarget, now_ms: int) -> dict[tuple[str, bytes], int]:
-        """By agency and words, the selectors of a target for which it says "call us". A wrong proof says nothing."""
-        papers, found = self._papers, dict[tuple[str, bytes], int]()
+        """Return masks of the target's selectors for which an agency says "call us", keyed by agency and words.
+
+        A wrong proof is ignored.
+        """
+        papers, hit_masks = self._papers, dict[tuple[str, bytes], int]()
         for question in () if target.is_silent else self._matcher.asked.get(target.id, ()):
             key, tag = papers.keys[question.body.key], question.body.tag
             for agency in papers.desks.keys() - {papers.agency}:
-                said = papers.replies.get((question.id, agency))
-                for proof in said.proofs if said is not None else ():
+                replies = papers.replies.get((question.id, agency))
+                for proof in replies.proofs if replies is not None else ():
                     if question.id not in self._proofs:
                         masks = target.masks.items()
-                        self._proofs[question.id] = {proof_of_hit(key.code_name(x), tag): mask for x, mask in masks}
-                    add_mask(found, (agency, key.words(tag)), self._proofs[question.id].get(proof, 0))
-            for holder in {one.holder.id for one in self._matcher.calls(question, now_ms)}:
-                for form in target.masks.keys() & papers.targets[holder].masks.keys():
-                    add_mask(found, (papers.agency, key.words(tag)), target.masks[form])
-        return found
+                        self._proofs[question.id] = {
+                            proof_of_hit(key.code_name(form), tag): mask for form, mask in masks
+                        }
+                    add_mask(hit_masks, (agency, key.words(tag)), self._proofs[question.id].get(proof, 0))
+            for holder_id in {match.holder.id for match in self._matcher.calls(question, now_ms)}:
+                for form in target.masks.keys() & papers.targets[holder_id].masks.keys():
+                    add_mask(hit_masks, (papers.agency, key.words(tag)), target.masks[form])
+        return hit_masks
 
     def inquiries(self, now_ms: int) -> list[Inquiry]:
-        """Who has asked about the kept targets, the earliest first, whether or not their units have heard of it."""
+        """Return who has asked about the kept targets, earliest first, whether or not their units have been told."""
         masks: dict[tuple[int, EntryId, str, int, Inquirer], int] = defaultdict(int)
         for question, holder, mask, caller, _ in self._matcher.all_matches(now_ms):
             masks[question.body.from_ms, holder.id, question.agency, int(bool(question.body.blinds)), caller] |= mask
         return [
-            Inquiry(known, agency, self._papers.targets[known].body.mask(mask), time_ms, kept, caller)
-            for (time_ms, known, agency, kept, caller), mask in sorted(masks.items())
+            Inquiry(target_id, agency, self._papers.targets[target_id].body.mask(mask), time_ms, is_kept, caller)
+            for (time_ms, target_id, agency, is_kept, caller), mask in sorted(masks.items())
         ]
 
-    def _further(self, now_ms: int) -> Iterator[tuple[OwnTarget, dict[str, Progress]]]:
-        """The targets with which a desk has come further than their unit knows, and how far."""
-        self._follow()
+    def _find_new_progress(self, now_ms: int) -> Iterator[tuple[OwnTarget, dict[str, Progress]]]:
+        """Yield each target with the progress, by agency, that its unit has not been told yet.
+
+        A target whose answers are still being collected is held back, and `gathered_ms` is set.
+        """
+        self._catch_up()
         papers, self.gathered_ms = self._papers, 0
-        for target in map(papers.targets.__getitem__, sorted(self._stirred)):
-            progress, told, questions = self.progress(target), papers.told(target), self._matcher.asked[target.id]
-            further = {agency: far for agency, far in progress.items() if far > told.progress.get(agency, 0)}
-            end_ms = min(one.time_ms for one in questions) + self.gather_ms
-            if not further and all(one.id in told.questions for one in questions):
-                self._stirred.remove(target.id)
+        for target in map(papers.targets.__getitem__, sorted(self._changed_targets)):
+            progress, results, questions = self.progress(target), papers.told(target), self._matcher.asked[target.id]
+            new_progress = {
+                agency: agency_progress
+                for agency, agency_progress in progress.items()
+                if agency_progress > results.progress.get(agency, 0)
+            }
+            end_ms = min(question.time_ms for question in questions) + self.gather_ms
+            if not new_progress and all(question.id in results.questions for question in questions):
+                self._changed_targets.remove(target.id)
             elif len(progress) < len(papers.desks) and end_ms - self.gather_ms <= now_ms < end_ms:
                 self.gathered_ms = min(self.gathered_ms or end_ms, end_ms)
             else:
-                yield target, further
+                yield target, new_progress
 
-    def _follow(self) -> None:
+    def _catch_up(self) -> None:
+        """Mark as changed the targets that got a question or a reply since the last call."""
         matcher = self._matcher
         log, self._cursor = self._papers.log[self._cursor :], len(self._papers.log)
-        questions, self._linked = matcher.linked[self._linked :], len(matcher.linked)
-        questions += [row.question for _, _, body in log if isinstance(body, AnswerBody) for row in body.replies]
-        self._stirred.update(matcher.target_of[known].id for known in questions if known in matcher.target_of)
+        question_ids, self._linked_cursor = matcher.linked[self._linked_cursor :], len(matcher.linked)
+        question_ids += [row.question for _, _, body in log if isinstance(body, AnswerBody) for row in body.replies]
+        self._changed_targets.update(
+            matcher.target_of[question_id].id for question_id in question_ids if question_id in matcher.target_of
+        )
 
-    def _first_row(self, target: OwnTarget, agency: str, progress: Progress, now_ms: int) -> Response:
-        """One row, whatever was hit. Only a target that was asked under two keys has hits with other words left."""
+    def _draft_response(self, target: OwnTarget, agency: str, progress: Progress, now_ms: int) -> Response:
+        """Return the one response that reports an agency's progress with a target, whether there was a hit or not.
+
+        Hits under other words wait for a round. Only a target that was asked about under two keys has any.
+        """
         hits = [(words, mask) for (code, words), mask in self.hits(target, now_ms).items() if code == agency]
-        return _response(target, agency, progress, *min(hits, default=(bytes(WORDS_BYTES), 0)))
+        return _build_response(target, agency, progress, *min(hits, default=(bytes(WORDS_BYTES), 0)))
 
-    def _rounds(self, now_ms: int) -> Iterator[Letter]:
-        """The round for each unit that lacks it in this period, and has asked about anything lately."""
+    def _draft_rounds(self, now_ms: int) -> Iterator[Letter]:
+        """Yield the round for each unit that has none in this period yet, and has asked about anything recently."""
         papers, round_ms = self._papers, self._papers.desk.said.round_ms
-        start_ms, units = now_ms - now_ms % round_ms, defaultdict[Circles, list[OwnTarget]](list)
+        start_ms, targets_by_unit = now_ms - now_ms % round_ms, defaultdict[Circles, list[OwnTarget]](list)
         for target in map(papers.targets.__getitem__, self._matcher.asked):
             if target.from_ms < start_ms < papers.until_ms(target) + LINGER_MS:
-                units[target.readers].append(target)
-        owed = [where for where in sorted(units) if round_start_ms(papers, "heard", where, now_ms) is not None]
-        inquiries = self.inquiries(now_ms) if owed else []
-        for where in owed:
+                targets_by_unit[target.readers].append(target)
+        units_due = [
+            readers
+            for readers in sorted(targets_by_unit)
+            if round_start_ms(papers, "heard", readers, now_ms) is not None
+        ]
+        inquiries = self.inquiries(now_ms) if units_due else []
+        for readers in units_due:
             rows: list[Response | Inquiry] = [
-                _response(target, agency, Progress.NONE, words, mask)
-                for target in sorted(units[where], key=lambda one: one.id)
+                _build_response(target, agency, Progress.NONE, words, mask)
+                for target in sorted(targets_by_unit[readers], key=lambda candidate: candidate.id)
                 for (agency, words), mask in sorted(self.hits(target, now_ms).items())
                 if mask & ~papers.told(target).hits.get((agency, words), 0)
             ]
-            rows += [one for one in inquiries if papers.targets[one.target].readers == where and self._is_news(one)]
-            size = round_bytes(sum(target.is_kept for target in units[where]))
-            sent = fitting(rows, size)
-            responses = tuple(row for row in sent if isinstance(row, Response))
-            asked = tuple(row for row in sent if isinstance(row, Inquiry))
-            yield Letter(where, filled(HeardBody((), responses, asked, len(rows) - len(sent)), size))
+            rows += [
+                inquiry
+                for inquiry in inquiries
+                if papers.targets[inquiry.target].readers == readers and self._is_unreported(inquiry)
+            ]
+            size_bytes = round_bytes(sum(target.is_kept for target in targets_by_unit[readers]))
+            sent_rows = fitting(rows, size_bytes)
+            responses = tuple(row for row in sent_rows if isinstance(row, Response))
+            sent_inquiries = tuple(row for row in sent_rows if isinstance(row, Inquiry))
+            yield Letter(
+                readers, filled(HeardBody((), responses, sent_inquiries, len(rows) - len(sent_rows)), size_bytes)
+            )
 
-    def _is_news(self, inquiry: Inquiry) -> bool:
-        told = self._papers.told(self._papers.targets[inquiry.target])
-        return bool(int.from_bytes(inquiry.mask, "little") & ~told.asked.get((inquiry.agency, inquiry.caller.words), 0))
+    def _is_unreported(self, inquiry: Inquiry) -> bool:
+        """Return True if the inquiry concerns a selector that the target's unit has not been told of."""
+        results = self._papers.told(self._papers.targets[inquiry.target])
+        return bool(
+            int.from_bytes(inquiry.mask, "little") & ~results.asked.get((inquiry.agency, inquiry.caller.words), 0)
+        )
 
 
-def _response(
+def _build_response(
     target: OwnTarget, agency: str, progress: Progress, words: bytes = bytes(WORDS_BYTES), mask: int = 0
 ) -> Response:
+    """Build the row that reports an agency's progress with a target. By default it reports no hit."""
     return Response(target.id, agency, progress, target.body.mask(mask), words)

@@ -1,4 +1,4 @@
-"""Where each target stands, for people: who has answered, who says "call us", and who has asked about it."""
+"""Summarises each target for display: who has answered, who says "call us", and who has asked about it."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
@@ -19,7 +19,7 @@ class Call(NamedTuple):
 
 
 class Asker(NamedTuple):
-    """Somebody has asked about these selectors. keeps: they go on asking."""
+    """Somebody who has asked about these selectors. `keeps` is True if they keep them as a target."""
 
     time_ms: int
     agency: str
@@ -30,7 +30,7 @@ class Asker(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class TargetStanding:
-    """One target. progress: of every agency that has a desk."""
+    """The status of one target. `progress` covers every agency that has a desk."""
 
     target: OwnTarget
     until_ms: int
@@ -40,28 +40,35 @@ class TargetStanding:
     askers: tuple[Asker, ...]
 
 
-def standings(papers: Papers, seen: Iterable[Inquiry] = ()) -> list[TargetStanding]:
-    """All targets as their units were told, the earliest first. seen: what the desk knows before its round."""
-    more: dict[EntryId, set[Inquiry]] = defaultdict(set)
-    for inquiry in seen:
-        more[inquiry.target].add(inquiry)
-    targets = sorted(papers.targets.values(), key=lambda one: (one.from_ms, one.id))
-    return [standing_of(papers, target, more.get(target.id, ())) for target in targets]
+def standings(papers: Papers, unreported: Iterable[Inquiry] = ()) -> list[TargetStanding]:
+    """Return the status of all targets as reported to their units, earliest first.
+
+    `unreported` adds the inquiries that the desk knows of before its round reports them.
+    """
+    unreported_by_target: dict[EntryId, set[Inquiry]] = defaultdict(set)
+    for inquiry in unreported:
+        unreported_by_target[inquiry.target].add(inquiry)
+    targets = sorted(papers.targets.values(), key=lambda target: (target.from_ms, target.id))
+    return [standing_of(papers, target, unreported_by_target.get(target.id, ())) for target in targets]
 
 
-def standing_of(papers: Papers, target: OwnTarget, seen: Iterable[Inquiry] = ()) -> TargetStanding:
-    """One target; see `standings`."""
-    told, masks = papers.told(target), defaultdict[tuple[int, str, int, Inquirer], int](int)
-    for one in told.inquiries.union(seen):
-        masks[one.time_ms, one.agency, one.kept, one.caller] |= int.from_bytes(one.mask, "little")
+def standing_of(papers: Papers, target: OwnTarget, unreported: Iterable[Inquiry] = ()) -> TargetStanding:
+    """Return the status of one target as reported to its unit, with the inquiries in `unreported` added."""
+    results, masks = papers.told(target), defaultdict[tuple[int, str, int, Inquirer], int](int)
+    for inquiry in results.inquiries.union(unreported):
+        masks[inquiry.time_ms, inquiry.agency, inquiry.kept, inquiry.caller] |= int.from_bytes(inquiry.mask, "little")
     askers = tuple(
-        Asker(time_ms, agency, _selectors(target, mask), bool(kept), caller)
-        for (time_ms, agency, kept, caller), mask in sorted(masks.items())
+        Asker(time_ms, agency, _list_selector_texts(target, mask), bool(is_kept), caller)
+        for (time_ms, agency, is_kept, caller), mask in sorted(masks.items())
     )
-    calls = tuple(Call(agency, _selectors(target, mask), words) for (agency, words), mask in sorted(told.hits.items()))
-    progress = {agency: told.progress.get(agency, Progress.NONE) for agency in papers.desks}
-    return TargetStanding(target, papers.until_ms(target), tuple(sorted(told.questions)), progress, calls, askers)
+    calls = tuple(
+        Call(agency, _list_selector_texts(target, mask), words)
+        for (agency, words), mask in sorted(results.hits.items())
+    )
+    progress = {agency: results.progress.get(agency, Progress.NONE) for agency in papers.desks}
+    return TargetStanding(target, papers.until_ms(target), tuple(sorted(results.questions)), progress, calls, askers)
 
 
-def _selectors(target: OwnTarget, mask: int) -> tuple[str, ...]:
-    return tuple(one.text for index, one in enumerate(target.body.selectors) if mask >> index & 1)
+def _list_selector_texts(target: OwnTarget, mask: int) -> tuple[str, ...]:
+    """Return the texts of the target's selectors whose bits are set in `mask`."""
+    return tuple(selector.text for index, selector in enumerate(target.body.selectors) if mask >> index & 1)

@@ -1,7 +1,7 @@
-"""Lets the nodes of one desk write as one (SPEC.md 20.4, rule 9).
+"""Makes the nodes of one desk take turns, so that usually only one of them writes (SPEC.md 20.4, rule 9).
 
-The node that wrote the desk's latest entry writes at once. The others wait, each longer than the one before, and begin
-to wait anew whenever another writes. If two write all the same, because they are cut off, nothing is lost.
+The node that wrote the desk's latest entry writes at once. The others wait, each longer than the one before, and
+restart their wait whenever another writes. If two write anyway, because they are disconnected, nothing is lost.
 """
 
 from hashlib import sha256
@@ -14,19 +14,23 @@ TURN_MS: Final = 10_000
 
 
 class DeskTurn:
-    """One node's patience."""
+    """Tracks how long one node of a desk must wait before it writes."""
 
     def __init__(self, node: PublicKey) -> None:
         self._node = node
-        self._since: tuple[tuple[int, bytes], int] | None = None  # the desk's latest entry then, and when
+        # The desk's latest entry when the wait began, and the time at which it began.
+        self._waiting_since: tuple[tuple[int, bytes], int] | None = None
 
     def wait_ms(self, papers: Papers, mono_ms: int, *, is_due: bool) -> int:
-        """How much longer this node leaves what is due to the others. mono_ms: by a clock that does not go back."""
+        """Return how much longer this node must leave the due entries to the desk's other nodes.
+
+        `mono_ms` is the time on a monotonic clock. If nothing is due, the wait is reset and 0 is returned.
+        """
         if not is_due:
-            self._since = None
+            self._waiting_since = None
             return 0
-        if self._since is None or self._since[0] != papers.last_writer:
-            self._since = papers.last_writer, mono_ms
-        desk, last = papers.desk, papers.last_writer[1]
-        order = sorted(desk.nodes & desk.members, key=lambda key: (key != last, sha256(b"desk" + key).digest()))
-        return max(0, self._since[1] + TURN_MS * order.index(self._node) - mono_ms)
+        if self._waiting_since is None or self._waiting_since[0] != papers.last_writer:
+            self._waiting_since = papers.last_writer, mono_ms
+        desk, last_writer = papers.desk, papers.last_writer[1]
+        order = sorted(desk.nodes & desk.members, key=lambda key: (key != last_writer, sha256(b"desk" + key).digest()))
+        return max(0, self._waiting_since[1] + TURN_MS * order.index(self._node) - mono_ms)

@@ -1,6 +1,6 @@
-"""Finds the records that fit only some words of a query, so that knowing more about a person never hides him.
+"""Finds the records that match only some words of a query, so that knowing more about a person never hides them.
 
-A query is cut into clues. A record's weight is the sum of the clues that it fits, and the heaviest comes first.
+A query is cut into clues. A record's weight is the sum of the clues that it matches, and the heaviest comes first.
 
 | clue                                     | weight |
 |------------------------------------------|--------|
@@ -9,7 +9,8 @@ A query is cut into clues. A record's weight is the sum of the clues that it fit
 | a word                                   | 2      |
 | a place, a drug, a short number          | 1      |
 
-Records that share one word only are given if nothing fits better. Places, drugs and short numbers alone give nothing.
+Records that match only one word are returned if nothing matches better. Places, drugs and short numbers alone are not
+enough.
 """
 
 import re
@@ -26,9 +27,9 @@ from ledger.search.index import Hit
 from ledger.search.query import Query, all_of, any_of, parse_query, split_query
 from ledger.search.selectors import phone_written, plates
 
-_NUMBER, _INITIAL, _WORD, _CIRCUMSTANCE = 5, 3, 2, 1
-_CLUES_MAX: Final = 7  # that occur in any record; their combinations cost at most 127 searches
-_GROUPS_MAX: Final = 6  # in which one number is typed
+_NUMBER_WEIGHT, _INITIAL_WEIGHT, _WORD_WEIGHT, _CONTEXT_WEIGHT = 5, 3, 2, 1
+_CLUES_MAX: Final = 7  # counting those that occur in some record; their combinations cost at most 127 searches
+_GROUPS_MAX: Final = 6  # space-separated groups in one typed number
 _PAPER: Final = re.compile(r"[A-Z]{2}\d{7}")
 _CHILD_OF: Final = ("ogli", "ugli", "uli", "uulu", "oglu", "qizi", "kizi")  # Karim o‘g‘li is Каримович
 _PATRONYMIC: Final = re.compile(r"(.{3,}?)(?:o|y?e)v(?:ich|na)")
@@ -44,7 +45,7 @@ _FILLERS: Final = frozenset(
 
 
 class Fit(NamedTuple):
-    """A record, and the words of the query that it fits. weak: it shares a single word."""
+    """A partly matching record, and the query's words that it matches. `weak` means that it shares only one word."""
 
     hit: Hit
     words: tuple[str, ...]
@@ -53,7 +54,7 @@ class Fit(NamedTuple):
 
 
 class _Clue(NamedTuple):
-    """places: which words of the query it uses."""
+    """A part of a query, with its FTS5 term. `places` has the indexes of the query's words that it covers."""
 
     places: range
     text: str
@@ -62,107 +63,113 @@ class _Clue(NamedTuple):
 
 
 def best_fits(
-    text: str, query: Query, whole: Sequence[Hit], limit: int, find: Callable[[Query, int], list[Hit]]
+    text: str, query: Query, full_matches: Sequence[Hit], limit: int, find: Callable[[Query, int], list[Hit]]
 ) -> list[Fit]:
-    """Up to `limit` records that fit `text` in part. query: the parsed text. whole: its hits, which are left out.
+    """Return up to `limit` records that match part of the query `text`, best first.
 
-    Phrases and selectors still narrow, except plate: and phone:. If no word occurs anywhere, the words are read as
+    `query` is the parsed text, and `full_matches` are its results, which are left out. `find` runs a query with a
+    limit. Phrases and filters still apply, except plate: and phone:. If no word occurs anywhere, the words are read as
     typed with the other keyboard layout.
     """
-    typed, selectors = split_query(text)
-    words = [word for word, phrase in typed if not phrase]
-    needed = [_term(f'"{word}"') for word, phrase in typed if phrase]
-    needed.append(_term(" ".join(f'tag:"{value}"' for name, value in selectors if name == "tag")))
+    typed_words, selectors = split_query(text)
+    words = [word for word, phrase in typed_words if not phrase]
+    required_terms = [_make_term(f'"{word}"') for word, phrase in typed_words if phrase]
+    required_terms.append(_make_term(" ".join(f'tag:"{value}"' for name, value in selectors if name == "tag")))
     numbers = [
-        _Clue(range(at, at + 1), value, _term(f'{name}:"{value}"'), _NUMBER)
-        for at, (name, value) in enumerate(selectors, len(words))
+        _Clue(range(index, index + 1), value, _make_term(f'{name}:"{value}"'), _NUMBER_WEIGHT)
+        for index, (name, value) in enumerate(selectors, len(words))
         if name in ("plate", "phone")
     ]
 
     def search(clues: Sequence[_Clue], most: int = 1) -> list[Hit]:
-        term = all_of([*needed, *(clue.term for clue in clues)])
+        """Return up to `most` records that match all of these clues, and the query's phrases and filters."""
+        term = all_of([*required_terms, *(clue.term for clue in clues)])
         return find(replace(query, exact="", coarse=term), most)
 
-    clues = [clue for clue in (*_clues(words), *numbers) if clue.term and search([clue])]
-    if not clues and not whole:
+    clues = [clue for clue in (*_find_clues(words), *numbers) if clue.term and search([clue])]
+    if not clues and not full_matches:
         words = list(map(other_keyboard, words))
-        clues = [clue for clue in _clues(words) if clue.term and search([clue])]
+        clues = [clue for clue in _find_clues(words) if clue.term and search([clue])]
     groups: list[tuple[_Clue, ...]] = []
     for clue in sorted(clues, key=lambda clue: -clue.weight)[:_CLUES_MAX]:
-        larger = [(*group, clue) for group in groups if not any(set(one.places) & set(clue.places) for one in group)]
-        groups += [(clue,), *filter(search, larger)]
+        extended_groups = [
+            (*group, clue) for group in groups if not any(set(member.places) & set(clue.places) for member in group)
+        ]
+        groups += [(clue,), *filter(search, extended_groups)]
     fits: list[Fit] = []
-    seen = {hit.id for hit in whole}
-    for group in sorted(groups, key=_rank, reverse=True):
-        strong, weight = _rank(group)
+    seen_ids = {hit.id for hit in full_matches}
+    for group in sorted(groups, key=_rank_group, reverse=True):
+        strong, weight = _rank_group(group)
         all_words = sum(len(clue.places) for clue in group) >= len(words)
-        if len(fits) >= limit or (not strong and not all_words and (whole or (fits and not fits[0].weak))):
+        if len(fits) >= limit or (not strong and not all_words and (full_matches or (fits and not fits[0].weak))):
             continue
-        if all_words or group[0].weight > _CIRCUMSTANCE:
-            fitting = tuple(clue.text for clue in sorted(group, key=lambda clue: clue.places.start))
-            hits = [hit for hit in search(group, limit + len(seen)) if hit.id not in seen]
-            seen.update(hit.id for hit in hits)
-            fits += [Fit(replace(hit, alike=False), fitting, weight, not strong) for hit in hits]
+        if all_words or group[0].weight > _CONTEXT_WEIGHT:
+            matched_words = tuple(clue.text for clue in sorted(group, key=lambda clue: clue.places.start))
+            hits = [hit for hit in search(group, limit + len(seen_ids)) if hit.id not in seen_ids]
+            seen_ids.update(hit.id for hit in hits)
+            fits += [Fit(replace(hit, alike=False), matched_words, weight, not strong) for hit in hits]
     return fits[:limit]
 
 
-def _rank(group: Sequence[_Clue]) -> tuple[bool, int]:
-    """(whether the clues say more than one word does, their weight)."""
+def _rank_group(group: Sequence[_Clue]) -> tuple[bool, int]:
+    """Return (whether the clues say more than a single word does, their total weight)."""
     weights = [clue.weight for clue in group]
-    return sum(weight for weight in weights if weight > _CIRCUMSTANCE) > _WORD, sum(weights)
+    return sum(weight for weight in weights if weight > _CONTEXT_WEIGHT) > _WORD_WEIGHT, sum(weights)
 
 
-def _term(text: str) -> str:
+def _make_term(text: str) -> str:
+    """Return the coarse FTS5 expression for a piece of query text."""
     return parse_query(text, 0).coarse
 
 
-def _clues(words: Sequence[str]) -> Iterator[_Clue]:
+def _find_clues(words: Sequence[str]) -> Iterator[_Clue]:
+    """Yield a clue for each word or number of a query, then one for each possible surname with an initial."""
     words = [word.strip(",;()«»").replace(":", " ") for word in words]
     names: list[_Clue] = []
-    at = 0
-    while at < len(words):
-        clue = _number_at(words, at) or _word_at(words, at)
-        at = clue.places.stop
+    index = 0
+    while index < len(words):
+        clue = _read_number_clue(words, index) or _read_word_clue(words, index)
+        index = clue.places.stop
         yield clue
-        if clue.weight == _WORD:
+        if clue.weight == _WORD_WEIGHT:
             names.append(clue)
-    for one, other in pairwise(names):
-        for surname, name in ((one, other), (other, one)):
+    for first, second in pairwise(names):
+        for surname, name in ((first, second), (second, first)):
             if surname.term and fold(surname.text).isalpha() and name.text[:1].isalpha():
                 terms = [f'"{token}"' for token in name_tokens(surname.text, name.text)]
                 if not name.term:  # the query has the initial, and the record may have the name
                     terms.append(f'NEAR("{fold(surname.text)}" "{fold(name.text[0])}" *, 0)')
-                places = range(one.places.start, other.places.stop)
-                yield _Clue(places, f"{surname.text} {name.text[0]}.", any_of(terms), _INITIAL)
+                places = range(first.places.start, second.places.stop)
+                yield _Clue(places, f"{surname.text} {name.text[0]}.", any_of(terms), _INITIAL_WEIGHT)
 
 
-def _number_at(words: Sequence[str], at: int) -> _Clue | None:
-    """The plate, phone or other number that begins at a word."""
-    for end in range(min(len(words), at + _GROUPS_MAX), at, -1):
-        text = " ".join(words[at:end])
+def _read_number_clue(words: Sequence[str], index: int) -> _Clue | None:
+    """Return the clue for the plate, phone or other number that begins at `words[index]`, or None."""
+    for end in range(min(len(words), index + _GROUPS_MAX), index, -1):
+        text = " ".join(words[index:end])
         key = compact_number(text)
         if plates(text) == [key] or phone_written(text) or _PAPER.fullmatch(key):
-            return _Clue(range(at, end), text, _term(text), _NUMBER)
-    word = words[at]
+            return _Clue(range(index, end), text, _make_term(text), _NUMBER_WEIGHT)
+    word = words[index]
     if not any(map(str.isdigit, word)):
         return None
-    parts = fragment_terms(word)
-    weight = _NUMBER if parts and len(word) > 4 else _CIRCUMSTANCE
-    return _Clue(range(at, at + 1), word, any_of([_term(word), *parts]), weight)
+    fragments = fragment_terms(word)
+    weight = _NUMBER_WEIGHT if fragments and len(word) > 4 else _CONTEXT_WEIGHT
+    return _Clue(range(index, index + 1), word, any_of([_make_term(word), *fragments]), weight)
 
 
-def _word_at(words: Sequence[str], at: int) -> _Clue:
-    """The clue that begins at a word. Its term is empty if the word says nothing by itself."""
-    word, place = words[at], range(at, at + 1)
+def _read_word_clue(words: Sequence[str], index: int) -> _Clue:
+    """Return the clue that begins at `words[index]`. Its term is empty if the word means nothing by itself."""
+    word, place = words[index], range(index, index + 1)
     folded = fold(word).strip(".")
     if folded in _FILLERS or is_kind(folded):
-        return _Clue(place, word, "", _CIRCUMSTANCE)
+        return _Clue(place, word, "", _CONTEXT_WEIGHT)
     if max(map(len, words_of(folded)), default=0) < 3:
-        return _Clue(place, word, "", _WORD if word[:1].isupper() else _CIRCUMSTANCE)
-    if at + 1 < len(words) and fold(words[at + 1]) in _CHILD_OF:
-        terms = [_term(folded + ending) for ending in ("", "ovich", "yevich", "ovna", "yevna")]
-        return _Clue(range(at, at + 2), f"{word} {words[at + 1]}", any_of(terms), _WORD)
+        return _Clue(place, word, "", _WORD_WEIGHT if word[:1].isupper() else _CONTEXT_WEIGHT)
+    if index + 1 < len(words) and fold(words[index + 1]) in _CHILD_OF:
+        terms = [_make_term(folded + ending) for ending in ("", "ovich", "yevich", "ovna", "yevna")]
+        return _Clue(range(index, index + 2), f"{word} {words[index + 1]}", any_of(terms), _WORD_WEIGHT)
     if father := _PATRONYMIC.fullmatch(folded):
-        uzbek = all_of([_term(father[1]), any_of(f'"{child}"' for child in _CHILD_OF)])
-        return _Clue(place, word, any_of([_term(word), uzbek]), _WORD)
-    return _Clue(place, word, _term(word), _CIRCUMSTANCE if concepts(folded) else _WORD)
+        uzbek = all_of([_make_term(father[1]), any_of(f'"{child}"' for child in _CHILD_OF)])
+        return _Clue(place, word, any_of([_make_term(word), uzbek]), _WORD_WEIGHT)
+    return _Clue(place, word, _make_term(word), _CONTEXT_WEIGHT if concepts(folded) else _WORD_WEIGHT)

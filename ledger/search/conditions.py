@@ -1,4 +1,4 @@
-"""Queries as SQL conditions on the records' rows, `docs d`."""
+"""Translates queries into SQL conditions on the records' table, `docs d`."""
 
 import sqlite3
 from collections.abc import Iterator, Sequence
@@ -10,12 +10,13 @@ from ledger.search.index import Hit
 from ledger.search.query import Query
 from protocol.entry import EntryId
 
-Condition: TypeAlias = tuple[str, list[object]]  # and its values
-_MATCHED: Final = (  # a record of which an entry matches
+Condition: TypeAlias = tuple[str, list[object]]  # an SQL condition and its parameters
+_MATCHED: Final = (  # a record, if its own entry or one of its steps matches
     "d.arrival IN (SELECT rowid FROM words WHERE words MATCH ? UNION ALL"
     " SELECT doc FROM steps WHERE arrival IN (SELECT rowid FROM words WHERE words MATCH ?))"
 )
-_TOLD_MS: Final = "iif(marked_ms > 0, marked_ms, at_ms)"  # when a marked record was written; what it says is hidden
+# For a marked record only the time of writing is public; the time that it states is hidden.
+_PUBLIC_TIME_MS: Final = "iif(marked_ms > 0, marked_ms, at_ms)"
 
 
 def matching(
@@ -27,8 +28,11 @@ def matching(
     after: int,
     closed: Condition,
 ) -> Iterator[tuple[Hit, bytes]]:
-    """(hit, record) of each matching entry, newest first. closed: the condition that excludes closed records."""
-    where, values = _conditions(query, now_ms, authors, db)
+    """Yield (hit, record id) for each entry that matches the FTS5 `expression` and the query's filters, newest first.
+
+    Only entries that arrived after `after` are searched. `closed` is the condition that excludes closed records.
+    """
+    where, values = _build_filters(query, now_ms, authors, db)
     if not query.marked and query.asks_content:
         where.append("coalesce(d.marked_ms, 0) = 0")
     if not expression and not where:
@@ -51,23 +55,23 @@ def matching(
         + "".join(f" AND {condition}" for condition in where)
         + " ORDER BY words.rowid DESC"
     )
-    for arrival, step, on, doc, record in db.execute(sql, (f"{column} : ({expression})", after, *values)):
+    for arrival, step, step_record, doc, record in db.execute(sql, (f"{column} : ({expression})", after, *values)):
         if step is None:
             yield Hit(arrival, EntryId(record)), record
         elif doc is None:
             yield Hit(arrival, EntryId(step)), step  # its record is not here
         else:
-            yield Hit(doc, EntryId(record), (EntryId(step),)), on
+            yield Hit(doc, EntryId(record), (EntryId(step),)), step_record
 
 
 def seizure_conditions(
     query: Query, now_ms: int, authors: frozenset[bytes] | None, db: sqlite3.Connection, closed: Condition
 ) -> tuple[list[str], list[object]]:
-    """SQL conditions on `docs d`, and their values, for the seizures that are counted.
+    """Return the SQL conditions on `docs d`, and their parameters, for the seizures that statistics count.
 
-    closed: the condition that excludes closed records; it applies only to a query with words.
+    `closed` is the condition that excludes closed records. It applies only to a query with words.
     """
-    where, values = _conditions(query, now_ms, authors, db)
+    where, values = _build_filters(query, now_ms, authors, db)
     if query.exact:
         where.append(_MATCHED)
         values += [f"text : ({query.exact})"] * 2
@@ -78,24 +82,25 @@ def seizure_conditions(
     return [*where, "d.counts", "d.type = 'seizure'", "d.retracted = 0"], values
 
 
-def _conditions(
+def _build_filters(
     query: Query, now_ms: int, authors: frozenset[bytes] | None, db: sqlite3.Connection
 ) -> tuple[list[str], list[object]]:
-    """SQL conditions on `docs d`, and their values."""
-    at_ms = "at_ms" if query.marked else _TOLD_MS
+    """Return the SQL conditions on `docs d`, and their parameters, for a query's filters. Its words are left out."""
+    at_ms = "at_ms" if query.marked else _PUBLIC_TIME_MS
     where: list[str] = []
     values: list[object] = []
 
-    def either(condition: str, items: Sequence[object]) -> None:
-        if items:
-            where.append("(" + " OR ".join([condition] * len(items)) + ")")
-            values.extend(items)
+    def require_any(condition: str, choices: Sequence[object]) -> None:
+        """Add a filter that requires `condition` to hold for one of `choices`, unless there are none."""
+        if choices:
+            where.append("(" + " OR ".join([condition] * len(choices)) + ")")
+            values.extend(choices)
 
     if query.types:
         where.append("(" + " OR ".join(["substr(d.type, 1, ?) = ?"] * len(query.types)) + ")")
         values += [part for name in query.types for part in (len(name), name)]
-    either("d.region = ?", query.regions)
-    either("EXISTS (SELECT 1 FROM items i WHERE i.doc = d.arrival AND i.substance = ?)", query.substances)
+    require_any("d.region = ?", query.regions)
+    require_any("EXISTS (SELECT 1 FROM items i WHERE i.doc = d.arrival AND i.substance = ?)", query.substances)
     for status in query.statuses:
         if status == "overdue":
             where.append("d.due_ms < ?")
@@ -111,22 +116,29 @@ def _conditions(
         values.append(query.until_ms)
     if authors is not None:
         keys = ", ".join(["?"] * len(authors))
-        # the +: not by the index of authors, which would have all that they wrote sorted before the newest is known
+        # The + keeps SQLite from using the index of authors, with which it would sort all their records before it
+        # returned the newest.
         where.append(f"+d.author IN (SELECT number FROM authors WHERE key IN ({keys}))" if authors else "0")  # noqa: S608
         values += sorted(authors)
     if query.near is not None:
         latitude, longitude, km = query.near
         db.create_function("metres", 4, distance_m, deterministic=True)
-        around = km / 111.0 * 1.01
-        wide = around / max(0.01, _cosine(latitude))
+        latitude_span = km / 111.0 * 1.01
+        longitude_span = latitude_span / max(0.01, _compute_longitude_scale(latitude))
         where.append(
             "d.arrival IN (SELECT doc FROM spots WHERE north >= ? AND south <= ? AND east >= ? AND west <= ?"
             " AND metres(?, ?, south, west) <= ?)"
         )
-        values += [latitude - around, latitude + around, longitude - wide, longitude + wide]
+        values += [
+            latitude - latitude_span,
+            latitude + latitude_span,
+            longitude - longitude_span,
+            longitude + longitude_span,
+        ]
         values += [latitude, longitude, km * 1000]
     return where, values
 
 
-def _cosine(latitude: float) -> float:
+def _compute_longitude_scale(latitude: float) -> float:
+    """Return the length of a degree of longitude at this latitude, relative to one at the equator."""
     return cos(radians(min(89.0, abs(latitude))))

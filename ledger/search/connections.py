@@ -13,15 +13,15 @@ from weakref import finalize
 from keys.errors import IndexDamagedError, LocalError, StorageError
 
 _DAMAGED: Final = frozenset({sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB, sqlite3.SQLITE_CORRUPT_VTAB})
-Connection: TypeAlias = sqlite3.Connection  # so that others need not know what the index is kept in
+Connection: TypeAlias = sqlite3.Connection  # so that other modules need not know which database this is
 _SQLITE_MIN: Final = (3, 37)  # the first with STRICT tables
-_ROOM_MIN: Final = 64 * 1024  # bytes on the disk without which SQLite fails in one way or another
+_FREE_BYTES_MIN: Final = 64 * 1024  # with less free disk space, SQLite fails in various ways
 _IDLE_MAX: Final = 4  # connections kept open: each holds up to 2 MB of the file
 _File: TypeAlias = tuple[int, int] | None
 
 
 class IndexFile:
-    """An index file. Each call has a connection to itself, so threads may ask while one writes.
+    """An index file. Each call gets its own connection, so threads may read while one writes.
 
     `close`, or garbage collection, closes its connections. It can be used again after `close`.
     Raises LocalError if Python's SQLite is too old.
@@ -36,11 +36,11 @@ class IndexFile:
                 found=sqlite3.sqlite_version,
             )
         self._path = path
-        self._idle: list[tuple[_File, sqlite3.Connection]] = []  # opened before, and to which file
+        self._idle: list[tuple[_File, sqlite3.Connection]] = []  # idle connections, each with the file that it has open
         finalize(self, _close_all, self._idle)
 
     def close(self) -> None:
-        """Close the connections that wait for the next call."""
+        """Close the idle connections."""
         _close_all(self._idle)
 
     @contextmanager
@@ -50,14 +50,19 @@ class IndexFile:
         Connections are reused: opening costs 0.3 ms, and closing the last one copies the write-ahead log into the file.
         """
         try:
-            file = self._file()
+            file = self._identify_file()
             db = self._take_connection(file)
             try:
                 yield db
             except BaseException:
                 db.close()
                 raise
-            if db.in_transaction or file != self._file() or len(self._idle) >= _IDLE_MAX or isinstance(db, _Still):
+            if (
+                db.in_transaction
+                or file != self._identify_file()
+                or len(self._idle) >= _IDLE_MAX
+                or isinstance(db, _ReadOnlyConnection)
+            ):
                 db.close()
             else:
                 self._idle.append((file, db))
@@ -65,70 +70,74 @@ class IndexFile:
             raise problem(self._path, error) from None
 
     def _take_connection(self, file: "_File") -> sqlite3.Connection:
+        """Return an idle connection to the current file, or open a new one."""
         while True:
             try:
-                known, db = self._idle.pop()
+                connected_file, db = self._idle.pop()
             except IndexError:  # another thread may have taken the last
                 break
-            if known == file:
+            if connected_file == file:
                 return db
-            db.close()  # it is of a file that another has replaced
+            db.close()  # its file has been replaced
         db = sqlite3.connect(self._path, timeout=10, isolation_level=None, check_same_thread=False)
         try:
-            db.execute("PRAGMA synchronous = NORMAL")  # what a power cut takes is indexed again
-            db.execute("PRAGMA schema_version")  # the first that needs the files beside it
+            db.execute("PRAGMA synchronous = NORMAL")  # whatever a power cut loses is indexed again
+            db.execute("PRAGMA schema_version")  # the first statement that needs SQLite's side files
         except sqlite3.OperationalError as error:
             db.close()
-            if file is None or error.sqlite_errorcode & 0xFF not in _NO_FILES_BESIDE:
+            if file is None or error.sqlite_errorcode & 0xFF not in _SIDE_FILE_ERRORS:
                 raise
-            return self._still()
+            return self._connect_read_only()
         except BaseException:
             db.close()
             raise
         return db
 
-    def _still(self) -> sqlite3.Connection:
-        """A read-only connection, for a disk on which SQLite cannot create its side files."""
-        log = self._path.with_name(self._path.name + "-wal")
-        if log.exists() and log.stat().st_size:  # read the log under a lock that needs no file
-            db = sqlite3.connect(self._path, timeout=10, isolation_level=None, factory=_Still)
+    def _connect_read_only(self) -> sqlite3.Connection:
+        """Open a read-only connection, for a disk on which SQLite cannot create its side files."""
+        wal_path = self._path.with_name(self._path.name + "-wal")
+        if wal_path.exists() and wal_path.stat().st_size:  # read the log under a lock that needs no file
+            db = sqlite3.connect(self._path, timeout=10, isolation_level=None, factory=_ReadOnlyConnection)
             db.execute("PRAGMA locking_mode = EXCLUSIVE")
             return db
         return sqlite3.connect(
-            f"file:{quote(os.fspath(self._path))}?immutable=1", uri=True, isolation_level=None, factory=_Still
+            f"file:{quote(os.fspath(self._path))}?immutable=1",
+            uri=True,
+            isolation_level=None,
+            factory=_ReadOnlyConnection,
         )
 
-    def _file(self) -> "_File":
-        """The file's device and inode, which stay unique while a connection is open; None if it is missing."""
+    def _identify_file(self) -> "_File":
+        """Return the file's device and inode, or None if it is missing. They stay unique while it is open."""
         try:
-            found = self._path.stat()
+            status = self._path.stat()
         except OSError:
             return None
-        return found.st_dev, found.st_ino
+        return status.st_dev, status.st_ino
 
 
-class _Still(sqlite3.Connection):
-    """A connection for one call only: by the next call the disk may have room."""
+class _ReadOnlyConnection(sqlite3.Connection):
+    """A connection for one call only: by the next call the disk may have free space."""
 
 
-_NO_FILES_BESIDE: Final = (sqlite3.SQLITE_IOERR, sqlite3.SQLITE_CANTOPEN, sqlite3.SQLITE_READONLY, sqlite3.SQLITE_FULL)
+_SIDE_FILE_ERRORS: Final = (sqlite3.SQLITE_IOERR, sqlite3.SQLITE_CANTOPEN, sqlite3.SQLITE_READONLY, sqlite3.SQLITE_FULL)
 
 
-def _is_full(path: Path) -> bool:
+def _is_disk_full(path: Path) -> bool:
     try:
-        return disk_usage(path.parent).free < _ROOM_MIN
+        return disk_usage(path.parent).free < _FREE_BYTES_MIN
     except OSError:
         return False
 
 
 def problem(path: Path, error: sqlite3.Error) -> StorageError:
-    """Turn an SQLite error into ours, with advice. Only IndexDamagedError means that a rebuild is needed."""
+    """Convert an SQLite error to a StorageError with advice. Only IndexDamagedError means that a rebuild is needed."""
     code = getattr(error, "sqlite_errorcode", 0)
-    if code & 0xFF in _NO_FILES_BESIDE and _is_full(path):
+    if code & 0xFF in _SIDE_FILE_ERRORS and _is_disk_full(path):
         code = sqlite3.SQLITE_FULL
     if code in _DAMAGED:
         return IndexDamagedError("the search index {path}: {error}; run: hamkor reindex", path=path, error=error)
-    match code & 0xFF:  # the rest says which of several ways it was
+    match code & 0xFF:  # the primary result code, without the extended bits
         case sqlite3.SQLITE_FULL:
             return StorageError(
                 "the disk is full, so the search index {path} cannot follow: make room on it", path=path

@@ -1,4 +1,4 @@
-"""Takes a date in Uzbek, Russian or English words apart: «вчера в 23:40», "2025-yil 12-yanvar", "March 14".
+"""Parses a date in Uzbek, Russian or English words into its parts: «вчера в 23:40», "2025-yil 12-yanvar", "March 14".
 
 This file knows the words. `moments.py` knows the calendar. All words here are folded.
 """
@@ -97,7 +97,7 @@ _CHARS_MAX: Final = 80
 
 
 class DateParts(NamedTuple):
-    """What a text says of a date; None for what it leaves out. clock: (hour, minute). weekday: 0 is Monday."""
+    """The parts of a date that a text gives; None for the others. `clock` is (hour, minute); `weekday` 0 is Monday."""
 
     clock: tuple[int, int] | None = None
     year: int | None = None
@@ -108,12 +108,12 @@ class DateParts(NamedTuple):
 
 
 def month_number(word: str) -> int | None:
-    """1 to 12 for the name of a month, whole or shortened."""
+    """Return 1 to 12 for the full or shortened name of a month, or None for any other word."""
     return _MONTH_OF.get(fold(word))
 
 
 def distance_from_now(text: str) -> timedelta | None:
-    """How far from now "now", "+8h", «2 часа назад» or "3 kundan keyin" is; None for other texts."""
+    """Return the offset from now that "now", "+8h", «2 часа назад» or "3 kundan keyin" means; None for other texts."""
     words = " ".join(fold(text[:_CHARS_MAX]).split())
     if words in _NOW:
         return timedelta()
@@ -124,7 +124,10 @@ def distance_from_now(text: str) -> timedelta | None:
 
 
 def date_parts(text: str) -> list[DateParts]:
-    """Each way to read a text: two for 05.12, none if a word is unknown. The numbers may be out of range."""
+    """Return each way to read a text as a date: two for 05.12, none if a word is unknown.
+
+    The numbers may be out of range.
+    """
     if len(text) > _CHARS_MAX:
         return []
     rest = " ".join(_FILLERS.sub(" ", fold(text)).split())
@@ -143,8 +146,8 @@ def date_parts(text: str) -> list[DateParts]:
         if match := pattern.fullmatch(rest):
             year, name, day = (match.groupdict().get(part) or "" for part in ("year", "month", "day"))
             if month := int(name) if name.isdecimal() else _MONTH_OF.get(name):
-                whole_year = int(year) + 2000 * (len(year) == 2) if year else None
-                readings.append(DateParts(clock, whole_year, month, int(day) if day else None))
+                full_year = int(year) + 2000 * (len(year) == 2) if year else None
+                readings.append(DateParts(clock, full_year, month, int(day) if day else None))
     if clock is None and (match := re.fullmatch(r"(\d{1,2})\.(\d\d)", rest)):
         readings.append(DateParts((int(match[1]), int(match[2]))))
     return readings

@@ -1,4 +1,4 @@
-"""Rows of the index that every part of it reads: a record's, and the counters."""
+"""Reads a record's row and the counters of the index, which all its parts need."""
 
 import sqlite3
 from typing import NamedTuple
@@ -10,25 +10,25 @@ from protocol.entry import Entry
 
 
 class Doc(NamedTuple):
-    """A record's row. state: its document's, once a step has changed it."""
+    """A record's row in the index. `state` is its serialised document, or None until a step has changed it."""
 
     entry: Entry
     arrival: int
-    author: int  # its number
+    author: int  # the author's number in table `authors`
     type: str
     state: bytes | None
     counts: int
 
     def document(self, ledger: Ledger) -> Document:
-        """The record's current state. Raises FormatError."""
+        """Return the record's current state. Raises FormatError."""
         return Document.from_bytes(self.state) if self.state else created(ledger, self.entry)
 
 
 def doc_of(db: sqlite3.Connection, ledger: Ledger, record: bytes) -> Doc | None:
-    """A record's row, or None while it is not here, or cannot be read.
+    """Return a record's row, or None if the record is not indexed or cannot be read.
 
-    It is found by its place in its author's log: an index of ids, whose order is random, would cost a page for each
-    record that comes.
+    The row is found by its position in its author's log. An index of ids, whose order is random, would cost a page
+    write for each new record.
     """
     entry = entry_at(ledger, record)
     if entry is None:
@@ -42,5 +42,5 @@ def doc_of(db: sqlite3.Connection, ledger: Ledger, record: bytes) -> Doc | None:
 
 
 def state_of(db: sqlite3.Connection, name: str) -> int:
-    """A counter of the index."""
+    """Return the counter `name` from the index's table `state`. It must exist."""
     return int(db.execute("SELECT value FROM state WHERE name = ?", (name,)).fetchone()[0])

@@ -9,9 +9,11 @@ from collections.abc import Callable
 from typing import Final, Generic, TypeVar
 from unicodedata import normalize
 
-_APOSTROPHES: Final = re.compile("['\u2018\u2019\u02bb\u02bc`\u02bd]")  # one letter: left out
+# Apostrophes are part of a letter, as in o‘, and are dropped.
+_APOSTROPHES: Final = re.compile("['\u2018\u2019\u02bb\u02bc`\u02bd]")
 _WORDS: Final = re.compile(r"[^\W_]+").findall
-_APART: Final = bytes(at if chr(at).isalnum() else 32 for at in range(128)).ljust(256)  # what parts ASCII words
+# Turns everything that separates ASCII words into spaces.
+_SEPARATORS_TO_SPACES: Final = bytes(code if chr(code).isalnum() else 32 for code in range(128)).ljust(256)
 _CYRILLIC: Final = {
     "а": "a", "б": "b", "в": "v", "г": "g", "ғ": "g", "д": "d", "е": "e", "ё": "yo", "ж": "j", "з": "z", "и": "i",
     "й": "y", "к": "k", "қ": "q", "л": "l", "м": "m", "н": "n", "о": "o", "п": "p", "р": "r", "с": "s", "т": "t",
@@ -21,15 +23,15 @@ _CYRILLIC: Final = {
     "ӣ": "i", "ӯ": "u", "ҷ": "j", "ә": "a", "ң": "n", "ө": "o", "ұ": "u", "ү": "u", "һ": "h", "і": "i", "җ": "j",
     "ҹ": "j", "ҝ": "g", "ј": "y",
 }  # fmt: skip
-_STRESS: Final = dict.fromkeys(range(0x300, 0x370))  # marks that have no letter of their own to join, as in "Терме́з"
+_STRESS: Final = dict.fromkeys(range(0x300, 0x370))  # combining marks that NFKC leaves separate, as in "Терме́з"
 _LATIN: Final = dict(zip("áâäāəçčéëǵğíîīıńňñóöōşșšúûüūýž", "aaaaacceeggiiiinnnooosssuuuuyz", strict=True))
 _LETTERS: Final = str.maketrans(_CYRILLIC | _LATIN) | _STRESS
 _QWERTY: Final = "qwertyuiop[]asdfghjkl;'zxcvbnm,.`QWERTYUIOP{}ASDFGHJKL:ZXCVBNM<>~"
 _JCUKEN: Final = "йцукенгшщзхъфывапролджэячсмитьбюёЙЦУКЕНГШЩЗХЪФЫВАПРОЛДЖЯЧСМИТЬБЮЁ"
 _YE: Final = re.compile(r"(?<![^\W\d_аеёиоуўэюяыъь])е")  # at the start of a word and after a vowel or a sign
 _PASSES_MAX: Final = 4  # one is enough for any text without rare marks
-REMEMBERED_MAX: Final = 64  # letters of a word, bytes of a text
-_FOLDED_MAX: Final = 1 << 14  # words
+REMEMBERED_MAX: Final = 64  # the longest cached key: letters of a word, or bytes of a text
+_FOLDED_MAX: Final = 1 << 14  # cached words
 _CONFUSED: Final = (
     ("dzh", "j"),
     ("dj", "j"),
@@ -54,35 +56,36 @@ _DOUBLED: Final = re.compile(r"(.)\1+", re.DOTALL)
 
 
 _Word = TypeVar("_Word", bound=str | bytes)
-_Found = TypeVar("_Found")
+_Result = TypeVar("_Result")
 
 
-class Remembered(dict[_Word, _Found], Generic[_Word, _Found]):
+class Remembered(dict[_Word, _Result], Generic[_Word, _Result]):
     """A cache of the results of `find` for short words. It is emptied when it reaches `most`."""
 
-    def __init__(self, find: Callable[[_Word], _Found], most: int) -> None:
+    def __init__(self, find: Callable[[_Word], _Result], most: int) -> None:
         super().__init__()
-        self._find = find
-        self._most = most
+        self._compute = find
+        self._size_max = most
 
-    def __missing__(self, word: _Word) -> _Found:
-        found = self._find(word)
+    def __missing__(self, word: _Word) -> _Result:
+        result = self._compute(word)
         if len(word) <= REMEMBERED_MAX:
-            if len(self) >= self._most:
+            if len(self) >= self._size_max:
                 self.clear()
-            self[word] = found
-        return found
+            self[word] = result
+        return result
 
 
 def words_of(text: str) -> list[str]:
-    """The runs of letters and digits in a text, as FTS5's unicode61 takes them. Cost: O(len)."""
-    return text.encode().translate(_APART).decode().split() if text.isascii() else _WORDS(text)
+    """Return the runs of letters and digits in a text, as FTS5's unicode61 tokenizer splits it. Cost: O(len)."""
+    return text.encode().translate(_SEPARATORS_TO_SPACES).decode().split() if text.isascii() else _WORDS(text)
 
 
 def fold(text: str) -> str:
-    """`text` as it is compared: lower-case Latin letters, digits and spaces as they came. Cost: O(len).
+    """Return `text` in the form used for comparison: lower-case Latin letters, without apostrophes.
 
-    `fold(fold(x)) == fold(x)`, and `fold(a + " " + b) == fold(a) + " " + fold(b)`.
+    Digits and spaces stay as they are. `fold(fold(x)) == fold(x)`, and `fold(a + " " + b) == fold(a) + " " + fold(b)`.
+    Cost: O(len).
     """
     if text.isascii():
         return text.lower().replace("'", "").replace("`", "")
@@ -90,36 +93,39 @@ def fold(text: str) -> str:
 
 
 def _fold_word(text: str) -> str:
-    folded = _folded(text)
+    """Fold one word repeatedly, until it no longer changes."""
+    folded = _fold_once(text)
     for _ in range(_PASSES_MAX):  # removing a character can make its neighbours combine
-        if folded.isascii() or (again := _folded(folded)) == folded:
+        if folded.isascii() or (refolded := _fold_once(folded)) == folded:
             break
-        folded = again
+        folded = refolded
     return folded
 
 
 _FOLDED: Final = Remembered(_fold_word, _FOLDED_MAX)
 
 
-def _folded(text: str) -> str:
-    spaced = text.replace("\u00b4", "'").replace("№", " ")  # of which NFKC would make a space and a mark, and "no"
+def _fold_once(text: str) -> str:
+    """Normalise a text, lower its case, drop apostrophes, and transliterate it to plain Latin letters."""
+    # NFKC would turn these into a space with a mark, and into "No".
+    spaced = text.replace("\u00b4", "'").replace("№", " ")
     folded = _APOSTROPHES.sub("", normalize("NFKC", spaced).casefold())
     return folded if folded.isascii() else _YE.sub("ye", folded).translate(_LETTERS)
 
 
 def other_keyboard(word: str) -> str:
-    """What the same keys type in the other layout, Russian or English: "yjhvfnjd" is "норматов"."""
+    """Return what the same keys type in the other layout, Russian or English: "yjhvfnjd" is "норматов"."""
     return word.translate(str.maketrans(_QWERTY, _JCUKEN) if word.isascii() else str.maketrans(_JCUKEN, _QWERTY))
 
 
 def coarse(text: str) -> str:
-    """A coarser form of a word, for what writers confuse: kh, x and h; q and k; j and zh; o and a; doubled letters.
+    """Merge the spellings that writers confuse in a word: kh, x and h; q and k; j and zh; o and a; doubled letters.
 
-    `coarse(coarse(x)) == coarse(x)`. Cost: O(len), some three times over.
+    `coarse(coarse(x)) == coarse(x)`. Cost: O(len), in about three passes.
     """
-    word, before = fold(text), ""
-    while word != before:  # each pass shortens the word or is one of the last two
-        before = word
+    word, previous = fold(text), ""
+    while word != previous:  # each pass shortens the word or is one of the last two
+        previous = word
         for pair, letter in _CONFUSED:
             word = word.replace(pair, letter)
         word = _DOUBLED.sub(r"\1", word.translate(_COARSE))

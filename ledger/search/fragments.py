@@ -1,7 +1,7 @@
-"""Parts of plates, phones, papers and names: the tokens that the index keeps for them, and the terms that ask for them.
+"""Builds index tokens and query terms for parts of plates, phones, document numbers and names.
 
-FTS5 finds a token by its beginning only. So the index also keeps the tails at which people begin to remember a number.
-KIND is `p`, `t` or `n`, as in `index_terms.py`. In these tokens the letter O is a nought.
+FTS5 finds a token by its beginning only. So the index also stores the endings of a number that people tend to remember.
+KIND is `p`, `t` or `n`, as in `index_terms.py`. In these tokens the letter O is a zero.
 
 | token                   | for                                       | example               |
 |-------------------------|-------------------------------------------|-----------------------|
@@ -31,7 +31,7 @@ _PART: Final = re.compile(r"(?=.*\d)[a-z\d]{3,20}", re.ASCII)
 
 
 def fragment_tokens(token: str) -> list[str]:
-    """The tokens for the parts of a `zqp`, `zqt` or `zqn` token; none for other tokens."""
+    """Return the index tokens for the parts of a `zqp`, `zqt` or `zqn` token, or [] for any other token."""
     kind, key = token[2], token[3:]
     if kind == "t":
         national = key[1:] if key[0] == "7" else key[-9:]
@@ -46,19 +46,22 @@ def fragment_tokens(token: str) -> list[str]:
 
 
 def fragment_terms(text: str, kinds: str = "ptn") -> list[str]:
-    """FTS5 terms for the numbers of these kinds of which the text may be a part."""
+    """Return FTS5 terms that match the numbers of which the text may be a part.
+
+    `kinds` selects plates ("p"), phones ("t") and other numbers ("n").
+    """
     key = compact_number(text).lower()
     if not _PART.fullmatch(key) or re.search(r"[.,:/]", text):  # an amount, a time or a date
         return []
-    more = "" if plates(text) == [key.upper()] else " *"  # A123BC77 is not a part of A123BC777
+    prefix_mark = "" if plates(text) == [key.upper()] else " *"  # A123BC77 is not a part of A123BC777
     kinds = kinds.replace("t", "") if phone_written(text) else kinds
     key = key.replace("o", "0")
-    starts = [start for kind in kinds for start in (f"zq{kind}{key}", f"zqm{kind}{key}", f"zqe{kind}{key[::-1]}")]
-    return [f'"{start}"{more}' for start in starts]
+    prefixes = [prefix for kind in kinds for prefix in (f"zq{kind}{key}", f"zqm{kind}{key}", f"zqe{kind}{key[::-1]}")]
+    return [f'"{prefix}"{prefix_mark}' for prefix in prefixes]
 
 
 def initial_tokens(text: str) -> list[str]:
-    """The tokens for the surnames in a text that stand beside an initial."""
+    """Return the index tokens for the surnames in a text that stand next to an initial."""
     if not _ANY_INITIAL.search(text):
         return []
     matches = [match for pattern in _INITIALS for match in pattern.finditer(text)]
@@ -66,6 +69,6 @@ def initial_tokens(text: str) -> list[str]:
 
 
 def name_tokens(surname: str, first_name: str) -> list[str]:
-    """The tokens for a surname with the initial of a first name. Джасур has two initials: D and J."""
+    """Return the tokens for a surname with the initial of a first name. Джасур has two initials: D and J."""
     initials = dict.fromkeys(coarse(start)[:1] for start in (first_name, first_name[:1]))
     return [f"zqf{key}0{initial}" for key in sounds(fold(surname)) for initial in initials]

@@ -13,25 +13,28 @@ from ledger.search.index import Index
 from protocol.body import parse_record, parse_step
 
 UNKNOWN: Final = "?"  # the mark of a record whose marking cannot be determined now
-_LATE_MAX: Final = 5000  # entries that are looked through beside the index: 10 ms
+_LATE_MAX: Final = 5000  # entries that are scanned when the index is behind: 10 ms
 
 
 def record_marks(
     ledger: Ledger, search: Index, records: Iterable[bytes], first: Mapping[bytes, str] = MappingProxyType({})
 ) -> dict[bytes, str]:
-    """The marks of records, by id. A record that does not count or is not indexed yet has its original mark.
+    """Return the handling marks of records, by id. An unmarked, missing or unreadable record gets "".
 
-    first: the original marks of records that were just read.
-    A missing or unreadable record gets "". Cost: one index lookup each.
+    A record that does not count or is not indexed yet has its original mark. `first` has the original marks of records
+    that the caller has just read. Cost: one index lookup each.
     """
     marks = dict.fromkeys(records, "")
-    found = {**first, **{record: document_mark(document) for record, document in search.changed(marks)}}
-    marks = {record: found[record] if record in found else _first_mark(ledger, record) for record in marks}
+    known_marks = {**first, **{record: document_mark(document) for record, document in search.changed(marks)}}
+    marks = {
+        record: known_marks[record] if record in known_marks else _read_original_mark(ledger, record)
+        for record in marks
+    }
     return marks | late_marks(ledger, search, [record for record, mark in marks.items() if not mark])
 
 
 def late_marks(ledger: Ledger, search: Index, records: Collection[bytes]) -> dict[bytes, str]:
-    """The marks that these records get from steps that are not indexed yet.
+    """Return the marks that these records get from steps that are not indexed yet.
 
     A step by any author counts here, so for a moment too much may be hidden, but never too little. If the index is far
     behind, all marks are UNKNOWN. Cost: one index lookup, and 2 us for each entry that is not indexed.
@@ -41,30 +44,31 @@ def late_marks(ledger: Ledger, search: Index, records: Collection[bytes]) -> dic
     cursor = search.cursor()
     if ledger.arrival() - cursor > _LATE_MAX:
         return dict.fromkeys(records, UNKNOWN)
-    wanted, found = {bytes(record) for record in records}, dict[bytes, str]()
+    wanted_ids, marks = {bytes(record) for record in records}, dict[bytes, str]()
     while cursor < ledger.arrival():
-        rows, after = ledger.kept(cursor, _LATE_MAX)
-        if after == cursor:
+        rows, next_cursor = ledger.kept(cursor, _LATE_MAX)
+        if next_cursor == cursor:
             break
-        cursor = after
+        cursor = next_cursor
         for row in rows:
             if row.kind == "step" and row.body is not None and b"handling" in row.body:
-                record, mark = _step_mark(row)
-                found |= {record: mark} if mark and record in wanted else {}
-    return found
+                record, mark = _read_step_mark(row)
+                marks |= {record: mark} if mark and record in wanted_ids else {}
+    return marks
 
 
-def _step_mark(row: Kept) -> tuple[bytes, str]:
-    """The record that a step is on, and the mark that it gives."""
+def _read_step_mark(row: Kept) -> tuple[bytes, str]:
+    """Return the record that a step is on, and the mark that the step sets. Both are empty if it is malformed."""
     try:
         step = parse_step(row.body or b"")
     except FormatError:
         return b"", ""
     op = Operation(row.id, row.key, "", row.time_ms, step.step, step.fields, ())
-    return step.record, handling_level(*(value for slot, value in changes(op) if slot == f"{FIELD}handling"))
+    return step.record, handling_level(*(handling for slot, handling in changes(op) if slot == f"{FIELD}handling"))
 
 
-def _first_mark(ledger: Ledger, record: bytes) -> str:
+def _read_original_mark(ledger: Ledger, record: bytes) -> str:
+    """Return the mark that a record was created with, or "" if it has none or cannot be read."""
     entry = ledger.entry(record)
     if entry is None or entry.kind != "record" or entry.space is not None:
         return ""

@@ -1,7 +1,7 @@
 """Parses dates and times as people write them into spans of time.
 
-This is the only reader of dates. `moments` takes what means the same on any day, as imports need it. `typed_moments`
-also takes what counts from now, for forms and arguments. `span` serves `since:`, `until:`, `--since` and `as-of`.
+This is the only parser of dates. `moments` accepts absolute dates, as imports need them. `typed_moments` also accepts
+dates relative to now, for forms and arguments. `span` serves `since:`, `until:`, `--since` and `as-of`.
 """
 
 import re
@@ -24,29 +24,30 @@ _MOMENT: Final = re.compile(
 )
 _USUAL: Final = re.compile(r"(\d\d)\.(\d\d)\.(\d{4})(?: ((?:[01]\d|2[0-3]):[0-5]\d))?", re.ASCII)
 _OFFSET: Final = datetime(2000, 1, 1, tzinfo=ZONE).isoformat()[-6:]
-Tense: TypeAlias = Literal["past", "nearest", "future"]  # where a time lies whose day or year is left out
+Tense: TypeAlias = Literal["past", "nearest", "future"]  # How to complete a time whose day or year is left out.
 _SECOND: Final = re.compile(r":\d\d:\d\d")
 _AGO: Final = {"d": 86_400_000, "h": 3_600_000}
 
 
 def span(name: str, text: str, now_ms: int, tense: Tense = "past") -> tuple[int, int]:
-    """(first ms, ms after the last) of a year, month, day, minute or second, or of now less so many days or hours.
+    """Return (first ms, ms after the last) of the year, month, day, minute or second that `text` names.
 
-    A time of day alone means its latest occurrence. name: the option, for the error message. Raises UsageError if the
-    text is not a time, or is ambiguous.
+    "7d" and "8h" mean the instant that long before now. A time of day alone means its latest occurrence, unless `tense`
+    says otherwise. `name` is the option's name, for the error message. Raises UsageError if the text is not a time, or
+    is ambiguous.
     """
-    given = " ".join(text.split())
+    cleaned = " ".join(text.split())
     try:
-        if given[-1:] in _AGO and given[:-1].isdigit() and len(given) < 8:
-            at = now_ms - int(given[:-1]) * _AGO[given[-1]]
-            return at, at + 1
-        begin, end = _stretch(given, now_ms, tense) or (None, None)
+        if cleaned[-1:] in _AGO and cleaned[:-1].isdigit() and len(cleaned) < 8:
+            time_ms = now_ms - int(cleaned[:-1]) * _AGO[cleaned[-1]]
+            return time_ms, time_ms + 1
+        begin, end = _parse_period(cleaned, now_ms, tense) or (None, None)
         if begin is not None and end is not None:
             return round(begin.timestamp() * 1000), round(end.timestamp() * 1000)
     except (ValueError, OverflowError):
         pass
-    if len(found := typed_moments(given, now_ms, tense)) > 1:
-        raise UsageError("{name} may be any of: {choices}; write one of these", name=text, choices=", ".join(found))
+    if len(readings := typed_moments(cleaned, now_ms, tense)) > 1:
+        raise UsageError("{name} may be any of: {choices}; write one of these", name=text, choices=", ".join(readings))
     raise UsageError(
         "{name}:{text} is no time; write 2026, 2026-03, 2026-03-14, 2026-03-14 22:40, 22:40 or, for days ago, 7d",
         name=name,
@@ -54,87 +55,97 @@ def span(name: str, text: str, now_ms: int, tense: Tense = "past") -> tuple[int,
     )
 
 
-def _stretch(text: str, now_ms: int, tense: Tense) -> tuple[datetime, datetime] | None:
-    """The start and end of the period in a text; None if it is not a time, or ambiguous. Raises ValueError."""
+def _parse_period(text: str, now_ms: int, tense: Tense) -> tuple[datetime, datetime] | None:
+    """Return the start and end of the period that a text names, or None if it is ambiguous.
+
+    Raises ValueError if the text is not a time.
+    """
     if re.fullmatch(r"\d{4}", text):
         return datetime(int(text), 1, 1, tzinfo=ZONE), datetime(int(text) + 1, 1, 1, tzinfo=ZONE)
-    if whole_month := _month(text, local(now_ms), tense):
-        year, month = whole_month
+    if year_and_month := _parse_month(text, local(now_ms), tense):
+        year, month = year_and_month
         return datetime(year, month, 1, tzinfo=ZONE), datetime(year + month // 12, month % 12 + 1, 1, tzinfo=ZONE)
-    found = typed_moments(text, now_ms, tense)
-    if len(found) > 1:
+    readings = typed_moments(text, now_ms, tense)
+    if len(readings) > 1:
         return None
-    told = found[0] if found else text
-    begin = datetime.fromisoformat(told)
+    iso_text = readings[0] if readings else text
+    begin = datetime.fromisoformat(iso_text)
     begin = begin if begin.tzinfo is not None else begin.replace(tzinfo=ZONE)
     with suppress(ValueError):
-        date.fromisoformat(told)
+        date.fromisoformat(iso_text)
         return begin, begin + timedelta(days=1)
     return begin, begin + (timedelta(seconds=1) if _SECOND.search(text) else timedelta(minutes=1))
 
 
-def _month(text: str, now: datetime, tense: Tense) -> tuple[int, int] | None:
-    """(year, month) of 2026-03, «март 2026» or "mart"."""
+def _parse_month(text: str, now: datetime, tense: Tense) -> tuple[int, int] | None:
+    """Return (year, month) for a text such as 2026-03, «март 2026» or "mart", or None for any other text."""
     if re.fullmatch(r"\d{4}-\d\d", text):
         return int(text[:4]), int(text[5:])
     for parts in date_parts(text):
         if parts.month and parts.day is None and parts.clock is None:
-            last = now.year - (parts.month > now.month)
-            return parts.year or last + (tense == "future"), parts.month
+            latest_year = now.year - (parts.month > now.month)
+            return parts.year or latest_year + (tense == "future"), parts.month
     return None
 
 
 def is_time(text: str) -> bool:
-    """Whether a text is written like a time, a day or a month."""
+    """Return True if a text is written like a time, a day or a month."""
     return bool(moments(text) or date_parts(text)) or distance_from_now(text) is not None
 
 
 def typed_moments(text: str, now_ms: int, tense: Tense = "past") -> list[str]:
-    """Like `moments`, and also "now", "+8h", 22:40, «вчера в 23:40», «15 декабря». 05.12 is a day or an hour."""
+    """Return every RFC 3339 time or day that a typed text may mean, which may be relative to now.
+
+    Besides absolute dates, this accepts "now", "+8h", 22:40, «вчера в 23:40» and «15 декабря». 05.12 gives both a day
+    and a time of day.
+    """
     now = local(now_ms)
     if (distance := distance_from_now(text)) is not None:
         with suppress(OverflowError):
             return [(now + distance).isoformat()]
-    return moments(text) or [moment for parts in date_parts(text) if (moment := _completed(parts, now, tense))]
+    return moments(text) or [moment for parts in date_parts(text) if (moment := _complete_parts(parts, now, tense))]
 
 
-def _completed(parts: DateParts, now: datetime, tense: Tense) -> str:
-    """RFC 3339, or the day alone, with what is left out taken from now; empty if there is no such time."""
+def _complete_parts(parts: DateParts, now: datetime, tense: Tense) -> str:
+    """Fill in the missing parts of a date from `now` and `tense`.
+
+    Return an RFC 3339 time, or only the day if no hour was given, or "" if there is no such time.
+    """
     hour, minute = parts.clock or (0, 0)
     now = now.replace(second=0) if parts.clock else now.replace(hour=0, minute=0, second=0)
     times = []
-    for step in (0,) if parts.year is not None or parts.days_ahead is not None else (-1, 0, 1):
+    for offset in (0,) if parts.year is not None or parts.days_ahead is not None else (-1, 0, 1):
         with suppress(ValueError, OverflowError):  # such as 29 February
-            at = now.replace(hour=hour, minute=minute)
+            candidate = now.replace(hour=hour, minute=minute)
             if parts.month:
-                year = now.year + step if parts.year is None else parts.year
-                times.append(at.replace(year, parts.month, parts.day or 0))
+                year = now.year + offset if parts.year is None else parts.year
+                times.append(candidate.replace(year, parts.month, parts.day or 0))
             elif parts.weekday is not None:
-                times.append(at + timedelta(days=parts.weekday - now.weekday(), weeks=step))
-            elif tense != "nearest" or not step:  # there an hour alone is today's
-                times.append(at + timedelta(days=parts.days_ahead or step))
+                times.append(candidate + timedelta(days=parts.weekday - now.weekday(), weeks=offset))
+            elif tense != "nearest" or not offset:  # for "nearest", an hour alone means today
+                times.append(candidate + timedelta(days=parts.days_ahead or offset))
     if parts.year is None and parts.days_ahead is None and tense != "nearest":
-        times = [at for at in times if (at <= now if tense == "past" else at >= now)]
+        times = [candidate for candidate in times if (candidate <= now if tense == "past" else candidate >= now)]
     if not times:
         return ""
-    nearest = min(times, key=lambda at: abs(at - now))
+    nearest = min(times, key=lambda candidate: abs(candidate - now))
     return nearest.isoformat() if parts.clock else nearest.date().isoformat()
 
 
 def moments(text: str) -> list[str]:
-    """Every time that a written date may mean, or every day if it has no hour; empty if it is not a date.
+    """Return every RFC 3339 time that a written date may mean, or every day if it has no hour; [] if it is no date.
 
     >>> moments("01.02.2026 10:00"), moments("14 mart 2026"), moments("01/02/2026")
     (['2026-02-01T10:00:00+05:00'], ['2026-03-14'], ['2026-02-01', '2026-01-02'])
     """
-    if usual := _USUAL.fullmatch(text):  # as in most tables; in a quarter of the time
+    if usual := _USUAL.fullmatch(text):  # the usual form in tables; this path takes a quarter of the time
         with suppress(ValueError):
             date.fromisoformat(written := f"{usual[3]}-{usual[2]}-{usual[1]}")
             return [f"{written}T{usual[4]}:00{_OFFSET}" if usual[4] else written]
     match = _MOMENT.fullmatch(" ".join(text.split()))
     if match is None:
-        whole = [parts for parts in date_parts(text) if parts.year]
-        return [moment for parts in whole if (moment := _completed(parts, local(0), "past"))]
+        dated_parts = [parts for parts in date_parts(text) if parts.year]
+        return [moment for parts in dated_parts if (moment := _complete_parts(parts, local(0), "past"))]
     if match["first"]:
         days = [(match["first"], match["month"], match["last"])]
     elif match["one"]:
@@ -145,20 +156,28 @@ def moments(text: str) -> list[str]:
     else:
         days = [(match["of"], str(month_number(match["name"]) or 0), match["day"])]
     zones = [match["zone"] or ""]
-    if zones[0][:1] == "-" and match["second"] is None and match["gap"] not in "Tt":  # from ten to twelve?
+    # "10:00-12:00" may be a range of hours, not a time with an offset.
+    if zones[0][:1] == "-" and match["second"] is None and match["gap"] not in "Tt":
         zones.insert(0, "")
-    told = [_moment(day, match, zone) for day in days for zone in zones]
-    return list(dict.fromkeys(one for one in told if one))
+    readings = [_format_moment(day, match, zone) for day in days for zone in zones]
+    return list(dict.fromkeys(reading for reading in readings if reading))
 
 
-def _moment(day: Sequence[str], found: re.Match[str], zone: str) -> str:
-    """RFC 3339, or the day alone; empty where there is no such time."""
+def _format_moment(day: Sequence[str], match: re.Match[str], zone: str) -> str:
+    """Combine (year, month, day) with the time in `match` and an optional zone.
+
+    Return an RFC 3339 time, or only the day if no hour was given, or "" if there is no such time.
+    """
     year, month, date = map(int, day)
-    hour, minute, second = (int(found[part] or 0) for part in ("hour", "minute", "second"))
+    hour, minute, second = (int(match[part] or 0) for part in ("hour", "minute", "second"))
     try:
-        at = datetime(year, month, date, hour, minute, second, tzinfo=ZONE)
-        if not found["hour"]:
-            return at.date().isoformat()
-        return at.isoformat() if not zone else datetime.fromisoformat(at.isoformat()[:19] + zone.upper()).isoformat()
+        moment = datetime(year, month, date, hour, minute, second, tzinfo=ZONE)
+        if not match["hour"]:
+            return moment.date().isoformat()
+        return (
+            moment.isoformat()
+            if not zone
+            else datetime.fromisoformat(moment.isoformat()[:19] + zone.upper()).isoformat()
+        )
     except ValueError:
         return ""

@@ -1,4 +1,4 @@
-"""Entries as the operations that records are made of, and which of them count."""
+"""Converts entries to the operations that records are made of, and checks which of them count."""
 
 from collections.abc import Container, Iterable, Mapping
 
@@ -13,7 +13,7 @@ from protocol.entry import Entry, EntryId
 
 
 def operation(ledger: Ledger, entry: Entry) -> Operation:
-    """An entry of kind record or step as an operation. Raises FormatError."""
+    """Parse a `record` or `step` entry into an operation. Raises FormatError."""
     if entry.body is None or entry.space is not None:
         raise FormatError("its body cannot be read here")
     if entry.kind == "record":
@@ -32,9 +32,10 @@ def operation_of(
     said_ms: int | None = None,
     record: EntryId | None = None,
 ) -> Operation:
-    """An entry as an operation. acts: refs to leave out, which are not operations. record: the step's record.
+    """Build the operation for an entry whose body is already parsed. `step` is "" for the creation of a record.
 
-    A void act may never arrive here, and must not be shown as a missing operation.
+    `said_ms` is the time that the body states, and `record` is the step's record. `acts` has the refs to leave out
+    because they are not operations: a void act may never arrive here, and must not be shown as a missing operation.
     """
     standing = ledger.authority.of(entry.key)
     agency, unit = (standing.agency, standing.serves) if standing is not None else ("", "")
@@ -44,27 +45,27 @@ def operation_of(
 
 
 def created(ledger: Ledger, entry: Entry) -> Document:
-    """A record as its first entry says it. Raises FormatError."""
+    """Return a record's document as its creating entry states it, before any step. Raises FormatError."""
     return Document.created(operation(ledger, entry))
 
 
 def step_operations(ledger: Ledger, ids: Iterable[EntryId]) -> list[Operation]:
-    """The steps with those ids that can be read and are not disputed."""
-    found = []
+    """Return the operations of those of the steps that can be read and are not disputed."""
+    operations = []
     sizes: dict[PublicKey, int] = {}
     for entry_id in ids:
         entry = entry_at(ledger, entry_id)
         if entry is None or not undisputed(ledger, entry, sizes):
             continue
         try:
-            found.append(operation(ledger, entry))
+            operations.append(operation(ledger, entry))
         except FormatError:
-            continue  # shown as malformed by `show`; it says nothing here
-    return found
+            continue  # it has no effect, and `show` reports it as malformed
+    return operations
 
 
 def entry_at(ledger: Ledger, entry_id: bytes) -> Entry | None:
-    """An entry; None where it is not here, or the store is damaged there: the index then goes on without it."""
+    """Return the entry with this id, or None if it is missing or damaged, so that the index can go on without it."""
     try:
         return ledger.entry(entry_id)
     except DamagedError:
@@ -72,9 +73,9 @@ def entry_at(ledger: Ledger, entry_id: bytes) -> Entry | None:
 
 
 def undisputed(ledger: Ledger, entry: Entry, sizes: dict[PublicKey, int]) -> bool:
-    """Whether an entry counts according to the store, which may be ahead of `ledger.heads`.
+    """Return True if an entry counts according to the store, which may be ahead of `ledger.heads`.
 
-    sizes: a cache of log sizes, which the caller keeps for the length of one query.
+    `sizes` is a cache of log sizes, which the caller keeps for the length of one query.
     """
     if entry.key not in sizes:
         log = ledger.log(entry.key)

@@ -14,7 +14,7 @@ from ledger.search.folding import fold
 from ledger.search.moments import is_time, span
 from protocol.zone import local
 
-Days: TypeAlias = tuple[date, date]  # the first and the last
+Days: TypeAlias = tuple[date, date]  # the first day and the last day
 
 _UNITS: Final = {
     "day": "days?|den|dn(?:ya|ey)|kun(?:lik|da)?",
@@ -45,48 +45,54 @@ _RANGES: Final = tuple(
         ),
     )
 )
-_AROUND: Final = re.compile(r"^(?:(?:for|in|during|the|za|vo?|na) )+|(?: (?:uchun|davomida|boyicha))+$")
+_FILLER_WORDS: Final = re.compile(r"^(?:(?:for|in|during|the|za|vo?|na) )+|(?: (?:uchun|davomida|boyicha))+$")
 _MONTH_WORD: Final = re.compile(f"(?<=[a-z]) (?:{_UNITS['month']}|oyi(?:da)?)$")  # "dekabr oyi", «декабрь месяц»
 _CHARS_MAX: Final = 80
 
 
 def period(text: str, now_ms: int) -> Days | None:
-    """The days that a text names; None if it names none, or may mean several periods."""
+    """Return the first and last day of the period that a text names, or None if it names none or is ambiguous."""
     if len(text) > _CHARS_MAX:
         return None
-    words, today = _AROUND.sub("", " ".join(fold(text).split())), local(now_ms).date()
-    if whole := _whole(words, now_ms):
-        return whole
+    words, today = _FILLER_WORDS.sub("", " ".join(fold(text).split())), local(now_ms).date()
+    if single := _parse_single_period(words, now_ms):
+        return single
     for match in filter(None, (pattern.fullmatch(words) for pattern in _RANGES)):
-        last = _whole(match[2], now_ms) if match[2] else (today, today)
+        last = _parse_single_period(match[2], now_ms) if match[2] else (today, today)
         if last is None:
             continue
         is_day = match[1].isdecimal() and len(match[1]) <= 2  # «с 1 по 15 декабря»
         end_ms = span("until", last[1].isoformat(), now_ms)[0]  # a beginning without a year lies before the end
-        first = _whole(f"{match[1]}.{last[0]:%m.%Y}" if is_day else match[1], now_ms, end_ms)
+        first = _parse_single_period(f"{match[1]}.{last[0]:%m.%Y}" if is_day else match[1], now_ms, end_ms)
         if first is not None and first[0] <= last[1]:
             return first[0], last[1]
     return None
 
 
-def _whole(words: str, now_ms: int, before_ms: int | None = None) -> Days | None:
-    """One day, week, month, quarter or year, or so many of them up to today."""
+def _parse_single_period(words: str, now_ms: int, before_ms: int | None = None) -> Days | None:
+    """Parse one day, week, month, quarter or year, or a number of them up to today. Return None for other words.
+
+    If `before_ms` is given, a date without a year is placed before it instead of before now.
+    """
     today = local(now_ms).date()
     if match := _CALENDAR.fullmatch(words):
-        current = _around(today, _unit(match))
-        return current if match["this"] else _around(current[0] - timedelta(days=1), _unit(match))
+        current = _find_calendar_period(today, _get_unit(match))
+        return current if match["this"] else _find_calendar_period(current[0] - timedelta(days=1), _get_unit(match))
     if match := _YEAR.fullmatch(words):
-        return _around(date(int(match[1]), 1, 1), "year")
+        return _find_calendar_period(date(int(match[1]), 1, 1), "year")
     if match := _QUARTER.fullmatch(words):
-        given = match["short"] or match["number"]
-        month = 3 * (int(given) if given.isdecimal() else ("i", "ii", "iii", "iv").index(given) + 1) - 2
+        quarter_text = match["short"] or match["number"]
+        month = (
+            3 * (int(quarter_text) if quarter_text.isdecimal() else ("i", "ii", "iii", "iv").index(quarter_text) + 1)
+            - 2
+        )
         year = int(match["before"] or match["after"] or today.year - (month > today.month))
-        return _around(date(year, month, 1), "quarter") if 1900 <= year < 2100 else None
-    if (match := _RECENT.fullmatch(words)) and (match["recent"] or _unit(match) in ("day", "week")):
-        return _back(today, int(match["count"]), _unit(match)) + timedelta(days=1), today
+        return _find_calendar_period(date(year, month, 1), "quarter") if 1900 <= year < 2100 else None
+    if (match := _RECENT.fullmatch(words)) and (match["recent"] or _get_unit(match) in ("day", "week")):
+        return _subtract_units(today, int(match["count"]), _get_unit(match)) + timedelta(days=1), today
     words = _MONTH_WORD.sub("", words)
     if is_time(words) or re.fullmatch(r"[0-9]{4}-[0-9]{2}", words):
-        with suppress(UsageError):  # it may be two days, or is in no calendar
+        with suppress(UsageError):  # it is ambiguous, or no such date exists
             has_month = any(parts.month for parts in date_parts(words))  # "yesterday" counts from now in any case
             begin_ms, end_ms = span("since", words, before_ms if before_ms and has_month else now_ms)
             if end_ms - begin_ms >= 86_400_000:
@@ -94,28 +100,30 @@ def _whole(words: str, now_ms: int, before_ms: int | None = None) -> Days | None
     return None
 
 
-def _unit(match: re.Match[str]) -> str:
+def _get_unit(match: re.Match[str]) -> str:
+    """Return the unit that the match names: "day", "week", "month", "quarter" or "year"."""
     return next(name for name in _UNITS if match[name])
 
 
-def _around(day: date, unit: str) -> Days:
-    """The calendar's week, month, quarter or year in which a day lies."""
+def _find_calendar_period(day: date, unit: str) -> Days:
+    """Return the first and last day of the calendar day, week, month, quarter or year that contains `day`."""
     if unit == "day":
         return day, day
     if unit == "week":
         return day - timedelta(days=day.weekday()), day + timedelta(days=6 - day.weekday())
     first = date(day.year, day.month - (day.month - 1) % _MONTHS_IN[unit], 1)
-    return first, _month_start(first, _MONTHS_IN[unit]) - timedelta(days=1)
+    return first, _find_month_start(first, _MONTHS_IN[unit]) - timedelta(days=1)
 
 
-def _back(day: date, count: int, unit: str) -> date:
-    """The day so many units earlier; a shorter month gives its last."""
+def _subtract_units(day: date, count: int, unit: str) -> date:
+    """Return the day `count` units before `day`. If that month is too short, return its last day."""
     if unit not in _MONTHS_IN:
         return day - timedelta(days=count * (7 if unit == "week" else 1))
-    first, last = _around(_month_start(day, -count * _MONTHS_IN[unit]), "month")
+    first, last = _find_calendar_period(_find_month_start(day, -count * _MONTHS_IN[unit]), "month")
     return min(first + timedelta(days=day.day - 1), last)
 
 
-def _month_start(day: date, months_on: int) -> date:
-    year, month = divmod(day.year * 12 + day.month - 1 + months_on, 12)
+def _find_month_start(day: date, months_later: int) -> date:
+    """Return the first day of the month that is `months_later` months after the month of `day`."""
+    year, month = divmod(day.year * 12 + day.month - 1 + months_later, 12)
     return date(year, month + 1, 1)

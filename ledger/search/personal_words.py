@@ -8,8 +8,10 @@ from ledger.search.folding import coarse
 from ledger.search.selectors import phone_key, phones, plate_key, plates
 from protocol.codec import Value
 
-_NAMING: Final = frozenset({"aliases", "name", "names", "owner", "persons", "subscriber", "suspects"})  # fields
-_PROSE: Final = frozenset({"answer", "headline", "instruction", "narrative", "question", "synopsis", "text", "title"})
+_NAME_FIELDS: Final = frozenset({"aliases", "name", "names", "owner", "persons", "subscriber", "suspects"})  # fields
+_PROSE_FIELDS: Final = frozenset(
+    {"answer", "headline", "instruction", "narrative", "question", "synopsis", "text", "title"}
+)
 _WORD: Final = re.compile(r"\+?\w[\w'‘’ʻʼ`]*")
 _NUMBER_WORDS_MAX: Final = 6  # +998 90 123 45 67
 _LETTERS_MIN: Final = 3
@@ -17,45 +19,49 @@ _STEM_LETTERS_MIN: Final = 5  # such a name is also found with an ending: Qoraye
 
 
 def personal_spans(text: str, records: Iterable[Value], *, prose: bool = True) -> list[tuple[int, int]]:
-    """Where a text has a name, plate or phone from these fields, as (start, stop), in order.
+    """Return the (start, stop) spans of `text` that hold a name, plate or phone from the records' fields, in order.
 
-    prose: a word that has a capital both in their running text and here counts as a name, too.
+    With `prose`, a word that is capitalised both in the records' running text and in `text` counts as a name too.
     """
-    values = [pair for fields in records for pair in _texts(fields, "")]
-    names = {coarse(word) for field, value in values if field in _NAMING for word in _WORD.findall(value)}
+    field_texts = [pair for fields in records for pair in _walk_texts(fields, "")]
+    names = {
+        coarse(word) for field, field_text in field_texts if field in _NAME_FIELDS for word in _WORD.findall(field_text)
+    }
     capitals = {
         coarse(word)
-        for field, value in values
-        if prose and field in _PROSE
-        for word in _WORD.findall(value)
+        for field, field_text in field_texts
+        if prose and field in _PROSE_FIELDS
+        for word in _WORD.findall(field_text)
         if word[0].isupper()
     }
-    numbers = {number for _, value in values for number in (*plates(value), *phones(value))}
-    words, spans, at = list(_WORD.finditer(text)), [], 0
-    while at < len(words):
-        start, word = words[at].start(), words[at][0]
-        count = int(_is_among(word, names) or (word[0].isupper() and _is_among(word, capitals)))
-        for more, last in enumerate(words[at : at + _NUMBER_WORDS_MAX] if numbers else (), 1):
-            part = text[start : last.end()]
-            if not count and not numbers.isdisjoint((plate_key(part), phone_key(part))):
-                count = more
-        spans += [(start, words[at + count - 1].end())] if count else []
-        at += count or 1
+    numbers = {number for _, field_text in field_texts for number in (*plates(field_text), *phones(field_text))}
+    words, spans, index = list(_WORD.finditer(text)), [], 0
+    while index < len(words):
+        start, word = words[index].start(), words[index][0]
+        matched_words = int(_is_among(word, names) or (word[0].isupper() and _is_among(word, capitals)))
+        for word_count, last_word in enumerate(words[index : index + _NUMBER_WORDS_MAX] if numbers else (), 1):
+            part = text[start : last_word.end()]
+            if not matched_words and not numbers.isdisjoint((plate_key(part), phone_key(part))):
+                matched_words = word_count
+        spans += [(start, words[index + matched_words - 1].end())] if matched_words else []
+        index += matched_words or 1
     return spans
 
 
 def _is_among(word: str, names: set[str]) -> bool:
+    """Return True if the word's coarse form, with or without an ending, is one of `names`."""
     form = coarse(word)
     stems = (form[:size] for size in range(_STEM_LETTERS_MIN, len(form)))
     return len(form) >= _LETTERS_MIN and (form in names or not names.isdisjoint(stems))
 
 
-def _texts(value: Value, field: str) -> Iterator[tuple[str, str]]:
-    if isinstance(value, str):
-        yield field, value
-    elif isinstance(value, list):
-        for item in value:
-            yield from _texts(item, field)
-    elif isinstance(value, dict):
-        for name, item in value.items():
-            yield from _texts(item, name)
+def _walk_texts(field_value: Value, field: str) -> Iterator[tuple[str, str]]:
+    """Yield (name of the enclosing field, text) for every text in a value, at any depth."""
+    if isinstance(field_value, str):
+        yield field, field_value
+    elif isinstance(field_value, list):
+        for element in field_value:
+            yield from _walk_texts(element, field)
+    elif isinstance(field_value, dict):
+        for name, element in field_value.items():
+            yield from _walk_texts(element, name)

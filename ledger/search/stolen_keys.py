@@ -14,34 +14,37 @@ from protocol.body import parse_record, parse_step
 from protocol.codec import Value
 from protocol.entry import Entry, EntryId
 
-_PAGE: Final = 1000
-RECORDS_MAX: Final = 10_000  # looked at for one answer
+_PAGE_ENTRIES: Final = 1000
+RECORDS_MAX: Final = 10_000  # records examined for one answer
 
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """A record that would say something else. gone: its creation would not count. fields: name -> (now, then)."""
+    """A record that would change if some entries became void.
+
+    `gone` is True if its creation would not count. `fields` maps each changed field to (value now, value then).
+    """
 
     record: EntryId
     type: str
     gone: bool
     fields: dict[str, tuple[Value, Value]] = field(default_factory=dict)
-    steps: int = 0  # on it, that would not count
+    steps: int = 0  # how many of its steps would not count
 
 
 def entries_of(ledger: Ledger, moved: Moved) -> Iterator[Entry]:
-    """The entries of a log that would stop counting, in its order."""
+    """Yield the entries of a log that would stop counting, in order."""
     seq = moved.then
     while seq < moved.now:
-        page = ledger.log_entries(moved.standing.key, seq, min(_PAGE, moved.now - seq))
+        page = ledger.log_entries(moved.standing.key, seq, min(_PAGE_ENTRIES, moved.now - seq))
         if not page:
             return
-        yield from (item.entry for item in page)
+        yield from (arrived.entry for arrived in page)
         seq += len(page)
 
 
 def changed_records(ledger: Ledger, search: Index, lost: Iterable[Entry]) -> tuple[list[Change], bool]:
-    """The records that would change if the entries `lost` did not count; and whether there are more than these.
+    """Return the records that would change if the entries `lost` did not count, and whether that list is truncated.
 
     Reads the lost entries from the ledger, and each record's steps from the index. Cost: O(steps) of
     each record that they touch.
@@ -57,22 +60,24 @@ def changed_records(ledger: Ledger, search: Index, lost: Iterable[Entry]) -> tup
             elif entry.kind == "step":
                 touched.setdefault(parse_step(entry.body).record, set()).add(entry.id)
         except FormatError:
-            continue  # it says nothing now, so nothing changes
-    changes = [Change(record, name, gone=True) for record, name in created.items()]
-    others = [record for record in touched if record not in created]
-    for type_name, creation, now in search.documents(ledger, others[: max(0, RECORDS_MAX - len(changes))]):
+            continue  # it has no effect now, so nothing changes
+    changes = [Change(record, record_type, gone=True) for record, record_type in created.items()]
+    surviving = [record for record in touched if record not in created]
+    for type_name, creation, document in search.documents(ledger, surviving[: max(0, RECORDS_MAX - len(changes))]):
         steps = touched[creation.id]
-        fields = _differences(now, _without(ledger, search, creation, steps))
+        fields = _diff_fields(document, _fold_without(ledger, search, creation, steps))
         changes.append(Change(creation.id, type_name, gone=False, fields=fields, steps=len(steps)))
-    return changes[:RECORDS_MAX], len(created) + len(others) > RECORDS_MAX
+    return changes[:RECORDS_MAX], len(created) + len(surviving) > RECORDS_MAX
 
 
-def _without(ledger: Ledger, search: Index, creation: Entry, lost: set[EntryId]) -> Document:
+def _fold_without(ledger: Ledger, search: Index, creation: Entry, lost: set[EntryId]) -> Document:
+    """Return the document that a record would have without the steps in `lost`."""
     steps = step_operations(ledger, search.steps_of(creation.id, HISTORY_MAX))
     return fold(operation(ledger, creation), [step for step in steps if step.id not in lost])
 
 
-def _differences(now: Document, then: Document) -> dict[str, tuple[Value, Value]]:
+def _diff_fields(now: Document, then: Document) -> dict[str, tuple[Value, Value]]:
+    """Return {field: (value now, value then)} for the fields that differ, including "retracted"."""
     before: dict[str, Value] = dict(now.fields())
     after: dict[str, Value] = dict(then.fields())
     before["retracted"], after["retracted"] = now.retracted, then.retracted

@@ -52,7 +52,7 @@ def test_memory_of_words_is_bounded() -> None:
 @given(st.text(st.characters(max_codepoint=127)) | st.text())
 @example("K'o`x_1\x1c2")
 def test_ascii_text_is_folded_and_split_as_any_other(text: str) -> None:
-    assert fold(text) == folding._folded(text) or not text.isascii()
+    assert fold(text) == folding._fold_once(text) or not text.isascii()
     assert words_of(text) == re.findall(r"[^\W_]+", text)
 
 
@@ -110,7 +110,7 @@ def test_what_folds_alike_is_coarsely_alike_in_any_case(text: str) -> None:
 
 @pytest.mark.parametrize("code", region_codes())
 def test_region_folds_alike_in_latin_and_cyrillic(code: str) -> None:
-    entry = gazetteer._tables()["regions"][code]
+    entry = gazetteer._load_tables()["regions"][code]
     assert fold(entry["uz"]) == fold(entry["uz_cyrl"])
     assert fold(entry["uz"]) != fold(entry["ru"])
     assert region_of(entry["uz"]) == region_of(entry["uz_cyrl"]) == code

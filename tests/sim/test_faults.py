@@ -27,7 +27,7 @@ from ledger.entries import what_counts as measure
 from ledger.entries.checkpoint_store import Survey
 from ledger.entries.ingest import Admission, Diverged, Outcome
 from ledger.entries.ledger import CommitResult, Ledger
-from ledger.search.projection import Projection, _Applying
+from ledger.search.projection import Projection, _StepApplier
 from ledger.storage import Reader
 from ledger.storage.layout import decode_log
 from node.engine.engine import Engine
@@ -245,15 +245,15 @@ def projected(path: Path) -> str:
     """Follow a machine of a world with an index, through power cuts after its rows; then compare with one made anew."""
     rng = random.Random(1)
     world = World(1, 3, Weather(write_every_s=5, crash_every_s=60))
-    honest = _Applying.take_in
+    honest = _StepApplier.take_in
 
-    def cut(self: _Applying, *rest: object) -> None:
+    def cut(self: _StepApplier, *rest: object) -> None:
         honest(self, *rest)  # type: ignore[arg-type]
         if rng.randrange(3) == 0:
             raise PowerError
 
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(_Applying, "take_in", cut)
+        patch.setattr(_StepApplier, "take_in", cut)
         for step in range(24):
             world.run((step + 1) * MINUTE // 4)
             try:

@@ -78,12 +78,12 @@ def test_who_has_heard_less_than_a_writer_brings_nobody_back() -> None:
 
 
 def test_outsiders_key_that_is_used_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
-    honest = key_repair._plan
+    honest = key_repair._plan_repair
 
     def from_anybody(held: Catalogue, ring: Ring, scope: Scope) -> object:
         return honest(held, ring, replace(scope, people=frozenset(held.people.authority.standings)))
 
-    monkeypatch.setattr(key_repair, "_plan", from_anybody)
+    monkeypatch.setattr(key_repair, "_plan_repair", from_anybody)
     found = violations(range(4, 12), replace(SEALED, revoke_every_s=0))
     assert "who was none of its readers" in found
 
@@ -97,14 +97,14 @@ def test_boxes_that_are_wrong_are_found(monkeypatch: pytest.MonkeyPatch) -> None
 
 
 def test_unit_that_is_open_to_other_agencies_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
-    own = people._readers
+    own = people._list_grantees
 
     def everywhere(agency: PublicKey, standing: Standing) -> list[Grantee]:
         roots = [key_of(f"world {seed}", name).public for seed in SEEDS for name in AGENCIES]
         more = [Grantee(one, standing.unit) for one in roots if standing.unit and one != agency]
         return [*own(agency, standing), *more]
 
-    monkeypatch.setattr(people, "_readers", everywhere)
+    monkeypatch.setattr(people, "_list_grantees", everywhere)
     assert "other readers of compartment" in violations(SEEDS)
 
 
@@ -121,6 +121,6 @@ def test_void_removals_that_count_are_found(monkeypatch: pytest.MonkeyPatch) -> 
 def test_keys_that_are_passed_on_by_who_has_not_heard_are_found(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(goods, "is_known", lambda held, made: True)
     monkeypatch.setattr(key_repair, "is_known", lambda held, made: True)
-    monkeypatch.setattr(goods, "_knew", lambda made, left: True)
+    monkeypatch.setattr(goods, "_covers", lambda made, left: True)
     apart = replace(SEALED, cut_every_s=20, cut_for_s=40)  # about one seed in eight shows it
     assert "who was none of its readers" in violations(range(53, 114), apart)

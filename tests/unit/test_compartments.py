@@ -364,12 +364,12 @@ def whoever_left_by_an_act_that_became_void_reads_again() -> None:
 
 
 def anybody_makes_keys(patch: pytest.MonkeyPatch) -> None:
-    honest = key_repair._plan
+    honest = key_repair._plan_repair
 
     def from_anybody(held: Catalogue, ring: Ring, scope: Scope) -> object:
         return honest(held, ring, replace(scope, people=frozenset(held.people.authority.standings)))
 
-    patch.setattr(key_repair, "_plan", from_anybody)
+    patch.setattr(key_repair, "_plan_repair", from_anybody)
 
 
 def boxes_are_believed(patch: pytest.MonkeyPatch) -> None:
@@ -377,13 +377,13 @@ def boxes_are_believed(patch: pytest.MonkeyPatch) -> None:
 
 
 def units_are_open_to_all_agencies(patch: pytest.MonkeyPatch) -> None:
-    own = people._readers
+    own = people._list_grantees
 
     def of_all(agency: PublicKey, standing: Standing) -> list[Grantee]:
         more = [Grantee(one, standing.unit) for one in (MIA, SCC)] if standing.unit else []
         return list(dict.fromkeys([*own(agency, standing), *more]))
 
-    patch.setattr(people, "_readers", of_all)
+    patch.setattr(people, "_list_grantees", of_all)
 
 
 def void_removals_count(patch: pytest.MonkeyPatch) -> None:
@@ -394,7 +394,7 @@ def void_removals_count(patch: pytest.MonkeyPatch) -> None:
 def nobody_asks_what_the_maker_knew(patch: pytest.MonkeyPatch) -> None:
     patch.setattr(goods, "is_known", lambda held, made: True)
     patch.setattr(key_repair, "is_known", lambda held, made: True)
-    patch.setattr(goods, "_knew", lambda made, left: True)
+    patch.setattr(goods, "_covers", lambda made, left: True)
 
 
 STORIES = [
@@ -462,7 +462,7 @@ def test_record_is_sealed_signed_admitted_and_read() -> None:
 
 def test_boxes_for_a_large_agency_take_two_entries() -> None:
     people = {PublicKey(number.to_bytes(32, "big")): bytes(80) for number in range(3000)}
-    entries = list(key_repair._entries(Keys(bytes(32)), people, {}, {bytes(31) + b"1": bytes(32)}))
+    entries = list(key_repair._split_into_entries(Keys(bytes(32)), people, {}, {bytes(31) + b"1": bytes(32)}))
     assert [len(one.people) for one in entries] == [2200, 800]
     assert sum(len(encode_keys(one)) for one in entries) < 340_000
     assert {key: box for one in entries for key, box in one.people.items()} == people

@@ -152,29 +152,31 @@ def test_inflected_name_means_the_same(text: str, expected: list[str]) -> None:
 
 def test_each_spelling_in_the_gazetteer_means_its_concept() -> None:
     for table in ("regions", "places", "countries", "substances"):
-        for concept, entry in gazetteer._tables()[table].items():
-            for name in gazetteer._spellings(entry):
+        for concept, entry in gazetteer._load_tables()[table].items():
+            for name in gazetteer._list_spellings(entry):
                 if concept != "other" and not any(letter.isdigit() for letter in name):
                     assert concept in concepts(fold(name)), (concept, name)
 
 
 def test_each_spelling_of_a_drug_and_a_unit_has_one_code() -> None:
-    for code, entry in gazetteer._tables()["substances"].items():
-        assert [substance_of(name) for name in gazetteer._spellings(entry)] == [code] * len(gazetteer._spellings(entry))
-    for code, names in gazetteer._tables()["units"].items():
+    for code, entry in gazetteer._load_tables()["substances"].items():
+        assert [substance_of(name) for name in gazetteer._list_spellings(entry)] == [code] * len(
+            gazetteer._list_spellings(entry)
+        )
+    for code, names in gazetteer._load_tables()["units"].items():
         assert [unit_of(name) for name in names] == [code] * len(names)
 
 
 def test_no_two_concepts_share_a_token_and_no_name_is_a_token() -> None:
-    tables = gazetteer._tables()
+    tables = gazetteer._load_tables()
     named = [concept for table in ("regions", "places", "countries", "substances") for concept in tables[table]]
     tokens = [concept_token(concept) for concept in named]
     assert len(set(tokens)) == len(named)
-    assert not set(tokens) & gazetteer._vocabulary()
+    assert not set(tokens) & gazetteer._collect_vocabulary()
 
 
 def test_place_lies_in_a_region_or_a_country_that_is_listed() -> None:
-    tables = gazetteer._tables()
+    tables = gazetteer._load_tables()
     for concept in tables["places"]:
         assert concept.partition("/")[0] in {*tables["regions"], *tables["countries"]}, concept
 
