@@ -72,9 +72,8 @@ def audiences_of(
     valid_grants = [grant_entry for grant_entry in catalogue.grants.get(record, ()) if grant_entry.counts]
     authors_by_tell: dict[tuple[EntryId, Space], set[PublicKey]] = {}
     for grant_entry in valid_grants:
-        authors_by_tell.setdefault((grant_entry.grant.tell or grant_entry.id, grant_entry.space), set()).add(
-            grant_entry.author
-        )
+        tell_id = grant_entry.grant.tell or grant_entry.id
+        authors_by_tell.setdefault((tell_id, grant_entry.space), set()).add(grant_entry.author)
     tells = sorted(
         grant_entry
         for grant_entry in valid_grants

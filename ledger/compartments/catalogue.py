@@ -156,7 +156,8 @@ class Catalogue:
                     body = parse_readers(row.body)
                     if isinstance(body, Definition):
                         definitions[body.space(self.network_id)] = body
-                        stated.update([body.space(self.network_id)] if counts else [])
+                        if counts:
+                            stated.add(body.space(self.network_id))
                     elif counts:
                         last[row.key] = max(row.seq, last.get(row.key, 0))
                         changes[body.space].append(ReadersChange(row.id, row.key, row.seq, body, row.refs, row.arrival))

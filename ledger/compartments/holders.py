@@ -49,16 +49,12 @@ class Holders:
         records = {grant_entry.grant.record for grant_entry in grants}
         record_grants = [grant_entry for record in records for grant_entry in self.held.grants[record]]
         insiders = set(keys).union(*self._epochs[envelope.space].values())
-        while (
-            new_insiders := {
-                key
-                for grant_entry in record_grants
-                if grant_entry.author in insiders
-                for key in self.of_epoch(*grant_entry.key)
-            }
-            - insiders
-        ):
-            insiders |= new_insiders
+        while True:
+            epochs = [grant_entry.key for grant_entry in record_grants if grant_entry.author in insiders]
+            recipients = {key for space, epoch in epochs for key in self.of_epoch(space, epoch)}
+            if recipients <= insiders:
+                break
+            insiders |= recipients
         return set(keys).union(
             *(self.of_epoch(*grant_entry.key) for grant_entry in grants if grant_entry.author in insiders)
         )
@@ -98,17 +94,13 @@ class Holders:
             if not grantee.name
             for name, keys in self._get_circle_holders(grantee).items()
         }
-        offers = [
-            offer.keys
-            if offer.author in all_time_readers
-            else replace(
-                offer.keys,
-                people={key: box for key, box in offer.keys.people.items() if key in all_time_readers},
-                carries={},
-            )
-            for offer in self.held.epochs.get(space, ())
-            if offer.author in all_time_readers or offer.keys.made is not None
-        ]
+        offers = []
+        for offer in self.held.epochs.get(space, ()):
+            if offer.author in all_time_readers:
+                offers.append(offer.keys)
+            elif offer.keys.made is not None:  # an outsider's own key: only its boxes for readers are believed
+                boxes = {key: box for key, box in offer.keys.people.items() if key in all_time_readers}
+                offers.append(replace(offer.keys, people=boxes, carries={}))
         return openers(offers, members)
 
     def _get_circle_holders(self, grantee: Grantee) -> Mapping[bytes, Set[PublicKey]]:

@@ -8,7 +8,7 @@ automatically, one after another: see `lacks`.
 from collections.abc import Iterable, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
 from hashlib import sha256
-from itertools import islice
+from itertools import chain, islice
 from typing import Final, NamedTuple
 
 from keys.entropy import Entropy
@@ -140,12 +140,20 @@ def wanting(held: Catalogue, ring: Ring) -> list[tuple[PublicKey, list[PublicKey
     The ring's own key is included if it lacks one.
     """
     scope_by_member = {subject: scope for scope, subject in _find_missing_keys(held, ring) if subject != scope.space}
-    named_readers = {reader for definition in held.definitions.values() for reader in readers_of(held, definition)[0]}
-    for scope in [circle(held, reader) for reader in held.people.circles(ring.public) if reader in named_readers]:
-        scope_by_member |= {ring.public: scope} if awaits(held, ring, scope) else {}
+    for scope in _list_named_circles(held, ring.public):
+        if awaits(held, ring, scope):
+            scope_by_member[ring.public] = scope
     return [
         (PublicKey(subject), _order_helpers(held, scope, subject)) for subject, scope in sorted(scope_by_member.items())
     ]
+
+
+def _list_named_circles(catalogue: Catalogue, key: PublicKey) -> list[Scope]:
+    """Return the scopes of the key's circles that are readers of some compartment. Other circles need no key."""
+    named_readers = {
+        reader for definition in catalogue.definitions.values() for reader in readers_of(catalogue, definition)[0]
+    }
+    return [circle(catalogue, reader) for reader in catalogue.people.circles(key) if reader in named_readers]
 
 
 def _find_missing_keys(catalogue: Catalogue, ring: Ring) -> list[tuple[Scope, bytes]]:
@@ -154,14 +162,12 @@ def _find_missing_keys(catalogue: Catalogue, ring: Ring) -> list[tuple[Scope, by
     The subject is the member who lacks a box, or the space itself if it needs more than a box.
     """
     missing: list[tuple[Scope, bytes]] = []
-    named_readers = {
-        reader for definition in catalogue.definitions.values() for reader in readers_of(catalogue, definition)[0]
-    }
-    for reader in [grantee for grantee in catalogue.people.circles(ring.public) if grantee in named_readers]:
-        scope = circle(catalogue, reader)
+    for scope in _list_named_circles(catalogue, ring.public):
         plan = _plan_repair(catalogue, ring, scope)
-        missing += [(scope, person) for person in sorted(plan.people if plan.name is not None else ())]
-        missing += [(scope, scope.space)] if plan.name is None or plan.carries else []
+        if plan.name is not None:
+            missing += [(scope, person) for person in sorted(plan.people)]
+        if plan.name is None or plan.carries:
+            missing.append((scope, scope.space))
     for space in sorted(catalogue.used.keys() & catalogue.definitions.keys()):
         scope = compartment(catalogue, catalogue.definitions[space])
         if ring.public in scope.people and (
@@ -178,10 +184,12 @@ def help_out(held: Catalogue, ring: Ring, due: Iterable[Lack], entropy: Entropy)
         subjects_by_space.setdefault(lack.scope.space, (lack.scope, set()))[1].add(lack.asked)
     drafts = []
     for space, (scope, subjects) in subjects_by_space.items():
-        drafts += state(held, held.definitions[space]) if scope.circles is not None else []
-        drafts += to_sign(
-            space, mend(held, ring, scope, entropy, None if scope.circles is not None else subjects).entries
-        )
+        if scope.circles is None:
+            repair = mend(held, ring, scope, entropy, only=subjects)
+        else:
+            drafts += state(held, held.definitions[space])
+            repair = mend(held, ring, scope, entropy)
+        drafts += to_sign(space, repair.entries)
     return drafts
 
 
@@ -210,10 +218,8 @@ class _Plan(NamedTuple):
 
 def _plan_repair(catalogue: Catalogue, ring: Ring, scope: Scope) -> _Plan:
     """Choose the key to write under, and find who lacks a box of it and which older keys it must carry."""
-    secrets, valid_offers = (
-        ring.secrets(catalogue, scope.space),
-        [offer for offer in sealings(catalogue, scope) if offer.counts],
-    )
+    secrets = ring.secrets(catalogue, scope.space)
+    valid_offers = [offer for offer in sealings(catalogue, scope) if offer.counts]
     proven_offers = ring.true(scope.space, valid_offers)
     carried = ring.carried(scope.space, proven_offers)
     groups = layers(carried)
@@ -231,10 +237,11 @@ def _plan_repair(catalogue: Catalogue, ring: Ring, scope: Scope) -> _Plan:
     used = catalogue.sealed_to if scope.circles is None else catalogue.used.get(scope.space, frozenset())
     reachable, carries = reach([] if name is None else [name], carried), []
     unreachable = (used & secrets.keys()) - reachable
-    for older_name in (older_name for group in groups for older_name in sorted(group)) if unreachable else ():
-        if older_name in unreachable - reachable and older_name in _find_shareable_keys(catalogue, ring, scope):
-            carries.append(older_name)
-            reachable |= reach([older_name], carried)
+    if unreachable:
+        for older_name in chain.from_iterable(map(sorted, groups)):
+            if older_name in unreachable - reachable and older_name in _find_shareable_keys(catalogue, ring, scope):
+                carries.append(older_name)
+                reachable |= reach([older_name], carried)
     return _Plan(name, people - with_box, circles - with_box, tuple(carries))
 
 

@@ -135,7 +135,8 @@ class Ring:
                         self.add(
                             space, older, carry(Secret(offer.keys.carries[older]), secrets[name], offer.author, older)
                         )
-                        pending_names += [older] if older in secrets else []
+                        if older in secrets:
+                            pending_names.append(older)
 
     def _find_boxes(self, keys: Keys) -> Iterable[tuple[SealingPair, bytes]]:
         """Yield (key pair, box) for each box that is addressed to this key or to one of its circles."""

@@ -149,8 +149,11 @@ def _admit_remaining(source: Storage, target: Ledger, state: State, keys: Iterab
             while has_grown and seq < state[key][0]:
                 with source.read() as reader:
                     run = _read_next_run(reader, target.network_id, key, seq, *state[key])
-                _admit(target, [run] if run is not None else [])
-                has_grown, seq = _count_stored(target, key) > seq, _count_stored(target, key)
+                if run is not None:
+                    _admit(target, [run])
+                stored_count = _count_stored(target, key)
+                has_grown = stored_count > seq
+                seq = stored_count
         unfinished_keys = [key for key in unfinished_keys if _count_stored(target, key) < state[key][0]]
 
 
@@ -167,8 +170,10 @@ def _read_next_run(
         return None
     branch_start = size - len(branch_rows)  # from here on the state follows another branch
     if first < branch_start:
-        rows, prev = list(_read_rows(reader, log, first, branch_start)), held_id(reader, log, first - 1)
-        rows += [row for _, row in branch_rows[: _ROWS_MAX - len(rows)]] if first + len(rows) == branch_start else []
+        prev = held_id(reader, log, first - 1)
+        rows = list(_read_rows(reader, log, first, branch_start))
+        if first + len(rows) == branch_start:
+            rows += [row for _, row in branch_rows[: _ROWS_MAX - len(rows)]]
     else:
         next_rows = branch_rows[first - branch_start :][:_ROWS_MAX]
         prev = branch_rows[first - branch_start - 1][0] if first > branch_start else held_id(reader, log, first - 1)

@@ -93,7 +93,8 @@ class DiskQuota:
         if standing is not None and not authority.certifies(key):
             used_bytes = self._bytes_by_log.get(number, 0) if written else self._bytes_by_agency.get(standing.agency, 0)
             if min(used_bytes, ENOUGH_BYTES) + size_bytes > self._available_bytes:
-                self.full |= frozenset() if written else {standing.agency}
+                if not written:
+                    self.full |= {standing.agency}
                 return False
             self._bytes_by_agency[standing.agency] = self._bytes_by_agency.get(standing.agency, 0) + size_bytes
         self._bytes_by_log[number] = self._bytes_by_log.get(number, 0) + size_bytes

@@ -50,9 +50,9 @@ def without_body(row: bytes) -> bytes:
     if is_bare(row):
         return row
     kind, time_ms, refs, space, body, signature = unpack_row(row)
-    return bytes(
-        pack([kind, time_ms, refs, space, [len(cast("bytes", body)), sha256(cast("bytes", body)).digest()], signature])
-    )
+    text = cast("bytes", body)
+    size_and_hash = [len(text), sha256(text).digest()]
+    return bytes(pack([kind, time_ms, refs, space, size_and_hash, signature]))
 
 
 def opened(reader: Reader, rows: Iterable[Kept]) -> Iterator[Kept]:
@@ -200,7 +200,8 @@ class Eraser:
         """
         if self._any_named:
             for meta_key, status in self._txn.scan("meta", GONE, _GONE_END):
-                self._pending_ids.update([EntryId(meta_key[len(GONE) :])] if status[:1] in _NOT_ERASED else [])
+                if status[:1] in _NOT_ERASED:
+                    self._pending_ids.add(EntryId(meta_key[len(GONE) :]))
 
     # -- erasing ----------------------------------------------------------------------------------
 
@@ -218,18 +219,18 @@ class Eraser:
 
         for entry_id in sorted(self._pending_ids):
             status = self._txn.get("meta", GONE + entry_id) or NAMED
-            state = (
-                self._decide_state(entry_id, status, authority, find_owners)
-                if status[:1] in _NOT_ERASED
-                else status[:1]
-            )
+            if status[:1] not in _NOT_ERASED:
+                continue
+            state = self._decide_state(entry_id, status, authority, find_owners)
             if state == status[:1]:
                 continue
             self._txn.put("meta", GONE + entry_id, state + status[1:])
             row = _read_row(self._txn, entry_id)
             self.changed = self.changed or (row is not None and not is_bare(row))
-            erased_ids += [] if state in _NOT_ERASED else [entry_id]
-            record_ids.update([entry_id] if state == RECORD else [])
+            if state not in _NOT_ERASED:
+                erased_ids.append(entry_id)
+            if state == RECORD:
+                record_ids.add(entry_id)
         self._pending_ids.clear()
         for step_id in self._find_erasable_steps(record_ids, authority) if record_ids else ():
             if not is_erased(self._txn, step_id):
@@ -340,7 +341,8 @@ def void_texts(reader: Reader, log: LogState) -> Iterator[tuple[EntryId, str, bo
     rows = [(id_and_row[:32], id_and_row[32:]) for _, id_and_row in Undamaged(reader).scan("rows", start, end)]
     for entry_id, branch_entry in reader.scan("branches"):
         place, _, row = cast("list[bytes]", unpack_row(branch_entry))
-        rows += [(entry_id, row)] if place[: U32.size] == start[: U32.size] else []
+        if place[: U32.size] == start[: U32.size]:
+            rows.append((entry_id, row))
     for entry_id, row in rows:
         kind = str(unpack_row(row)[0])
         if kind in TEXTS and not is_bare(row):
@@ -401,7 +403,8 @@ def words_on(reader: Reader, entry_id: bytes) -> list[tuple[LogState, int, Entry
         number, seq = PLACE.unpack(places[start : start + PLACE.size])
         log = log_numbered(reader, number)
         erasure_id = None if log is None else held_id(reader, log, seq)
-        erasures += [] if log is None or erasure_id is None else [(log, seq, erasure_id)]
+        if log is not None and erasure_id is not None:
+            erasures.append((log, seq, erasure_id))
     return erasures
 
 

@@ -133,7 +133,8 @@ def _compute_heads(ledger: Ledger, old_authority: Authority) -> HeadIndex | None
         measure = Measure(ledger.network_id, view)
         for log in filter(None, (log_of(view, key) for key in differing_keys)):
             head = measure.head(measure.counting(log, old_authority), old_authority)
-            heads += [head] if _is_announced(head, old_authority) else []
+            if _is_announced(head, old_authority):
+                heads.append(head)
     return HeadIndex(heads)
 
 

@@ -73,7 +73,8 @@ class Answerer:
                 self._spans[body.key] = min(from_ms, body.from_ms), max(until_ms, body.until_ms)
             elif isinstance(body, QuestionBody):
                 question = self._open_questions[paper.id] = papers.questions[paper.id]
-                self._blinded += [question] if body.blinds else []
+                if body.blinds:
+                    self._blinded.append(question)
                 for unserved in self._unserved.values() if body.blinds else ():
                     unserved[paper.id] = question
 
@@ -105,7 +106,8 @@ class Answerer:
         for question in (self._open_questions[question_id] for _, question_id in agency_questions):
             body, old_progress = question.body, self._get_own_replies(question.id).progress
             if old_progress < Progress.PARTLY and not self._try_admit(question, remaining_quota, now_ms):
-                rows += [DeskReply(question.id, Progress.WAITS, b"")] if old_progress < Progress.WAITS else []
+                if old_progress < Progress.WAITS:
+                    rows.append(DeskReply(question.id, Progress.WAITS, b""))
             else:
                 if body.key not in awaiting_by_key:
                     awaiting_by_key[body.key] = self._find_targets_awaiting_names(agency, body.key, now_ms)

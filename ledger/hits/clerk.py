@@ -65,8 +65,11 @@ class Clerk:
     def next_ms(self, now_ms: int) -> int:
         """Return the next time at which something may become due even if no entry arrives."""
         round_ms = self.papers.desk.said.round_ms
-        times = [(now_ms // round_ms + 1) * round_ms, (day_of(now_ms) + 1) * 86_400_000]
-        return min(*times, self.reporter.gathered_ms if self.reporter.gathered_ms > now_ms else times[0])
+        next_round_ms = (now_ms // round_ms + 1) * round_ms
+        next_day_ms = (day_of(now_ms) + 1) * 86_400_000
+        if self.reporter.gathered_ms > now_ms:
+            return min(next_round_ms, next_day_ms, self.reporter.gathered_ms)
+        return min(next_round_ms, next_day_ms)
 
     def key(self, now_ms: int) -> DeskKey | None:
         """Return the desk's key for new questions, or None if it needs a new one.
@@ -105,9 +108,11 @@ class Clerk:
             elif stands or results.progress.get(papers.agency) != Progress.WAITS:
                 officer_name = papers.name_of(target.author)
                 total = used_quota.get(officer_name, 0) + len(target.body.selectors)
-                fits = total <= self._officer_quota and not target.is_silent
-                used_quota.update({officer_name: total} if fits else {})
-                (ready if fits else waiting).append(target)
+                if total <= self._officer_quota and not target.is_silent:
+                    used_quota[officer_name] = total
+                    ready.append(target)
+                else:
+                    waiting.append(target)
         return ready, waiting
 
     def _count_used_quota(self, day: int) -> dict[str, int]:
@@ -137,9 +142,8 @@ class Clerk:
         for target in targets:
             tag = key.tag(target.id)
             numbers = ((tag[0] + attempt) % _SALTS if attempt < _SALTS else attempt for attempt in count())
-            salt = next(
-                salt for number in numbers if forms_by_salt[salt := key.salt(day, number)].isdisjoint(target.masks)
-            )
+            salts = (key.salt(day, number) for number in numbers)
+            salt = next(salt for salt in salts if forms_by_salt[salt].isdisjoint(target.masks))
             forms_by_salt[salt].update(target.masks)
             body = key.question(target.body, self.matcher.caller(target, key.words(tag)), tag, salt, target.from_ms)
             yield Letter(tuple(sorted({self.papers.desk.circle, *self._find_desks_to_ask(target)})), body)

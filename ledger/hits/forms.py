@@ -71,7 +71,8 @@ def named_in(type_name: str, fields: Mapping[str, Value]) -> list[Selector]:
     if type_name == "person" and fields.get("role") in ("witness", "victim"):
         return []
     texts = [text for name in _FIELDS for text in _extract_texts(fields.get(name))]
-    texts += _extract_texts(fields.get("number")) if type_name == "document" else []
+    if type_name == "document":
+        texts += _extract_texts(fields.get("number"))
     person_names = [*_extract_texts(fields.get("names")), *_extract_texts(fields.get("aliases"))]
     texts += [
         f"{name} {birth_date[:4]}"

@@ -169,13 +169,15 @@ class Matcher:
         self.asked.setdefault(target.id, []).append(question)
         self.target_of[question.id] = target
         self.linked.append(question.id)
-        self.kept.update([target.id] if target.is_kept else [])
+        if target.is_kept:
+            self.kept.add(target.id)
         for form in target.masks:
             for other in self._by_form[form]:
                 self._match_within_agency(question, other, form)
                 for other_question in self.asked[other.id] if is_first and target.is_kept else ():
                     self._match_within_agency(other_question, target, form)
-            self._by_form[form] += [target] if is_first else []
+            if is_first:
+                self._by_form[form].append(target)
         for agency in self.papers.desks.keys() - {self.papers.agency}:
             self._queue_points(question.id, agency)
 
@@ -216,7 +218,8 @@ class Matcher:
             if (name := key.unblind(question.body.tag, index, form, point)) is not None
         ]
         key_index.names += names
-        key_index.complete.update([target.id] if len(names) == len(target.masks) else [])
+        if len(names) == len(target.masks):
+            key_index.complete.add(target.id)
         return len(target.masks)
 
     def _compare(self, key_index: _PeerKeyIndex, salt: bytes, now_ms: int) -> int:

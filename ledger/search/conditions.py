@@ -78,7 +78,8 @@ def seizure_conditions(
         if closed[0]:
             where.append(closed[0])
             values += closed[1]
-    where += [] if query.marked else ["d.marked_ms = 0"]
+    if not query.marked:
+        where.append("d.marked_ms = 0")
     return [*where, "d.counts", "d.type = 'seizure'", "d.retracted = 0"], values
 
 

@@ -53,7 +53,8 @@ def late_marks(ledger: Ledger, search: Index, records: Collection[bytes]) -> dic
         for row in rows:
             if row.kind == "step" and row.body is not None and b"handling" in row.body:
                 record, mark = _read_step_mark(row)
-                marks |= {record: mark} if mark and record in wanted_ids else {}
+                if mark and record in wanted_ids:
+                    marks[record] = mark
     return marks
 
 

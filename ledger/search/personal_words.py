@@ -43,7 +43,8 @@ def personal_spans(text: str, records: Iterable[Value], *, prose: bool = True) -
             part = text[start : last_word.end()]
             if not matched_words and not numbers.isdisjoint((plate_key(part), phone_key(part))):
                 matched_words = word_count
-        spans += [(start, words[index + matched_words - 1].end())] if matched_words else []
+        if matched_words:
+            spans.append((start, words[index + matched_words - 1].end()))
         index += matched_words or 1
     return spans
 

@@ -67,8 +67,10 @@ def group_events(
         if record in hidden:
             continue
         agency_of[record] = agency
-        retracted |= {record} if is_retracted else set()
-        by_counting_agency |= {record} if is_by_counting_agency else set()
+        if is_retracted:
+            retracted.add(record)
+        if is_by_counting_agency:
+            by_counting_agency.add(record)
     pairs = [pair for pair in links if agency_of.get(pair[0]) and agency_of.get(pair[1])]
     certain_groups = _find_components(pair for pair in pairs if {agency_of[pair[0]], agency_of[pair[1]]} <= links[pair])
     group_numbers = {record: number for number, group in enumerate(certain_groups) for record in group}

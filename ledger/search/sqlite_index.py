@@ -445,6 +445,7 @@ class Search(CheckpointTables):
         closed = self._build_not_closed_condition(now_ms)
         with self.connection() as db:
             where, values = seizure_conditions(query, now_ms, authors, db, closed)
-            where += ["d.marked_ms > 0"] if marked_only else []
+            if marked_only:
+                where.append("d.marked_ms > 0")
             sql = f"SELECT d.record FROM docs d WHERE {' AND '.join(where)}"  # noqa: S608
             return [EntryId(row[0]) for row in db.execute(sql, values)]
