@@ -1,9 +1,10 @@
 """Code names: the oblivious pseudorandom function of RFC 9497, mode OPRF, in the group of Ed25519 (SPEC.md 20.2).
 
-    code_name(key, form)                                           # who has the key
-    unblind(form, factor, evaluate(key, blind(form, factor)))      # who has not: the same 32 bytes
+    code_name(key, form)                                           # with the key
+    unblind(form, factor, evaluate(key, blind(form, factor)))      # without the key: the same 32 bytes
 
-Whoever evaluates does not learn the form; whoever unblinds learns the code name of this one form, and not the key.
+A form is one spelling of a plate, phone, number or name. The side that evaluates does not learn the form. The side
+that unblinds learns the code name of this one form, and not the key.
 All arithmetic is libsodium's. Its multiplication refuses a point that is not canonical, is of small order or lies
 outside the main subgroup, and so every point that others send is checked.
 """
@@ -27,29 +28,32 @@ _POINT: Final = b"hamkor/hit/point/1\x00"
 
 
 def scalar(secret: bytes, purpose: bytes) -> bytes:
-    """The scalar that follows from a secret for one purpose. It is zero with a chance of 2^-252."""
+    """Derive a scalar from a secret, for one purpose. It is zero with a probability of 2^-252."""
     return bytes(crypto_core_ed25519_scalar_reduce(derived(secret, purpose, 64)))
 
 
 def point_of(form: bytes) -> bytes:
-    """The point of a form. One map reaches only half of the points; the sum of two is as good as uniform."""
+    """Hash a form to a point of the group.
+
+    One Elligator map reaches only half of the points. The sum of two is indistinguishable from uniform.
+    """
     digest = sha512(_POINT + form).digest()
     first, second = crypto_core_ed25519_from_uniform(digest[:32]), crypto_core_ed25519_from_uniform(digest[32:])
     return bytes(crypto_core_ed25519_add(first, second))
 
 
 def code_name(key: bytes, form: bytes) -> bytes:
-    """The code name of a form under a scalar. Cost: 0.2 ms."""
+    """Return the 32-byte code name of a form under the secret scalar `key`. Cost: 0.2 ms."""
     return _finalize(form, crypto_scalarmult_ed25519_noclamp(key, point_of(form)))
 
 
 def blind(form: bytes, factor: bytes) -> bytes:
-    """The point of a form times a secret scalar: to others, any point."""
+    """Return the form's point multiplied by the secret scalar `factor`. To others it looks like a random point."""
     return bytes(crypto_scalarmult_ed25519_noclamp(factor, point_of(form)))
 
 
 def evaluate(key: bytes, point: bytes) -> bytes | None:
-    """The point times the key; None if the 32 bytes are no point of the main subgroup."""
+    """Multiply `point` by the scalar `key`. Return None if the 32 bytes are not a point of the main subgroup."""
     try:
         return bytes(crypto_scalarmult_ed25519_noclamp(key, point))
     except CryptoError:
@@ -57,12 +61,15 @@ def evaluate(key: bytes, point: bytes) -> bytes | None:
 
 
 def unblind(form: bytes, factor: bytes, evaluated: bytes) -> bytes | None:
-    """The code name of a form under the key that evaluated its blind; None as in `evaluate`."""
+    """Remove `factor` from an evaluated blind, and return the form's code name under the evaluator's key.
+
+    Returns None if `evaluated` is not a point of the main subgroup.
+    """
     point = evaluate(crypto_core_ed25519_scalar_invert(factor), evaluated)
     return None if point is None else _finalize(form, point)
 
 
 def _finalize(form: bytes, point: bytes) -> bytes:
-    """The first half of what `Finalize` of RFC 9497, 3.3.1, gives."""
+    """Hash a form and its evaluated point to a code name: the first half of `Finalize` in RFC 9497, 3.3.1."""
     framed = b"".join(len(part).to_bytes(2, "big") + part for part in (form, point))
     return sha512(framed + b"Finalize").digest()[:32]

@@ -64,9 +64,9 @@ _EDGES: Final = (  # description, key, signature, whether it is valid
 
 
 def check_verifier(verify: Callable[[bytes, bytes, bytes], bool]) -> None:
-    """Raise LocalError where it decides otherwise."""
-    for name, public, signature, holds in _EDGES:
-        if verify(bytes.fromhex(public), _MESSAGE, bytes.fromhex(signature)) != holds:
+    """Check that `verify(key, message, signature)` judges every edge case as expected. Raises LocalError."""
+    for name, public, signature, is_valid in _EDGES:
+        if verify(bytes.fromhex(public), _MESSAGE, bytes.fromhex(signature)) != is_valid:
             raise LocalError(
                 "the installed libsodium verifies signatures differently from other nodes ({name}): install the "
                 "PyNaCl version named in requirements.lock",

@@ -1,12 +1,12 @@
-"""The only place that draws randomness from the system. Everything else is handed an `Entropy`."""
+"""The only place that draws randomness from the system. Everything else is passed an `Entropy`."""
 
 import os
 from collections.abc import Callable
 from typing import TypeAlias
 
-Entropy: TypeAlias = Callable[[int], bytes]  # how many bytes -> that many
+Entropy: TypeAlias = Callable[[int], bytes]  # takes a size, and returns that many random bytes
 
 
 def system_entropy(size: int) -> bytes:
-    """`size` random bytes from the operating system."""
+    """Return `size` random bytes from the operating system."""
     return os.urandom(size)

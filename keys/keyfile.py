@@ -1,12 +1,12 @@
-"""Key files: a seed encrypted with a passphrase, and its owner's details in the clear.
+"""Key files: a seed encrypted with a passphrase, and its owner's details unencrypted.
 
     "hamkor key 1" LF   one JSON object, keys sorted, one line LF   SHA-256 of all before it, hex LF
 
     {"agency", "kdf": {"mem", "name": "argon2id13", "ops", "salt"}, "name", "public", "rank", "sealed", "unit"}
 
 `sealed` is nonce(24) and XSalsa20-Poly1305 of seed(32) and SHA-256(the other fields), under a key that Argon2id
-makes from the passphrase: so the clear fields cannot be exchanged either. The checksum tells damage from a
-wrong passphrase before any time is spent on Argon2id.
+derives from the passphrase. So the unencrypted fields cannot be altered either. The checksum distinguishes damage from
+a wrong passphrase before any time is spent on Argon2id.
 """
 
 import json
@@ -39,7 +39,7 @@ MEM_BYTES_MAX: Final = 1024 * 1024 * 1024  # nor for more memory
 
 @dataclass(frozen=True, slots=True)
 class KdfCost:
-    """What one guess at the passphrase costs: passes, and bytes of memory."""
+    """The cost of one guess at the passphrase: Argon2id passes, and bytes of memory."""
 
     ops: int
     mem_bytes: int
@@ -91,9 +91,9 @@ def create_key_file(
 
 
 def encode_key_file(key: SigningKey, passphrase: bytes, owner: KeyOwner, cost: KdfCost, entropy: Entropy) -> bytes:
-    """The bytes of a key file."""
+    """Return the content of a key file, with the seed encrypted under `passphrase`."""
     salt = entropy(argon2id.SALTBYTES)
-    clear = {
+    public_fields = {
         "agency": owner.agency,
         "kdf": {"mem": cost.mem_bytes, "name": "argon2id13", "ops": cost.ops, "salt": salt.hex()},
         "name": owner.name,
@@ -102,29 +102,32 @@ def encode_key_file(key: SigningKey, passphrase: bytes, owner: KeyOwner, cost: K
         "unit": owner.unit,
     }
     box = SecretBox(argon2id.kdf(SecretBox.KEY_SIZE, passphrase, salt, cost.ops, cost.mem_bytes))
-    sealed = box.encrypt(key.seed + _digest(clear), entropy(SecretBox.NONCE_SIZE))
-    raw = MAGIC + _json(clear | {"sealed": sealed.hex()}) + b"\n"
+    sealed = box.encrypt(key.seed + _hash_fields(public_fields), entropy(SecretBox.NONCE_SIZE))
+    raw = MAGIC + _encode_json(public_fields | {"sealed": sealed.hex()}) + b"\n"
     return raw + sha256(raw).hexdigest().encode() + b"\n"
 
 
 def load_key_file(path: Path, passphrase: bytes) -> tuple[SigningKey, KeyOwner]:
-    """The key in a file, and whose it is. Raises KeyFileError: damaged, wrong passphrase, open to others."""
-    fields, owner = _read(path)
-    cost, salt = _cost(fields, path)
-    opened = _unseal(_hex(fields.get("sealed"), path), passphrase, salt, cost)
-    if opened is None:
+    """Decrypt a key file, and return the key and its owner.
+
+    Raises KeyFileError if the file is damaged or readable by others, or if the passphrase is wrong.
+    """
+    fields, owner = _read_fields(path)
+    cost, salt = _parse_kdf(fields, path)
+    plaintext = _decrypt_seed(_parse_hex(fields.get("sealed"), path), passphrase, salt, cost)
+    if plaintext is None:
         raise PassphraseError("wrong passphrase for {path} (key of {name}); try again", path=path, name=owner.name)
-    clear = {name: value for name, value in fields.items() if name != "sealed"}
-    if len(opened) != SEED_BYTES + 32 or opened[SEED_BYTES:] != _digest(clear):
+    public_fields = {name: value for name, value in fields.items() if name != "sealed"}
+    if len(plaintext) != SEED_BYTES + 32 or plaintext[SEED_BYTES:] != _hash_fields(public_fields):
         raise KeyFileError("{path} was altered: its owner's details do not match the encrypted key", path=path)
-    key = SigningKey.from_seed(opened[:SEED_BYTES])
+    key = SigningKey.from_seed(plaintext[:SEED_BYTES])
     if key.public != owner.public:
         raise KeyFileError("{path} was altered: its key does not match its public key", path=path)
     return key, owner
 
 
-def _unseal(sealed: bytes, passphrase: bytes, salt: bytes, cost: KdfCost) -> bytes | None:
-    """What was sealed; None where no spelling of the passphrase opens it."""
+def _decrypt_seed(sealed: bytes, passphrase: bytes, salt: bytes, cost: KdfCost) -> bytes | None:
+    """Decrypt the `sealed` field, trying each spelling of the passphrase. Return None if none of them works."""
     for spelling in spellings(passphrase):
         box = SecretBox(argon2id.kdf(SecretBox.KEY_SIZE, spelling, salt, cost.ops, cost.mem_bytes))
         with suppress(CryptoError, ValueError):
@@ -133,26 +136,27 @@ def _unseal(sealed: bytes, passphrase: bytes, salt: bytes, cost: KdfCost) -> byt
 
 
 def read_owner(path: Path) -> KeyOwner:
-    """Whose key a file holds, without the passphrase. Raises KeyFileError."""
-    return _read(path)[1]
+    """Return the owner of a key file. This needs no passphrase. Raises KeyFileError."""
+    return _read_fields(path)[1]
 
 
 def read_cost(path: Path) -> KdfCost:
-    """What one guess at a file's passphrase costs. Raises KeyFileError."""
-    return _cost(_read(path)[0], path)[0]
+    """Return the cost of one guess at a key file's passphrase. Raises KeyFileError."""
+    return _parse_kdf(_read_fields(path)[0], path)[0]
 
 
-def _read(path: Path) -> tuple[dict[str, object], KeyOwner]:
+def _read_fields(path: Path) -> tuple[dict[str, object], KeyOwner]:
+    """Read a key file, check its mode and checksum, and return its JSON fields and its owner. Raises KeyFileError."""
     try:
         with path.open("rb") as file:
             mode = os.fstat(file.fileno()).st_mode
-            is_open = mode & (stat.S_IRWXG | stat.S_IRWXO) and has_modes(file.fileno())
+            is_shared = mode & (stat.S_IRWXG | stat.S_IRWXO) and has_modes(file.fileno())
             raw = file.read(FILE_BYTES_MAX + 1)
     except FileNotFoundError:
         raise KeyFileError("there is no key file {path}", path=path) from None
     except OSError as error:
         raise KeyFileError("{path} cannot be read: {strerror}", path=path, strerror=error) from None
-    if is_open:
+    if is_shared:
         raise KeyFileError("{path} can be read by others; run: chmod 600 {path}", path=path)
     if len(raw) > FILE_BYTES_MAX or not raw.startswith(MAGIC):
         raise KeyFileError("{path} is not a hamkor key file", path=path)
@@ -163,22 +167,23 @@ def _read(path: Path) -> tuple[dict[str, object], KeyOwner]:
         )
     try:
         fields = json.loads(content[len(MAGIC) :])
-    except (ValueError, RecursionError):  # a thousand brackets are deeper than Python's reader goes
+    except (ValueError, RecursionError):  # JSON that is nested a thousand levels deep exceeds Python's recursion limit
         raise KeyFileError("{path} is damaged: it holds no JSON", path=path) from None
     if not isinstance(fields, dict):
         raise KeyFileError("{path} is damaged: it holds no JSON object", path=path)
     texts = [fields.get(name) for name in ("rank", "name", "agency", "unit")]
-    public = _hex(fields.get("public"), path)
+    public = _parse_hex(fields.get("public"), path)
     if len(public) != 32 or not all(map(_is_text, texts)):
         raise KeyFileError("{path} does not say whose key it is", path=path)
     return fields, KeyOwner(PublicKey(public), *[str(text) for text in texts])
 
 
-def _cost(fields: Mapping[str, object], path: Path) -> tuple[KdfCost, bytes]:
+def _parse_kdf(fields: Mapping[str, object], path: Path) -> tuple[KdfCost, bytes]:
+    """Return the Argon2id cost and salt that a key file's fields ask for. Raises KeyFileError if out of bounds."""
     kdf = fields.get("kdf")
     if not isinstance(kdf, dict) or kdf.get("name") != "argon2id13":
         raise KeyFileError("{path} names a key derivation that this program does not know", path=path)
-    ops, mem, salt = kdf.get("ops"), kdf.get("mem"), _hex(kdf.get("salt"), path)
+    ops, mem, salt = kdf.get("ops"), kdf.get("mem"), _parse_hex(kdf.get("salt"), path)
     if type(ops) is not int or type(mem) is not int or max(abs(ops), abs(mem)) >= 1 << 64:
         raise KeyFileError("{path} names a key derivation that this program does not know", path=path)
     if not argon2id.OPSLIMIT_MIN <= ops <= OPS_MAX:
@@ -198,23 +203,24 @@ def _cost(fields: Mapping[str, object], path: Path) -> tuple[KdfCost, bytes]:
 
 
 def _is_text(value: object) -> bool:
-    """Whether it can be shown: no half of a surrogate pair, which JSON can spell, and not a page long."""
+    """Return whether `value` is a string of at most TEXT_BYTES_MAX bytes without lone surrogates, which JSON allows."""
     try:
         return isinstance(value, str) and len(value.encode()) <= TEXT_BYTES_MAX
     except UnicodeEncodeError:
         return False
 
 
-def _hex(value: object, path: Path) -> bytes:
+def _parse_hex(value: object, path: Path) -> bytes:
+    """Decode a hexadecimal field of the key file `path`; b"" if it is not a string. Raises KeyFileError."""
     try:
         return bytes.fromhex(value) if isinstance(value, str) else b""
     except ValueError:
         raise KeyFileError("{path} is damaged: a field is not hexadecimal", path=path) from None
 
 
-def _json(fields: Mapping[str, object]) -> bytes:
+def _encode_json(fields: Mapping[str, object]) -> bytes:
     return json.dumps(fields, sort_keys=True, separators=(",", ":"), ensure_ascii=True).encode()
 
 
-def _digest(fields: Mapping[str, object]) -> bytes:
-    return sha256(_json(fields)).digest()
+def _hash_fields(fields: Mapping[str, object]) -> bytes:
+    return sha256(_encode_json(fields)).digest()

@@ -1,4 +1,4 @@
-"""The login at a terminal from which a process was started, and whether it has ended. Source: proc(5), `stat`."""
+"""Finds the terminal login from which a process was started, and detects its end. Source: proc(5), `stat`."""
 
 from pathlib import Path
 from typing import NamedTuple
@@ -8,7 +8,7 @@ class _Process(NamedTuple):
     parent: int
     session: int
     terminal: int  # 0: none
-    started: int  # clock ticks after boot: tells it from a later process with the same id
+    started: int  # clock ticks after boot; distinguishes it from a later process with the same id
     uid: int
 
 
@@ -19,28 +19,32 @@ class Login(NamedTuple):
     started: int
 
     def has_ended(self) -> bool:
-        """Whether the shell has gone, or has lost its terminal. Cost: 30 us."""
-        shell = _process(self.pid)
+        """Return whether the shell has exited or has lost its terminal. Cost: 30 us."""
+        shell = _read_process(self.pid)
         return shell is None or shell.started != self.started or not shell.terminal
 
 
 def login_of(pid: int) -> Login | None:
-    """The login of a process; None where it has no terminal, as a service has none.
+    """Return the login that a process belongs to, or None if it has no terminal, as with a service.
 
-    After `su` the session's leader is another account's and stays, so the search ends where the account changes.
+    After `su` the session leader belongs to another account and outlives the login. So the search through the parents
+    stops where the account changes.
     """
-    process = _process(pid)
+    process = _read_process(pid)
     if process is None or not process.terminal:
         return None
-    command = pid
-    while (parent := _process(process.parent)) and (parent.session, parent.uid) == (process.session, process.uid):
+    original_pid = pid
+    while (parent := _read_process(process.parent)) and (parent.session, parent.uid) == (process.session, process.uid):
         pid, process = process.parent, parent
-    if pid == command and (leader := _process(process.session)):  # under `sudo`, the account has no shell here
+    if pid == original_pid and (
+        leader := _read_process(process.session)
+    ):  # under `sudo`, the account has no shell here
         pid, process = process.session, leader
     return Login(pid, process.started)
 
 
-def _process(pid: int) -> _Process | None:
+def _read_process(pid: int) -> _Process | None:
+    """Read a process's details from /proc. Return None if it does not exist or is a zombie."""
     try:
         fields = Path(f"/proc/{pid}/stat").read_bytes().rpartition(b")")[2].split()
         uid = Path(f"/proc/{pid}").stat().st_uid

@@ -1,9 +1,9 @@
-"""Released names that have moved: `import ledger.store` gives `ledger.entries.ledger`. The table is `moved.txt`.
+"""Keeps released names importable after they move: `import ledger.store` gives `ledger.entries.ledger`.
 
-A module that moved whole is the same object under both names. A module that was dissolved is put together from
-its rows. A module that kept its name and lost some of its content calls `keep_moved_names(__name__)`.
+The table is `moved.txt`. A module that moved as a unit is the same object under both names. A module that was split up
+is assembled from its rows. A module that kept its name but lost some of its content calls `keep_moved_names(__name__)`.
 A class that lost methods or attributes calls `keep_moved_members`. The rest of the table is parsed only when a program
-asks for a name that is not there.
+asks for a name that does not exist.
 """
 
 import sys
@@ -16,22 +16,23 @@ from types import CodeType, ModuleType
 from typing import Any, cast
 
 _ARGS = "(args)"  # marks a function that took parsed arguments
-_FLOORS = ("keys.", "protocol.", "ledger.", "node.", "sim.")
-_modules: dict[str, str] = {}  # released module -> today's
+_LAYERS = ("keys.", "protocol.", "ledger.", "node.", "sim.")
+_modules: dict[str, str] = {}  # released module -> current module
 _names: dict[str, dict[str, str]] = {}  # released module -> released name -> "module:name"
 
 
 def keep_former_names(package: str, modules: Mapping[str, str], names: Mapping[str, Mapping[str, str]]) -> None:
-    """Add rows to the table.
+    """Add rows to the table of moved names.
 
-    modules: former name -> today's, both below the package. names: former module -> former name -> "module:name".
+    modules: maps former to current module names, both relative to `package`.
+    names: maps a former module to its former names, and each of those to "module:name".
     """
-    _modules.update({f"{package}.{former}": f"{package}.{now}" for former, now in modules.items()})
+    _modules.update({f"{package}.{former}": f"{package}.{current}" for former, current in modules.items()})
     _names.update({f"{package}.{former}": dict(moved) for former, moved in names.items()})
 
 
 def keep_moved_names(module: str) -> None:
-    """Let a loaded module look up in the table the names that it no longer has."""
+    """Give a loaded module a `__getattr__` that finds its moved names in the table."""
 
     def look_up(name: str) -> object:
         if name.startswith("_") or name not in table()[1].get(module, ()):
@@ -43,86 +44,97 @@ def keep_moved_names(module: str) -> None:
 
 def keep_moved_members(owner: type) -> None:
     """Give a class the methods and attributes that the table lists for it."""
-    start = f"{owner.__module__}:{owner.__name__} "
-    for _, today, *names in (line.split() for line in _lines() if line.startswith(start)):
+    prefix = f"{owner.__module__}:{owner.__name__} "
+    for _, current_module, *names in (line.split() for line in _read_table_lines() if line.startswith(prefix)):
         for name in names:
-            new = name.rpartition("=")[2]
-            setattr(owner, name.partition("=")[0], _renamed(new) if today == "self" else _Method(f"{today}:{new}"))
+            new_name = name.rpartition("=")[2]
+            setattr(
+                owner,
+                name.partition("=")[0],
+                _alias_property(new_name) if current_module == "self" else _LazyMethod(f"{current_module}:{new_name}"),
+            )
 
 
-def _renamed(name: str) -> property:
+def _alias_property(name: str) -> property:
+    """Return a property that reads and writes the attribute `name`."""
     return property(lambda self: getattr(self, name), lambda self, value: setattr(self, name, value))
 
 
-class _Method:
-    """A function that was a method. Its module is loaded on first use."""
+class _LazyMethod:
+    """A descriptor for a former method that is now a function. Its module is imported on first use."""
 
-    def __init__(self, place: str) -> None:
-        self._place = place
+    def __init__(self, target: str) -> None:
+        self._target = target
 
     def __get__(self, instance: object, owner: type) -> object:
-        return cast("Any", _load(self._place)).__get__(instance, owner)
+        return cast("Any", _load(self._target)).__get__(instance, owner)
 
 
-def _lines() -> list[str]:
-    from pathlib import Path  # not above: most programs ask for no former name
+def _read_table_lines() -> list[str]:
+    from pathlib import Path  # imported late, since most programs use no former name
 
     return Path(__file__).with_name("moved.txt").read_text("utf-8").splitlines()
 
 
 @cache
 def table() -> tuple[Mapping[str, str], Mapping[str, Mapping[str, str]]]:
-    """The modules that moved whole, and the single names that moved."""
-    for line in _lines():
+    """Parse `moved.txt`, and return the modules that moved as a unit and the single names that moved."""
+    for line in _read_table_lines():
         if not line.startswith("#") and ":" not in line:
-            former, today, *names = line.split()
+            former, current_module, *names = line.split()
             if not names:
-                _modules[former] = today
+                _modules[former] = current_module
             for name in names:
-                old = name.removesuffix(_ARGS).partition("=")[0]
-                _names.setdefault(former, {})[old] = f"{today}:{name.rpartition('=')[2]}"
+                old_name = name.removesuffix(_ARGS).partition("=")[0]
+                _names.setdefault(former, {})[old_name] = f"{current_module}:{name.rpartition('=')[2]}"
     return _modules, _names
 
 
-def _load(place: str) -> Any:
-    module, _, name = place.partition(":")
-    thing = attrgetter(name.removesuffix(_ARGS))(import_module(module))
-    return _load("node.cli.adapter:Adapter")(thing) if name.endswith(_ARGS) else thing
+def _load(target: str) -> Any:
+    """Import and return the object that "module:name" names. With the suffix "(args)", wrap it in an adapter."""
+    module, _, name = target.partition(":")
+    attribute = attrgetter(name.removesuffix(_ARGS))(import_module(module))
+    return _load("node.cli.adapter:Adapter")(attribute) if name.endswith(_ARGS) else attribute
 
 
-class _Moved:
-    """Finds and loads a module under its former name. No subclass of importlib.abc, which takes long to import."""
+class _MovedModuleFinder:
+    """An import hook that loads a module under its former name.
+
+    It does not subclass importlib.abc, which is slow to import.
+    """
 
     def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
-        if name.startswith(_FLOORS):
+        if name.startswith(_LAYERS):
             table()
         if name not in _modules and name not in _names:
             return None
         spec = ModuleSpec(name, cast("Any", self))
-        if name in _modules and (today := _spec(_modules[name])):  # for `python -m`, which looks for the file
-            spec.origin, spec.has_location = today.origin, today.has_location
+        if name in _modules and (
+            current_spec := _find_spec(_modules[name])
+        ):  # for `python -m`, which looks for the file
+            spec.origin, spec.has_location = current_spec.origin, current_spec.has_location
         return spec
 
     def create_module(self, spec: ModuleSpec) -> None:
-        """As usual: `exec_module` puts today's in its place."""
+        """Let Python create a default module; `exec_module` replaces it with the current one."""
 
     def exec_module(self, module: ModuleType) -> None:
         former = module.__name__
         if former in _modules:
             module = sys.modules[former] = import_module(_modules[former])
-        for name, place in _names.get(former, {}).items():
-            setattr(module, name, _load(place))
+        for name, target in _names.get(former, {}).items():
+            setattr(module, name, _load(target))
 
     def get_code(self, name: str) -> CodeType | None:
-        """For `python -m` with a former name."""
-        spec = _spec(_modules[name])
+        """Return the code of the current module, so that `python -m` works with a former name."""
+        spec = _find_spec(_modules[name])
         return None if spec is None else cast("Any", spec.loader).get_code(spec.name)
 
 
-def _spec(name: str) -> ModuleSpec | None:
-    from importlib.util import find_spec  # not above: most programs ask for no former name
+def _find_spec(name: str) -> ModuleSpec | None:
+    from importlib.util import find_spec  # imported late, since most programs use no former name
 
     return find_spec(name)
 
 
-sys.meta_path.append(cast("Any", _Moved()))
+sys.meta_path.append(cast("Any", _MovedModuleFinder()))

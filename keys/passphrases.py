@@ -5,9 +5,9 @@ from unicodedata import normalize
 
 
 def canonical(passphrase: bytes) -> bytes:
-    """The bytes that a new key is sealed with: UTF-8 in NFC, without a byte order mark or a CR at the end.
+    """Return the bytes that a new key is encrypted with: UTF-8 in NFC, without a byte order mark or a final CR.
 
-    Bytes that are no Unicode text stay as they are.
+    Bytes that are not Unicode text are returned unchanged.
     """
     try:
         return normalize("NFC", _decode(passphrase)).removeprefix("\ufeff").removesuffix("\r").encode()
@@ -16,20 +16,20 @@ def canonical(passphrase: bytes) -> bytes:
 
 
 def spellings(passphrase: bytes) -> list[bytes]:
-    """The byte strings to try on a key file, the likeliest first. Plain ASCII has one; no passphrase has over three.
+    """Return the byte strings to try on a key file, the likeliest first: one for ASCII, and at most three.
 
-    Released programs sealed a key with the bytes as they came, so these and the decomposed form are tried too.
+    Released programs encrypted a key with the bytes as they were typed, so those and the decomposed form are tried too.
     """
-    usual = canonical(passphrase)
+    normalized = canonical(passphrase)
     try:
-        other = normalize("NFD", usual.decode()).encode()
+        alternative = normalize("NFD", normalized.decode()).encode()
     except UnicodeDecodeError:  # Notepad's "ANSI" on a Russian or Uzbek Windows
-        other = canonical(passphrase.decode("cp1251", "replace").encode())
-    return list(dict.fromkeys((usual, passphrase, other)))
+        alternative = canonical(passphrase.decode("cp1251", "replace").encode())
+    return list(dict.fromkeys((normalized, passphrase, alternative)))
 
 
 def _decode(line: bytes) -> str:
-    """The text of a line that was cut at the byte 0A. In UTF-16 the other half of a line feed stays behind."""
+    """Decode a UTF-8 or UTF-16 line that was split at the byte 0A, which leaves half of a UTF-16 line feed behind."""
     if line.startswith(BOM_UTF16_LE):
         return line.decode("utf-16-le")
     if line.startswith(BOM_UTF16_BE):

@@ -1,7 +1,7 @@
-"""The keeper's child, in whose memory stays what the key has opened. The keeper starts it and ends it.
+"""Starts and stops the key agent's child process, which caches in memory what the key has decrypted.
 
-It is a process apart for two reasons. Python does not overwrite what it frees, so only the end of a process removes an
-erased text, and the key must outlast that. And what other agencies wrote is parsed far from the key.
+It is a separate process for two reasons. Python does not overwrite what it frees, so only the end of a process removes
+an erased text, and the key must outlive that. And what other agencies wrote is parsed away from the key.
 """
 
 import socket
@@ -18,30 +18,31 @@ class ReaderProcess:
         self._running: tuple[subprocess.Popen[bytes], socket.socket] | None = None
 
     def connect(self) -> socket.socket:
-        """A new connection to it. Waits for nothing. Raises OSError."""
-        ours, theirs = socket.socketpair()
-        with theirs:
+        """Return a new connection to the process, starting it if necessary. Does not block. Raises OSError."""
+        client_end, child_end = socket.socketpair()
+        with child_end:
             try:
-                self._hand_over(theirs)
+                self._pass_connection(child_end)
             except OSError:
-                ours.close()
+                client_end.close()
                 raise
-        return ours
+        return client_end
 
-    def _hand_over(self, stream: socket.socket) -> None:
+    def _pass_connection(self, stream: socket.socket) -> None:
+        """Send the descriptor of `stream` to the process, starting a new one if none is running."""
         if self._running is not None:
-            with suppress(ConnectionError):  # it has ended by itself, as after an erasure
+            with suppress(ConnectionError):  # the process has exited by itself, as it does after an erasure
                 socket.send_fds(self._running[1], [b"."], [stream.fileno()])
                 return
         self.end()
-        ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-        with theirs:
-            ours.setblocking(False)  # noqa: FBT003  # it takes no name
-            self._running = subprocess.Popen(self._command, stdin=theirs.fileno()), ours
-        socket.send_fds(ours, [b"."], [stream.fileno()])
+        control, child_stdin = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        with child_stdin:
+            control.setblocking(False)  # noqa: FBT003  # it accepts no keyword argument
+            self._running = subprocess.Popen(self._command, stdin=child_stdin.fileno()), control
+        socket.send_fds(control, [b"."], [stream.fileno()])
 
     def end(self) -> None:
-        """Its memory is gone when this returns."""
+        """Kill the process and wait for it, so that its memory is released when this returns."""
         if self._running is not None:
             (process, control), self._running = self._running, None
             process.kill()

@@ -42,19 +42,19 @@ class SigningKey:
 
     @classmethod
     def from_seed(cls, seed: bytes) -> "SigningKey":
-        """The key pair of a 32-byte seed. Raises ValueError on any other size."""
+        """Return the key pair of a 32-byte seed. Raises ValueError on any other size."""
         if len(seed) != SEED_BYTES:
             raise ValueError(f"a seed is {SEED_BYTES} bytes, this one has {len(seed)}")
         return cls(seed)
 
     def sign(self, message: bytes) -> Signature:
-        """The signature of `message`, 64 bytes, deterministic. Cost: about 20 us."""
+        """Return the signature of `message`, 64 bytes, deterministic. Cost: about 20 us."""
         return self.signing()(message)
 
     def signing(self) -> Callable[[bytes], Signature]:
-        """`sign`, for one thread that signs much: with one buffer for all, which spares 0.5 us each.
+        """Return a faster `sign` function for one thread. It reuses one buffer, which saves 0.5 us a call.
 
-        The same function of libsodium as in PyNaCl's own wrapper, whose copies cost 1 us.
+        It calls the same libsodium function as PyNaCl's wrapper, whose copies cost 1 us.
         """
         secret, size = self._secret, 1024
         signed = ffi.new(_BUFFER, size)  # the signature, then a copy of the message
@@ -68,8 +68,8 @@ class SigningKey:
                 signature = ffi.buffer(signed, SIGNATURE_BYTES)
             if lib.crypto_sign(signed, ffi.NULL, message, len(message), secret) != 0:
                 raise RuntimeError("libsodium does not sign")
-            found: Signature = signature[:]
-            return found
+            signature_copy: Signature = signature[:]
+            return signature_copy
 
         return sign
 
@@ -86,7 +86,7 @@ class SigningKey:
 
 
 def verify(public: bytes, message: bytes, signature: bytes) -> bool:
-    """Whether `signature` is `public`'s on `message`. False on anything malformed. Cost: about 55 us."""
+    """Return whether `signature` is `public`'s signature on `message`; False if malformed. Cost: about 55 us."""
     if len(public) != PUBLIC_BYTES or len(signature) != SIGNATURE_BYTES:
         return False
     try:
@@ -97,20 +97,23 @@ def verify(public: bytes, message: bytes, signature: bytes) -> bool:
 
 
 def all_hold(public: bytes, signed: Iterable[bytes]) -> bool:
-    """Whether each of `signed`, a signature of 64 bytes and then its message, is `public`'s. False on anything else.
+    """Return whether all of `signed` were signed by `public`. Each is a 64-byte signature, then its message.
 
-    The same function of libsodium as in `verify`, called with one buffer for all: 2 us less for each, which is what
-    the copies in PyNaCl's own wrapper cost.
+    Malformed input gives False. This calls the same libsodium function as `verify`, but reuses one buffer, which saves
+    the 2 us a signature that the copies in PyNaCl's wrapper cost.
     """
     if len(public) != PUBLIC_BYTES:
         return False
-    opens, size = lib.crypto_sign_open, 0
+    sign_open, size = lib.crypto_sign_open, 0
     message, length = ffi.NULL, ffi.new("unsigned long long *")
-    for one in signed:
-        if len(one) > size:
-            size = 2 * len(one)
+    for signed_message in signed:
+        if len(signed_message) > size:
+            size = 2 * len(signed_message)
             message = ffi.new("unsigned char[]", size)
-        if len(one) < SIGNATURE_BYTES or opens(message, length, one, len(one), public) != 0:
+        if (
+            len(signed_message) < SIGNATURE_BYTES
+            or sign_open(message, length, signed_message, len(signed_message), public) != 0
+        ):
             return False
     return True
 

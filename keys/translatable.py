@@ -1,9 +1,9 @@
-"""Sentences that keep their template and values, so that they can be translated later.
+"""Messages that keep their template and values, so that they can be translated later.
 
     told("{path} is no hamkor home", path=path)
 
 returns the English text as a `str`. To translate it, its `template` is looked up and its `values` are filled in again.
-A value that is itself such a sentence, or an error, is translated too. Plain text never is.
+A value that is itself such a message, or an error, is translated too. Plain text never is.
 """
 
 import re
@@ -11,49 +11,49 @@ from collections.abc import Iterable, Mapping
 from functools import reduce
 from typing import Final
 
-_PLACE: Final = re.compile(r"\{(\w+)\}")
+_PLACEHOLDER: Final = re.compile(r"\{(\w+)\}")
 
 
 class Told(str):
-    """A sentence in English, with its template and the values in it."""
+    """An English message that remembers its template and the values that were filled in."""
 
     template: str
     values: Mapping[str, str]
 
     def __new__(cls, text: str) -> "Told":
-        """The text alone: it is its own template."""
-        sentence = super().__new__(cls, text)
-        sentence.template, sentence.values = text, {}
-        return sentence
+        """Create a message without values, whose text is its own template."""
+        message = super().__new__(cls, text)
+        message.template, message.values = text, {}
+        return message
 
 
 def told(template: str, /, **values: object) -> Told:
-    """The sentence that `template` gives with `values` in its places."""
-    texts = {name: _text(value) for name, value in values.items()}
-    sentence = Told(filled(template, texts) if texts else template)
-    sentence.template, sentence.values = template, texts
-    return sentence
+    """Fill the placeholders of `template` with `values`, and return a message that can be translated later."""
+    texts = {name: _to_text(value) for name, value in values.items()}
+    message = Told(filled(template, texts) if texts else template)
+    message.template, message.values = template, texts
+    return message
 
 
 def either(choices: Iterable[str]) -> Told:
     """Join alternatives, each translated by itself: "officer or admin"."""
-    return reduce(lambda said, word: told("{one} or {other}", one=said, other=word), map(told, choices))
+    return reduce(lambda so_far, word: told("{one} or {other}", one=so_far, other=word), map(told, choices))
 
 
 def listed(words: Iterable[str]) -> Told:
-    """Words that all are meant, each a sentence of its own: "officer, auditor"."""
-    return reduce(lambda said, word: told("{one}, {other}", one=said, other=word), map(told, words))
+    """Join words with commas, each translated by itself: "officer, auditor"."""
+    return reduce(lambda so_far, word: told("{one}, {other}", one=so_far, other=word), map(told, words))
 
 
 def parted(text: str) -> object:
-    """A sentence as lists, maps and text, for another process: see `joined`. Mere text is itself."""
+    """Serialize a message as lists, maps and text, for another process; see `joined`. Plain text is unchanged."""
     if not isinstance(text, Told):
         return text
     return [text.template, {name: parted(value) for name, value in text.values.items()}]
 
 
 def joined(parts: object) -> Told | None:
-    """Rebuild a sentence that `parted` took apart; None for plain text or any other value."""
+    """Rebuild a message that `parted` serialized. Return None for plain text or any other value."""
     match parts:
         case [str() as template, dict() as values]:
             return told(template, **{str(name): joined(value) or str(value) for name, value in values.items()})
@@ -62,13 +62,14 @@ def joined(parts: object) -> Told | None:
 
 
 def filled(template: str, values: Mapping[str, str]) -> str:
-    """The template with its places filled. What a value holds is never taken for a place; a place without one stays."""
-    return _PLACE.sub(lambda place: str(values.get(place[1], place[0])), template)
+    """Fill the placeholders of a template. Braces in a value are not expanded, and unknown placeholders stay."""
+    return _PLACEHOLDER.sub(lambda match: str(values.get(match[1], match[0])), template)
 
 
-def _text(value: object) -> str:
+def _to_text(value: object) -> str:
+    """Convert a placeholder's value to text, keeping messages and the texts of errors translatable."""
     if isinstance(value, OSError) and value.strerror:
-        return Told(value.strerror)  # without the file name, which the sentence gives separately
+        return Told(value.strerror)  # without the file name, which the message gives separately
     if isinstance(value, Exception) and value.args and isinstance(value.args[0], Told):
         return value.args[0]
     return value if isinstance(value, str) else str(value)

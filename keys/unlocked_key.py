@@ -1,16 +1,16 @@
 """Finds and uses the key that an officer has unlocked for a shift (`hamkor unlock`).
 
-    key = opened()          # None: none is open for this account
-    key.sign(message)       # as with any SigningKey; the secret stays in the keeper's process (`keys/keeper.py`)
+    key = opened()          # None if this account has no unlocked key
+    key.sign(message)       # as with any SigningKey; the secret stays in the key agent (`keeper.py`)
 
-One message is one packet on a Unix socket in a folder that only this account reaches: a letter, then bytes.
+One message is one packet on a Unix socket in a folder that only this account can access: a letter, then bytes.
 
 | request       | answer, after `=`                                                    |
 |---------------|----------------------------------------------------------------------|
 | `s`, message  | its signature                                                        |
-| `o`, box      | the secret in it; nothing where it is for somebody else              |
+| `o`, box      | the secret in it; nothing if it is for another key                   |
 | `w`           | JSON: whose key it is, where its file is, for how many seconds more  |
-| `r`           | nothing; beside it a connection to `reader_process.py`, if it runs   |
+| `r`           | nothing; a connection to `reader_process.py` is attached, if it runs |
 | `e`           | nothing: the key is forgotten                                        |
 """
 
@@ -34,50 +34,55 @@ _WAIT_S: Final = 10.0  # for an answer
 
 
 class OpenedKey(SigningKey):
-    """An officer's key in another process. It has no `seed`. A packet each way costs twice what a signature does."""
+    """An officer's key that the key agent holds. It has no `seed`. A round trip costs as much as two signatures."""
 
     __slots__ = ("_stream", "keeps", "left_s", "owner", "path", "why")
 
     def __init__(self, stream: socket.socket) -> None:
         self._stream = stream
-        about = json.loads(self._ask(b"w"))
+        about = json.loads(self._request(b"w"))
         self.public = PublicKey(bytes.fromhex(about["public"]))
         self.owner = KeyOwner(self.public, "officer", about["name"], about["agency"], about["unit"])
         self.path = Path(about["path"])  # the key file; the mark is next to it
         self.left_s = float(about["left_s"])
         self.why = tuple(map(str, about["why"]))  # the protections that this machine refused
-        self.keeps = about.get("keeps") is True  # what it has opened; the keeper of a released program does not
+        # whether the agent caches what it has decrypted; that of a released program does not
+        self.keeps = about.get("keeps") is True
 
     def __del__(self) -> None:
-        """Close the connection to the keeper."""
+        """Close the connection to the key agent."""
         self._stream.close()
 
     def close(self) -> None:
-        """Close this connection now. The key stays open."""
+        """Close this connection now. The key stays unlocked."""
         self._stream.close()
 
     def signing(self) -> Callable[[bytes], Signature]:
-        """`sign`."""
-        return lambda message: Signature(self._ask(b"s" + message))
+        """Return a function that asks the key agent to sign a message."""
+        return lambda message: Signature(self._request(b"s" + message))
 
     def unseal(self, box: bytes) -> bytes | None:
         """Open a box; None if it is not for this key."""
-        return self._ask(b"o" + box) or None
+        return self._request(b"o" + box) or None
 
     def reader(self) -> socket.socket:
-        """A connection to the process that keeps what this key has opened; only if it `keeps`. Raises OSError."""
+        """Return a connection to the process that caches what this key has decrypted.
+
+        Call it only if `keeps` is true. Raises OSError.
+        """
         self._stream.sendall(b"r")
         _, descriptors, _, _ = socket.recv_fds(self._stream, 1, 1)
         if not descriptors:
             raise ConnectionRefusedError
-        os.set_inheritable(descriptors[0], False)  # noqa: FBT003  # it takes no name
+        os.set_inheritable(descriptors[0], False)  # noqa: FBT003  # it accepts no keyword argument
         return socket.socket(fileno=descriptors[0])
 
     def forget(self) -> None:
         """Lock the key: the next use needs the passphrase."""
-        self._ask(b"e")
+        self._request(b"e")
 
-    def _ask(self, request: bytes) -> bytes:
+    def _request(self, request: bytes) -> bytes:
+        """Send a request to the key agent, and return its answer. Raises KeyFileError if the agent has stopped."""
         try:
             self._stream.sendall(request)
             answer = self._stream.recv(REQUEST_BYTES_MAX)
@@ -89,12 +94,12 @@ class OpenedKey(SigningKey):
 
 
 def opened() -> OpenedKey | None:
-    """The key that is open for this account. Cost: 0.1 ms."""
-    for folder in _folders():
+    """Connect to this account's key agent, and return its unlocked key; None if there is none. Cost: 0.1 ms."""
+    for folder in _candidate_folders():
         stream = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         stream.settimeout(_WAIT_S)
-        with suppress(OSError, KeyFileError, ValueError, KeyError):  # nobody is there, or not any longer
-            if _is_own(folder):
+        with suppress(OSError, KeyFileError, ValueError, KeyError):  # no agent is running, or it has just stopped
+            if _is_private_folder(folder):
                 stream.connect(str(folder / SOCKET))
                 if uid_of(stream) == os.getuid():
                     return OpenedKey(stream)
@@ -103,11 +108,11 @@ def opened() -> OpenedKey | None:
 
 
 def own_folder() -> Path:
-    """A folder that only this account reaches, made where it is not there. Raises KeyFileError."""
-    for folder in _folders():
+    """Return a folder that only this account can access, creating it if necessary. Raises KeyFileError."""
+    for folder in _candidate_folders():
         with suppress(OSError):
             folder.mkdir(mode=0o700, exist_ok=True)
-            if _is_own(folder):
+            if _is_private_folder(folder):
                 return folder
     raise KeyFileError(
         "this account has no private folder: {folder} is not private, or belongs to another account", folder=folder
@@ -115,20 +120,21 @@ def own_folder() -> Path:
 
 
 def uid_of(stream: socket.socket) -> int:
-    """Which account is at the other end, by the kernel's word."""
+    """Return the user id of the process at the other end of a Unix socket, as the kernel reports it."""
     raw = stream.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, struct.calcsize("3i"))
     return int(struct.unpack("3i", raw)[1])
 
 
-def _folders() -> Iterator[Path]:
-    """The folders that may hold the socket: the account's runtime folder, then one among the temporary files."""
+def _candidate_folders() -> Iterator[Path]:
+    """Yield the folders that may hold the socket: the account's runtime folder, then one in the temporary folder."""
     if runtime := os.environ.get("XDG_RUNTIME_DIR"):
         yield Path(runtime) / "hamkor"
-    from tempfile import gettempdir  # not above: mostly the first folder is the one
+    from tempfile import gettempdir  # imported late, since the first folder is usually the right one
 
     yield Path(gettempdir()) / f"hamkor-{os.getuid()}"
 
 
-def _is_own(folder: Path) -> bool:
-    found = folder.lstat()
-    return stat.S_ISDIR(found.st_mode) and found.st_uid == os.getuid() and not found.st_mode & 0o077
+def _is_private_folder(folder: Path) -> bool:
+    """Return whether `folder` is a real directory that belongs to this account and is closed to all others."""
+    status = folder.lstat()
+    return stat.S_ISDIR(status.st_mode) and status.st_uid == os.getuid() and not status.st_mode & 0o077

@@ -1,4 +1,6 @@
-"""Acts: the entries that say who may do what (SPEC.md 4.3). Shapes only; `ledger/authority` gives them effect.
+"""Acts: the entries that say who may do what (SPEC.md 4.3). This module only encodes and parses them.
+
+`ledger/authority` gives them their effect.
 
 | act       | fields beside "act"                                                                       |
 |-----------|-------------------------------------------------------------------------------------------|
@@ -29,7 +31,7 @@ _REGION: Final = re.compile("[A-Z]{2}-[A-Z0-9]{1,3}")  # ISO 3166-2
 
 @dataclass(frozen=True, slots=True)
 class Certify:
-    """This key is that person, node or admin, of that agency, serving in that unit, with these roles."""
+    """Certifies that the key `subject` belongs to a person, node or admin of an agency, with a unit and roles."""
 
     subject: PublicKey
     rank: str  # one of CERTIFIED_RANKS
@@ -37,12 +39,12 @@ class Certify:
     agency: str
     unit: str  # "" for none
     roles: tuple[str, ...]  # ascending
-    consent: Signature | None = None  # the subject's own, to being of that agency; from its card
+    consent: Signature | None = None  # the subject's signature, from its card, agreeing to belong to that agency
 
 
 @dataclass(frozen=True, slots=True)
 class Cutoff:
-    """Only the entries of `key`'s log up to `seq`, whose id is `id`, count. id None: none counts, and seq is 0."""
+    """The last entry of `key`'s log that still counts. If `id` is None, no entry counts and `seq` is 0."""
 
     key: PublicKey
     seq: int
@@ -50,7 +52,7 @@ class Cutoff:
 
     @property
     def end(self) -> int:
-        """How many entries it leaves."""
+        """The number of entries that still count."""
         return 0 if self.id is None else self.seq + 1
 
     @property
@@ -61,7 +63,7 @@ class Cutoff:
 
 @dataclass(frozen=True, slots=True)
 class Revoke:
-    """Ends a key's log at `seq`, whose id is `id`. id None: no entry counts, and seq is 0.
+    """Ends a key's log at the entry `seq`, whose id is `id`. If `id` is None, no entry counts and `seq` is 0.
 
     If the log forks at or below `seq`, this endorses the branch that has `id`.
     """
@@ -83,7 +85,7 @@ class Unit:
 
 @dataclass(frozen=True, slots=True)
 class Admit:
-    """The council takes in an agency."""
+    """Admits an agency to the council."""
 
     agency: Agency
 
@@ -108,7 +110,7 @@ class Remove:
 
 @dataclass(frozen=True, slots=True)
 class Threshold:
-    """The council needs this many agencies from now on."""
+    """Sets how many agencies must agree to a decision of the council."""
 
     threshold: int
 
@@ -125,7 +127,7 @@ class Propose:
 
 @dataclass(frozen=True, slots=True)
 class Approve:
-    """An agency's yes to a proposal, named by its entry's id."""
+    """An agency's vote for a proposal, which is named by its entry's id."""
 
     proposal: EntryId
 
@@ -137,11 +139,11 @@ _RELEASED_CHANGES: Final = frozenset({"admit", "rekey", "remove", "threshold"})
 
 
 def encode_act(act: Act) -> bytes:
-    """The body of the entry. Raises FormatError when a field breaks a rule."""
-    value: dict[str, object]
+    """Return the body of the `act` entry. Raises FormatError if a field breaks a rule."""
+    fields: dict[str, object]
     match act:
         case Certify():
-            value = {
+            fields = {
                 "act": "certify",
                 "agency": act.agency,
                 "consent": act.consent,
@@ -152,31 +154,31 @@ def encode_act(act: Act) -> bytes:
                 "unit": act.unit,
             }
         case Revoke():
-            value = {"act": "revoke", "id": act.id, "reason": act.reason, "seq": act.seq, "subject": act.subject}
+            fields = {"act": "revoke", "id": act.id, "reason": act.reason, "seq": act.seq, "subject": act.subject}
         case Unit():
-            value = {"act": "unit", "regions": act.regions, "title": act.title, "unit": act.unit}
+            fields = {"act": "unit", "regions": act.regions, "title": act.title, "unit": act.unit}
         case Propose():
-            value = {"act": "propose", "change": _change_value(act.change)}
+            fields = {"act": "propose", "change": _change_to_map(act.change)}
         case Approve():
-            value = {"act": "approve", "proposal": act.proposal}
+            fields = {"act": "approve", "proposal": act.proposal}
         case _:
             assert_never(act)
-    return written(value, parse_act)
+    return written(fields, parse_act)
 
 
 def parse_act(body: bytes) -> Act:
-    """The act in a body. Raises FormatError on anything else; such an entry has no effect."""
+    """Parse the body of an `act` entry. Raises FormatError if it is invalid; such an entry has no effect."""
     fields = mapping(decode(body, size_max=BODY_BYTES_MAX), "an act")
     match fields.get("act"):
         case "certify":
-            return _certify(fields)
+            return _parse_certify(fields)
         case "revoke":
-            return _revoke(fields)
+            return _parse_revoke(fields)
         case "unit":
-            return _unit(fields)
+            return _parse_unit(fields)
         case "propose":
             exactly(fields, ("act", "change"), "a proposal")
-            return Propose(_change(mapping(fields["change"], "a proposed change")))
+            return Propose(_parse_change(mapping(fields["change"], "a proposed change")))
         case "approve":
             exactly(fields, ("act", "proposal"), "an approval")
             return Approve(EntryId(fixed_bytes(fields, "proposal", 32)))
@@ -185,7 +187,10 @@ def parse_act(body: bytes) -> Act:
 
 
 def is_unknown(body: bytes) -> bool:
-    """Whether it is an act that this program does not know: a newer one wrote it, and it may change what counts."""
+    """Return whether a body is an act that this program cannot parse.
+
+    A newer program may have written it, and it may change which entries count.
+    """
     try:
         fields = decode(body, size_max=BODY_BYTES_MAX)
     except FormatError:
@@ -200,16 +205,16 @@ def is_unknown(body: bytes) -> bool:
 
 
 def word_for(body: bytes) -> str | None:
-    """The word that a node's `can` must have so that it reads this act; None: all nodes do (SPEC.md 4.6)."""
+    """Return the capability that a node's `can` must list to read this act; None if all can (SPEC.md 4.6)."""
     fields = mapping(decode(body, size_max=BODY_BYTES_MAX), "an act")
     name, change = str(fields.get("act")), fields.get("change")
     if name not in _RELEASED:
         return name
-    new = sorted(change.keys() - _RELEASED_CHANGES) if name == "propose" and isinstance(change, dict) else []
-    return new[0] if new else None
+    new_changes = sorted(change.keys() - _RELEASED_CHANGES) if name == "propose" and isinstance(change, dict) else []
+    return new_changes[0] if new_changes else None
 
 
-def _certify(fields: dict[str, Value]) -> Certify:
+def _parse_certify(fields: dict[str, Value]) -> Certify:
     exactly(fields, ("act", "agency", "consent", "name", "rank", "roles", "subject", "unit"), "a certificate")
     roles = texts(fields, "roles", most=ROLES_MAX, ascending=True)
     for role in roles:
@@ -225,32 +230,33 @@ def _certify(fields: dict[str, Value]) -> Certify:
     )
 
 
-def _revoke(fields: dict[str, Value]) -> Revoke:
+def _parse_revoke(fields: dict[str, Value]) -> Revoke:
     exactly(fields, ("act", "id", "reason", "seq", "subject"), "a revocation")
-    seq, last = _last(fields)
+    seq, last_id = _parse_last_entry(fields)
     reason = text(fields, "reason", bytes_max=REASON_BYTES_MAX, empty=True)
-    return Revoke(public_key(fields, "subject"), seq, last, reason)
+    return Revoke(public_key(fields, "subject"), seq, last_id, reason)
 
 
-def _last(fields: dict[str, Value]) -> tuple[int, EntryId | None]:
-    last = None if fields["id"] is None else EntryId(fixed_bytes(fields, "id", 32))
-    return number(fields, "seq", 0, SEQ_MAX if last is not None else 0), last
+def _parse_last_entry(fields: dict[str, Value]) -> tuple[int, EntryId | None]:
+    """Return the `seq` and `id` fields, which name the last entry that counts; 0 and None if none does."""
+    last_id = None if fields["id"] is None else EntryId(fixed_bytes(fields, "id", 32))
+    return number(fields, "seq", 0, SEQ_MAX if last_id is not None else 0), last_id
 
 
-def _cutoffs(rows: Value) -> tuple[Cutoff, ...]:
+def _parse_cutoffs(rows: Value) -> tuple[Cutoff, ...]:
     cutoffs: list[Cutoff] = []
     for row in rows if isinstance(rows, list) else [rows]:
         if not isinstance(row, list) or len(row) != 3:
             raise FormatError("the cutoffs of an agency are [key, seq, id] each")
         fields: dict[str, Value] = {"key": row[0], "seq": row[1], "id": row[2]}
-        cutoff = Cutoff(public_key(fields, "key"), *_last(fields))
+        cutoff = Cutoff(public_key(fields, "key"), *_parse_last_entry(fields))
         if cutoffs and cutoff.key <= cutoffs[-1].key:
             raise FormatError("the cutoffs of an agency are in ascending order of key, each key once")
         cutoffs.append(cutoff)
     return tuple(cutoffs)
 
 
-def _unit(fields: dict[str, Value]) -> Unit:
+def _parse_unit(fields: dict[str, Value]) -> Unit:
     exactly(fields, ("act", "regions", "title", "unit"), "a unit act")
     regions = texts(fields, "regions", most=REGIONS_MAX, ascending=True)
     for region in regions:
@@ -259,7 +265,7 @@ def _unit(fields: dict[str, Value]) -> Unit:
     return Unit(code(fields, "unit"), text(fields, "title"), regions)
 
 
-def _change_value(change: Change) -> dict[str, object]:
+def _change_to_map(change: Change) -> dict[str, object]:
     match change:
         case Admit(agency):
             return {"admit": {"key": agency.key, "name": agency.name, "title": agency.title}}
@@ -272,17 +278,17 @@ def _change_value(change: Change) -> dict[str, object]:
             return {"threshold": change.threshold}
 
 
-def _change(fields: dict[str, Value]) -> Change:
+def _parse_change(fields: dict[str, Value]) -> Change:
     match list(fields.items()):
         case [("admit", dict() as agency)]:
             exactly(agency, ("key", "name", "title"), "an agency to admit")
             return Admit(Agency(code(agency, "name"), text(agency, "title"), public_key(agency, "key")))
         case [("rekey", dict() as agency)]:
             exactly(agency, ("id", "key", "name", "seq"), "a new root key")
-            return Rekey(code(agency, "name"), public_key(agency, "key"), *_last(agency))
+            return Rekey(code(agency, "name"), public_key(agency, "key"), *_parse_last_entry(agency))
         case [("remove", dict() as agency)]:
             exactly(agency, ("cutoffs", "name"), "an agency to remove")
-            return Remove(code(agency, "name"), _cutoffs(agency["cutoffs"]))
+            return Remove(code(agency, "name"), _parse_cutoffs(agency["cutoffs"]))
         case [("threshold", _)]:
             return Threshold(number(fields, "threshold", 1, AGENCIES_MAX))
         case _:

@@ -2,9 +2,9 @@
 
     bundle = "hamkor bundle 1" LF  network_id(32)  (u32 length, message)*  u32 0  SHA-256 of all before it
 
-The messages are `frame` and `fork` messages, as on a link; frames are left uncompressed, so that damage can be pinned
-to one entry. The end mark proves that the file is whole. A bundle is not trusted: it goes through the same admission as
-a peer's frames.
+The messages are `frame` and `fork` messages, as on a link; frames are left uncompressed, so that damage can be traced
+to one entry. The end mark proves that the file is complete. A bundle is not trusted: it goes through the same admission
+as a peer's frames.
 """
 
 from collections.abc import Callable, Iterator
@@ -28,47 +28,47 @@ class BundleWriter:
     def __init__(self, write: Callable[[bytes], object], network_id: bytes) -> None:
         self._write = write
         self._digest = sha256()
-        self._put(MAGIC + network_id)
+        self._write_and_hash(MAGIC + network_id)
 
     def add(self, message: Frame | Fork) -> None:
         """Append one message."""
         raw = encode_message(message)
-        self._put(len(raw).to_bytes(4, "big") + raw)
+        self._write_and_hash(len(raw).to_bytes(4, "big") + raw)
 
     def close(self) -> None:
         """Write the end mark."""
-        self._put(bytes(4))
+        self._write_and_hash(bytes(4))
         self._write(self._digest.digest())
 
-    def _put(self, raw: bytes) -> None:
+    def _write_and_hash(self, raw: bytes) -> None:
         self._digest.update(raw)
         self._write(raw)
 
 
 def read_bundle(stream: BinaryIO, network_id: bytes | None = None) -> Iterator[Frame | Fork]:
-    """The messages of a bundle, one by one; memory is bounded by the largest.
+    """Yield the messages of a bundle. Memory is bounded by the largest message.
 
-    network_id: the network it must belong to; None accepts any.
-    Raises FormatError (not a bundle, damaged, cut short: with the byte where it was noticed) or
-    NetworkMismatchError. The last check comes at the end: believe nothing before the iterator is exhausted.
+    network_id: the network that it must belong to; None accepts any.
+    Raises NetworkMismatchError, or FormatError if the file is not a bundle, is damaged or is truncated; the error gives
+    the offset. The checksum comes last, so trust nothing before the iterator is exhausted.
     """
     digest = sha256()
-    where = 0
+    offset = 0
 
     def take(size: int, what: str) -> bytes:
-        nonlocal where
+        nonlocal offset
         raw = stream.read(size)
         if len(raw) != size:
             raise FormatError(
                 "the bundle is cut short at byte {where}, within {what}; copy it again",
-                where=where + len(raw),
+                where=offset + len(raw),
                 what=told(what),
             )
-        where += size
+        offset += size
         return raw
 
-    start = take(len(MAGIC), "its first line")
-    if start != MAGIC:
+    magic = take(len(MAGIC), "its first line")
+    if magic != MAGIC:
         raise FormatError("this is not a hamkor bundle (its first line is not 'hamkor bundle 1')")
     network = take(32, "its network id")
     if network_id is not None and network != network_id:
@@ -77,7 +77,7 @@ def read_bundle(stream: BinaryIO, network_id: bytes | None = None) -> Iterator[F
             network=network.hex()[:12],
             network_id=network_id.hex()[:12],
         )
-    digest.update(start + network)
+    digest.update(magic + network)
     while True:
         size_raw = take(4, "a length")
         digest.update(size_raw)
@@ -86,7 +86,7 @@ def read_bundle(stream: BinaryIO, network_id: bytes | None = None) -> Iterator[F
             break
         if size > MESSAGE_BYTES_MAX:
             raise FormatError(
-                "the bundle states a message of {size} bytes at byte {where}; it is damaged", size=size, where=where
+                "the bundle states a message of {size} bytes at byte {where}; it is damaged", size=size, where=offset
             )
         raw = take(size, "a message")
         digest.update(raw)
@@ -94,32 +94,35 @@ def read_bundle(stream: BinaryIO, network_id: bytes | None = None) -> Iterator[F
             message = decode_message(raw)
         except FormatError as error:
             raise FormatError(
-                "the bundle is damaged in the message at byte {where}: {error}", where=where - size, error=error
+                "the bundle is damaged in the message at byte {where}: {error}", where=offset - size, error=error
             ) from None
         if not isinstance(message, (Frame, Fork)):
             raise FormatError(
                 "the bundle holds a {lower} message at byte {where}",
                 lower=type(message).__name__.lower(),
-                where=where - size,
+                where=offset - size,
             )
         yield message
     if take(32, "its end mark") != digest.digest():
         raise FormatError("the bundle's checksum does not match its content; copy it again")
     if stream.read(1):
-        raise FormatError("the bundle goes on after its end at byte {where}; it is damaged", where=where)
+        raise FormatError("the bundle goes on after its end at byte {where}; it is damaged", where=offset)
 
 
 def is_bundle(stream: BinaryIO) -> bool:
-    """Whether a file begins as a bundle does."""
+    """Return whether a file begins as a bundle does."""
     stream.seek(0)
     return stream.read(len(MAGIC)) == MAGIC
 
 
 def is_damaged(stream: BinaryIO) -> bool:
-    """Whether a bundle fails its checksum; if so, its faults are no evidence against anybody. Reads it all."""
-    left, digest = stream.seek(0, SEEK_END) - _DIGEST_BYTES, sha256()
+    """Return whether a bundle fails its checksum. This reads the whole file.
+
+    The faults of a damaged bundle are no evidence against anybody.
+    """
+    remaining_bytes, digest = stream.seek(0, SEEK_END) - _DIGEST_BYTES, sha256()
     stream.seek(0)
-    while left > 0 and (part := stream.read(min(_PART_BYTES, left))):
+    while remaining_bytes > 0 and (part := stream.read(min(_PART_BYTES, remaining_bytes))):
         digest.update(part)
-        left -= len(part)
+        remaining_bytes -= len(part)
     return stream.read(_DIGEST_BYTES + 1) != digest.digest()

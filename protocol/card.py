@@ -39,7 +39,7 @@ class Card:
     consent: Signature = field(default=Signature(b""), compare=False)  # 64 bytes, made when the card is signed
 
     def value(self) -> dict[str, object]:
-        """The map that is signed and stored in the file."""
+        """Return the map that is signed and stored in the file."""
         return {
             "addresses": self.addresses,
             "agency": self.agency,
@@ -54,7 +54,7 @@ class Card:
 
 
 def encode_card_file(card: Card, signer: SigningKey) -> bytes:
-    """The card file, signed. Raises FormatError when a field breaks a rule or the key is not the card's."""
+    """Sign a card and return its file. Raises FormatError if a field breaks a rule or the key is not the card's."""
     if signer.public != card.key:
         raise FormatError("a card is signed by the key that it is of")
     card = replace(card, consent=signer.sign(consent_bytes(card.agency)))
@@ -65,11 +65,11 @@ def encode_card_file(card: Card, signer: SigningKey) -> bytes:
 
 
 def decode_card_file(raw: bytes) -> Card:
-    """The card in a file, its signature checked. Raises FormatError or AdmissionError."""
-    outer = mapping(unpack_file(raw, "card", size_max=CARD_BYTES_MAX), "a card file")
-    exactly(outer, ("card", "signature"), "a card file")
-    card = _parse(mapping(outer["card"], "a card"))
-    if not verify(card.key, CONTEXT + encode(outer["card"]), fixed_bytes(outer, "signature", 64)):
+    """Parse a card file, and verify its signature and consent. Raises FormatError or AdmissionError."""
+    file_fields = mapping(unpack_file(raw, "card", size_max=CARD_BYTES_MAX), "a card file")
+    exactly(file_fields, ("card", "signature"), "a card file")
+    card = _parse_card(mapping(file_fields["card"], "a card"))
+    if not verify(card.key, CONTEXT + encode(file_fields["card"]), fixed_bytes(file_fields, "signature", 64)):
         raise AdmissionError(
             "signature", "the signature on the card of {name} does not verify; ask for it again", name=card.name
         )
@@ -81,11 +81,11 @@ def decode_card_file(raw: bytes) -> Card:
 
 
 def consent_bytes(agency: str) -> bytes:
-    """The bytes that a key signs to consent to belonging to `agency`."""
+    """Return the bytes that a key signs to consent to belonging to `agency`."""
     return CONSENT + agency.encode("utf-8", "replace")
 
 
-def _parse(fields: dict[str, Value]) -> Card:
+def _parse_card(fields: dict[str, Value]) -> Card:
     exactly(fields, ("addresses", "agency", "consent", "key", "name", "rank", "roles", "unit", "version"), "a card")
     number(fields, "version", 1, 1)
     roles = texts(fields, "roles", most=ROLES_MAX, ascending=True)

@@ -41,7 +41,7 @@ class Agency:
     key: PublicKey
 
 
-@dataclass(frozen=True)  # no slots: its hash is kept
+@dataclass(frozen=True)  # no slots, because `network_id` is cached
 class Charter:
     """The founders' agreement. Agencies are in ascending order of name."""
 
@@ -52,7 +52,7 @@ class Charter:
     nonce: bytes  # makes two networks of the same founders different
 
     def value(self) -> dict[str, object]:
-        """The map that is hashed, signed and stored in the file."""
+        """Return the map that is hashed, signed and stored in the file."""
         agencies = [{"key": agency.key, "name": agency.name, "title": agency.title} for agency in self.agencies]
         return {
             "agencies": agencies,
@@ -64,7 +64,7 @@ class Charter:
         }
 
     def encode(self) -> bytes:
-        """The canonical bytes of `value`."""
+        """Return the canonical bytes of `value`."""
         return encode(self.value())
 
     @cached_property
@@ -74,16 +74,16 @@ class Charter:
 
     @property
     def exercise(self) -> str:
-        """The network's name where it was founded for an exercise, else empty."""
+        """The network's name if it was founded for an exercise, else ""."""
         return exercise_name(self.network)
 
     def agency(self, name: str) -> Agency | None:
-        """The founding agency of that name."""
+        """Return the founding agency of that name, or None."""
         return next((agency for agency in self.agencies if agency.name == name), None)
 
 
 def exercise_name(network: str) -> str:
-    """The name of a network where that says it is an exercise, else empty (SPEC.md 4.1)."""
+    """Return the network's name if its first word marks it as an exercise, else "" (SPEC.md 4.1)."""
     return network if network.split(" ", 1)[0] == EXERCISE else ""
 
 
@@ -103,7 +103,7 @@ class SignedCharter:
 def draft_charter(
     cards: Sequence[Card], *, network: str, threshold: int, founded_ms: int, nonce: bytes
 ) -> SignedCharter:
-    """An unsigned charter of the agencies whose cards these are. Raises FormatError on a rule of SPEC.md 4.1."""
+    """Return an unsigned charter of the agencies on `cards`. Raises FormatError if it breaks SPEC.md 4.1."""
     for card in cards:
         if card.rank != "agency":
             raise FormatError(
@@ -111,14 +111,16 @@ def draft_charter(
                 name=card.name,
                 rank=card.rank,
             )
-    agencies = tuple(sorted((Agency(c.agency, c.name, c.key) for c in cards), key=lambda agency: agency.name))
+    agencies = tuple(
+        sorted((Agency(card.agency, card.name, card.key) for card in cards), key=lambda agency: agency.name)
+    )
     charter = Charter(network, agencies, threshold, founded_ms, nonce)
-    raw = written(charter.value(), _parse_raw)
-    return SignedCharter(_parse_raw(raw), {})
+    raw = written(charter.value(), _decode_charter)
+    return SignedCharter(_decode_charter(raw), {})
 
 
 def sign_charter(signed: SignedCharter, signer: SigningKey) -> SignedCharter:
-    """The charter with one more signature. Raises AdmissionError when the key is no founding agency's."""
+    """Return the charter with `signer`'s signature added. Raises AdmissionError if it is not a founder's key."""
     for agency in signed.charter.agencies:
         if agency.key == signer.public:
             signature = signer.sign(CONTEXT + signed.charter.encode())
@@ -131,28 +133,28 @@ def sign_charter(signed: SignedCharter, signer: SigningKey) -> SignedCharter:
 
 
 def merge_charters(first: SignedCharter, second: SignedCharter) -> SignedCharter:
-    """The signatures of two copies together; of two by one agency, the one that verifies.
+    """Combine the signatures of two copies of a charter. If an agency signed both, keep the one that verifies.
 
     Raises NetworkMismatchError when the charters differ.
     """
     if first.charter != second.charter:
         raise NetworkMismatchError("these are two different charters; only copies of one charter can be merged")
     content = CONTEXT + first.charter.encode()
-    good = {
+    valid_signatures = {
         agency.name: signature
         for copy in (first, second)
         for agency in first.charter.agencies
         if (signature := copy.signatures.get(agency.name)) and verify(agency.key, content, signature)
     }
-    return replace(first, signatures={**second.signatures, **first.signatures, **good})
+    return replace(first, signatures={**second.signatures, **first.signatures, **valid_signatures})
 
 
 def verify_charter(signed: SignedCharter) -> Charter:
-    """The charter, if every founding agency has validly signed it.
+    """Check that every founding agency has validly signed the charter, and return it.
 
     Raises AdmissionError naming the agencies that have not, or FormatError when the charter breaks a rule.
     """
-    written(signed.charter.value(), _parse_raw)
+    written(signed.charter.value(), _decode_charter)
     if signed.missing:
         raise AdmissionError(
             "charter", "the charter is not signed by {missing}; each agency must", missing=", ".join(signed.missing)
@@ -165,15 +167,15 @@ def verify_charter(signed: SignedCharter) -> Charter:
 
 
 def encode_charter_file(signed: SignedCharter) -> bytes:
-    """The charter file."""
+    """Return the content of the charter file, with the signatures so far."""
     return pack_file("charter", {"charter": signed.charter.value(), "signatures": dict(signed.signatures)})
 
 
 def decode_charter_file(raw: bytes) -> SignedCharter:
-    """The charter in a file, signatures not yet checked. Raises FormatError."""
+    """Parse a charter file, without verifying its signatures. Raises FormatError."""
     fields = mapping(unpack_file(raw, "charter", size_max=CHARTER_BYTES_MAX), "a charter file")
     exactly(fields, ("charter", "signatures"), "a charter file")
-    charter = _parse(fields["charter"])
+    charter = _parse_charter(fields["charter"])
     signatures = mapping(fields["signatures"], "the signatures")
     for name in signatures:
         if charter.agency(name) is None:
@@ -181,20 +183,20 @@ def decode_charter_file(raw: bytes) -> SignedCharter:
     return SignedCharter(charter, {name: Signature(fixed_bytes(signatures, name, 64)) for name in signatures})
 
 
-def _parse_raw(raw: bytes) -> Charter:
-    return _parse(decode(raw, size_max=CHARTER_BYTES_MAX))
+def _decode_charter(raw: bytes) -> Charter:
+    return _parse_charter(decode(raw, size_max=CHARTER_BYTES_MAX))
 
 
-def _parse(value: Value) -> Charter:
+def _parse_charter(value: Value) -> Charter:
     fields = mapping(value, "a charter")
     exactly(fields, ("agencies", "founded_ms", "network", "nonce", "threshold", "version"), "a charter")
     number(fields, "version", 1, 1)
-    items = fields["agencies"]
-    if not isinstance(items, list) or not 1 <= len(items) <= AGENCIES_MAX:
+    raw_agencies = fields["agencies"]
+    if not isinstance(raw_agencies, list) or not 1 <= len(raw_agencies) <= AGENCIES_MAX:
         raise FormatError("a charter has 1 to {agencies_max} agencies", agencies_max=AGENCIES_MAX)
     agencies = []
-    for item in items:
-        agency = mapping(item, "an agency")
+    for raw_agency in raw_agencies:
+        agency = mapping(raw_agency, "an agency")
         exactly(agency, ("key", "name", "title"), "an agency")
         agencies.append(Agency(code(agency, "name"), text(agency, "title"), public_key(agency, "key")))
     names = [agency.name for agency in agencies]

@@ -10,33 +10,33 @@ from protocol.codec import Value, decode, encode
 from protocol.limits import ITEMS_MAX
 
 _PREFIX: Final = b"hamkor "
-_BOM: Final = b"\xef\xbb\xbf"  # which editors put before a text
+_BOM: Final = b"\xef\xbb\xbf"  # some editors put it before a text
 _LINE_BYTES_MAX: Final = 40
 _KINDS: Final = ("bundle", "card", "charter", "heads", "invitation", "key", "mark")  # all that begin with such a line
 
 
 def pack_file(kind: str, value: object) -> bytes:
-    """The file's bytes. Raises TypeError on a value that has no canonical form."""
+    """Return a file of that kind that contains `value`. Raises TypeError if the value has no canonical form."""
     return _PREFIX + kind.encode() + b" 1\n" + encode(value)
 
 
 def unpack_file(raw: bytes, kind: str, *, size_max: int, items_max: int = ITEMS_MAX) -> Value:
-    """The value in a file of that kind: at most `size_max` bytes after its first line, `items_max` in one array.
+    """Return the value in a file of that kind. Raises FormatError, which says what the file is instead.
 
-    Raises FormatError on anything else, saying what it is instead.
+    At most `size_max` bytes may follow the first line, and an array may have at most `items_max` items.
     """
     line, newline, _ = raw[: _LINE_BYTES_MAX + 1].partition(b"\n")
-    found, _, version = line[len(_PREFIX) :].decode("ascii", "replace").partition(" ")
-    first = _PREFIX + kind.encode() + b" 1"
-    if line != first and line.removeprefix(_BOM).rstrip(b"\r") == first:
+    actual_kind, _, version = line[len(_PREFIX) :].decode("ascii", "replace").partition(" ")
+    expected_line = _PREFIX + kind.encode() + b" 1"
+    if line != expected_line and line.removeprefix(_BOM).rstrip(b"\r") == expected_line:
         raise FormatError(
             "this {kind} was changed on its way, as texts are; copy it again, or send what hamkor text prints of it",
             kind=kind,
         )
-    if not newline or not line.startswith(_PREFIX) or found not in _KINDS or not version.isdecimal():
+    if not newline or not line.startswith(_PREFIX) or actual_kind not in _KINDS or not version.isdecimal():
         raise FormatError("this is not a hamkor {kind}: its first line is not 'hamkor {kind} 1'", kind=kind)
-    if found != kind:
-        raise FormatError("this is a hamkor {found}; a hamkor {kind} is expected here", found=found, kind=kind)
+    if actual_kind != kind:
+        raise FormatError("this is a hamkor {found}; a hamkor {kind} is expected here", found=actual_kind, kind=kind)
     if version != "1":
         raise FormatError(
             "this {kind} is of version {version}; this program reads version 1: update it", kind=kind, version=version

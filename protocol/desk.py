@@ -9,7 +9,7 @@ from protocol.shape import code, exactly, mapping, number, text, written
 
 @dataclass(frozen=True, slots=True)
 class DeskBody:
-    """An agency's word on its desk. Of several, that with the greatest number holds."""
+    """An agency's choice of its desk. If there are several, the one with the greatest `number` applies."""
 
     unit: str
     phone: str
@@ -17,9 +17,9 @@ class DeskBody:
     number: int = 0
 
 
-def encode_desk(said: DeskBody) -> bytes:
-    """The body of a `desk` entry. Raises FormatError."""
-    return written(asdict(said), parse_desk)
+def encode_desk(desk: DeskBody) -> bytes:
+    """Return the body of a `desk` entry. Raises FormatError."""
+    return written(asdict(desk), parse_desk)
 
 
 def parse_desk(body: bytes) -> DeskBody:

@@ -1,4 +1,4 @@
-"""Erasures: the entries by which an agency erases texts that it must no longer keep (SPEC.md 14). Shapes only.
+"""Erasures: the entries by which an agency erases texts that it must no longer keep (SPEC.md 14).
 
 The header keeps the text's hash, so every signature, proof and checkpoint stays valid.
 """
@@ -14,7 +14,7 @@ from protocol.limits import BODY_BYTES_MAX, ERASED_AT_ONCE_MAX, REASON_BYTES_MAX
 from protocol.shape import exactly, mapping, one_of, text, written
 
 GROUNDS: Final = ("court", "expired", "person", "unfounded")
-# nothing that decides or attests anything, and no `keys`: others may have sealed their texts under them
+# Kinds that decide or attest cannot be erased. Nor can `keys`: others may have sealed their texts under them.
 ERASABLE: Final = frozenset({"record", "sealed", "step"})
 TEXTS: Final = ERASABLE
 
@@ -29,12 +29,12 @@ class Erasure:
 
 
 def encode_erasure(said: Erasure) -> bytes:
-    """The body of an `erasure` entry. Raises FormatError."""
+    """Return the body of an `erasure` entry. Raises FormatError."""
     return written({"entries": list(said.entries), "ground": said.ground, "reason": said.reason}, parse_erasure)
 
 
 def parse_erasure(body: bytes) -> Erasure:
-    """The erasure in a body. Raises FormatError."""
+    """Parse the body of an `erasure` entry. Raises FormatError."""
     fields = mapping(decode(body, size_max=BODY_BYTES_MAX), "an erasure")
     exactly(fields, ("entries", "ground", "reason"), "an erasure")
     entries = ascending_ids(fields["entries"], "entries", most=ERASED_AT_ONCE_MAX)

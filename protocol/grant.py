@@ -1,4 +1,4 @@
-"""The bodies of `grant` entries: keys of single sealed bodies, for more readers (SPEC.md 13.8). Shapes only.
+"""The bodies of `grant` entries: keys of single sealed bodies, for more readers (SPEC.md 13.8).
 
     grant = canonical {"entries", "keys", "record", "tell"}
 
@@ -28,33 +28,35 @@ class Grant:
     record: EntryId
     entries: tuple[EntryId, ...]  # ascending
     keys: bytes
-    tell: EntryId | None = None  # the grant that this one continues; None: this one is a tell
+    tell: EntryId | None = None  # the grant that this one continues; None if this one first shares the record
 
 
 def encode_grant(grant: Grant) -> bytes:
-    """The body of a `grant` entry. Raises FormatError."""
-    value = {"entries": list(grant.entries), "keys": grant.keys, "record": grant.record, "tell": grant.tell}
-    return written(value, parse_grant)
+    """Return the body of a `grant` entry. Raises FormatError."""
+    fields = {"entries": list(grant.entries), "keys": grant.keys, "record": grant.record, "tell": grant.tell}
+    return written(fields, parse_grant)
 
 
 def parse_grant(body: bytes) -> Grant:
-    """What a `grant` entry says. Raises FormatError."""
+    """Parse the body of a `grant` entry. Raises FormatError."""
     fields = mapping(decode(body, size_max=BODY_BYTES_MAX), "a grant")
     exactly(fields, ("entries", "keys", "record", "tell"), "a grant")
     entries, keys = ascending_ids(fields["entries"], "entries", most=NAMED_ENTRIES_MAX), fields["keys"]
     if not entries or not isinstance(keys, bytes):
-        raise _mismatch()
+        raise _mismatch_error()
     epoch_of(keys)
-    tell = None if fields["tell"] is None else EntryId(fixed_bytes(fields, "tell", 32))
-    return Grant(EntryId(fixed_bytes(fields, "record", 32)), entries, keys, tell)
+    continued = None if fields["tell"] is None else EntryId(fixed_bytes(fields, "tell", 32))
+    return Grant(EntryId(fixed_bytes(fields, "record", 32)), entries, keys, continued)
 
 
 def handed_keys(grant: Grant, content: Content) -> dict[EntryId, bytes]:
-    """The key of each entry. content: `keys`, opened. Raises FormatError."""
+    """Return the key of each entry in a grant. `content` is `grant.keys`, decrypted. Raises FormatError."""
     if content.kind != GRANT or content.refs or len(content.body) != _KEY_BYTES * len(grant.entries):
-        raise _mismatch()
-    return {entry: content.body[at * _KEY_BYTES : (at + 1) * _KEY_BYTES] for at, entry in enumerate(grant.entries)}
+        raise _mismatch_error()
+    return {
+        entry: content.body[index * _KEY_BYTES : (index + 1) * _KEY_BYTES] for index, entry in enumerate(grant.entries)
+    }
 
 
-def _mismatch() -> FormatError:
+def _mismatch_error() -> FormatError:
     return FormatError("a grant names at least one entry, and has a sealed key for each")

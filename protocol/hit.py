@@ -1,9 +1,9 @@
-"""The bodies that officers and desks seal to find out who else is after a target (SPEC.md 20.3). Shapes only.
+"""The bodies that officers and desks seal to find out who else is after a target (SPEC.md 20.3).
 
     officer -target-> own desk -question-> all desks -answer-> own desk -heard-> officer's unit
 
-A `naming` holds a desk's secret, and an `order` a person's word on what waits or is kept. A mask has one bit for each
-selector of a target, and is as long whatever is set in it.
+A `naming` holds a desk's secret, and an `order` holds a person's decision on what waits or is kept. A mask has one bit
+for each selector of a target, and its length does not depend on which bits are set.
 """
 
 from collections.abc import Callable, Iterator, Mapping
@@ -36,17 +36,18 @@ TAG_BYTES: Final = 16  # of a key's name, a salt, a question's tag, and the firs
 ITEM_BYTES: Final = TAG_BYTES + SECRET_BYTES
 PROOF_BYTES: Final = 4
 WORDS_BYTES: Final = 4
-CALLER_BYTES: Final = 400  # a box's text, filled up
+CALLER_BYTES: Final = 400  # the text in a box, with its padding
 QUESTION_BOX_BYTES: Final = CALLER_BYTES + 16
-ONCE, KEEP, SILENT = "once", "keep", "mute"  # the modes of a target: equally long, or its size would tell
+# the modes of a target; equally long, so that the size does not reveal the mode
+ONCE, KEEP, SILENT = "once", "keep", "mute"
 _FORM_BYTES_MAX: Final = 100
 
 
 class Progress(IntEnum):
-    """How far a desk has come with a question. Of several words on that, the greatest holds."""
+    """How far a desk has got with a question. If it has reported several values, the greatest applies."""
 
-    NONE = 0  # nothing new: the row is one of a round
-    WAITS = 1  # for the next day's measure, or for a person
+    NONE = 0  # nothing new: the row is part of a routine round
+    WAITS = 1  # for the next day's quota, or for a person's approval
     PARTLY = 2  # some of what the desk keeps cannot be compared yet
     DONE = 3
 
@@ -79,15 +80,15 @@ class TargetBody:
     record: EntryId | None = None
 
     def masks(self) -> dict[str, int]:
-        """Its forms, each once and in the order of a question's items, with the selectors that have each."""
-        found: dict[str, int] = {}
+        """Map each distinct form to a bit mask of the selectors that have it, in the order of a question's items."""
+        masks: dict[str, int] = {}
         for index, selector in enumerate(self.selectors):
             for form in selector.forms:
-                found[form] = found.get(form, 0) | 1 << index
-        return found
+                masks[form] = masks.get(form, 0) | 1 << index
+        return masks
 
     def mask(self, bits: int) -> bytes:
-        """These selectors as a row has them."""
+        """Encode a bit mask of selectors as the bytes that a row contains."""
         return bits.to_bytes((len(self.selectors) + 7) // 8, "little")
 
 
@@ -116,12 +117,15 @@ class QuestionBody:
 
     @property
     def until_ms(self) -> int:
-        """When it no longer stands."""
+        """The time at which the question expires."""
         return self.from_ms + (KEPT_MS if self.blinds else ASKED_MS)
 
 
 class DeskReply(NamedTuple):
-    """A desk's word on a question: a proof for each item that it keeps; with `PARTLY` or `DONE`, zeros for the rest."""
+    """A desk's reply to a question.
+
+    `proofs` has a proof for each item that the desk keeps and, with `PARTLY` or `DONE`, zeros for the rest.
+    """
 
     question: EntryId
     progress: Progress
@@ -138,7 +142,7 @@ class Evaluation(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class AnswerBody:
-    """What one desk tells another at one moment. fill: None, or in a round the zeros that give it its size."""
+    """One message from a desk to another. `fill` is None, or in a round the zeros that pad it to a fixed size."""
 
     replies: tuple[DeskReply, ...] = ()
     points: tuple[Evaluation, ...] = ()
@@ -175,7 +179,7 @@ class Inquiry(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class HeardBody:
-    """What a desk tells a unit at one moment. more: the rows for which a round had no room. fill: as in an answer."""
+    """One message from a desk to a unit. `more` counts the rows that did not fit; `fill` is as in AnswerBody."""
 
     questions: tuple[AskedAs, ...] = ()
     responses: tuple[Response, ...] = ()
@@ -186,7 +190,7 @@ class HeardBody:
 
 @dataclass(frozen=True, slots=True)
 class OrderBody:
-    """A person's word. agree: targets and questions that may pass; drop: targets that are no longer kept."""
+    """A person's decision. `agree` lists approved targets and questions; `drop` lists targets to stop keeping."""
 
     agree: tuple[EntryId, ...] = ()  # ascending
     drop: tuple[EntryId, ...] = ()
@@ -198,13 +202,13 @@ _Round = TypeVar("_Round", AnswerBody, HeardBody)
 
 
 def kind_of(body: HitBody) -> str:
-    """The kind that a body has inside its sealed entry."""
+    """Return the kind that a body has inside its sealed entry."""
     return type(body).__name__.removesuffix("Body").lower()
 
 
 def encode_hit(body: HitBody) -> bytes:
-    """The bytes of a body. Raises FormatError."""
-    return written(_value(body), lambda raw: parse_hit(kind_of(body), raw))
+    """Encode a body, and check that it parses. Raises FormatError."""
+    return written(_body_to_map(body), lambda raw: parse_hit(kind_of(body), raw))
 
 
 def parse_hit(kind: str, body: bytes) -> HitBody:
@@ -216,15 +220,15 @@ def parse_hit(kind: str, body: bytes) -> HitBody:
 
 
 def filled(body: _Round, size: int) -> _Round:
-    """A round of exactly `size` bytes. Its rows must leave room for 256 zeros, whose length takes two bytes."""
-    least = len(encode(_value(replace(body, fill=bytes(256)))))
-    assert least <= size < 65_536, "or the size would tell of its rows"
-    return replace(body, fill=bytes(256 + size - least))
+    """Pad a round to exactly `size` bytes. Its rows must leave room for 256 zeros, whose length takes two bytes."""
+    size_min = len(encode(_body_to_map(replace(body, fill=bytes(256)))))
+    assert size_min <= size < 65_536, "or the size would tell of its rows"
+    return replace(body, fill=bytes(256 + size - size_min))
 
 
 def parse_caller(value: Value) -> Inquirer:
-    """Who asks, as a box or a row has it. Raises FormatError."""
-    fields = _row(value, Inquirer._fields, "caller")
+    """Parse the asking officer's details, as a box or a row contains them. Raises FormatError."""
+    fields = _parse_row(value, Inquirer._fields, "caller")
     return Inquirer(
         text(fields, "name", bytes_max=ASKER_NAME_BYTES_MAX),
         code(fields, "unit", empty=True),
@@ -235,11 +239,11 @@ def parse_caller(value: Value) -> Inquirer:
 
 
 def cut(raw: bytes, size: int) -> tuple[bytes, ...]:
-    """The bytes in parts of that size."""
-    return tuple(raw[at : at + size] for at in range(0, len(raw), size))
+    """Split `raw` into parts of `size` bytes."""
+    return tuple(raw[start : start + size] for start in range(0, len(raw), size))
 
 
-def _value(body: HitBody) -> dict[str, object]:
+def _body_to_map(body: HitBody) -> dict[str, object]:
     if isinstance(body, QuestionBody):
         joined = {"items": b"".join(body.items), "blinds": b"".join(body.blinds)}
         return {name: joined.get(name, getattr(body, name)) for name in body.__slots__}
@@ -247,18 +251,18 @@ def _value(body: HitBody) -> dict[str, object]:
 
 
 def plain_row(value: object) -> object:
-    """A row, or rows, as the codec takes them."""
+    """Convert a row or rows for the codec: tuples become lists, and a Progress becomes an int."""
     if isinstance(value, tuple):
         return [plain_row(item) for item in value]
     return int(value) if isinstance(value, Progress) else value
 
 
-def _target(fields: _Fields) -> TargetBody:
+def _parse_target(fields: _Fields) -> TargetBody:
     selectors = tuple(
         Selector(text(row, "text"), texts(row, "forms", most=SELECTOR_FORMS_MAX, bytes_max=_FORM_BYTES_MAX))
-        for row in _rows(fields, "selectors", Selector._fields)
+        for row in _parse_rows(fields, "selectors", Selector._fields)
     )
-    record = None if fields["record"] is None else _id(fields, "record")
+    record = None if fields["record"] is None else _parse_id(fields, "record")
     target = TargetBody(
         selectors,
         one_of(fields, "mode", (ONCE, KEEP, SILENT)),
@@ -267,74 +271,84 @@ def _target(fields: _Fields) -> TargetBody:
         record,
     )
     number({"selectors": len(selectors)}, "selectors", 1, SELECTORS_MAX)
-    number({"forms": min(len(one.forms) for one in selectors) and len(target.masks())}, "forms", 1, FORMS_MAX)
+    number({"forms": min(len(selector.forms) for selector in selectors) and len(target.masks())}, "forms", 1, FORMS_MAX)
     return target
 
 
-def _naming(fields: _Fields) -> NamingBody:
+def _parse_naming(fields: _Fields) -> NamingBody:
     return NamingBody(Secret(fixed_bytes(fields, "secret", SECRET_BYTES)), fixed_bytes(fields, "without", 32))
 
 
-def _question(fields: _Fields) -> QuestionBody:
-    items = cut(_parts(fields, "items", ITEM_BYTES, least=1), ITEM_BYTES)
+def _parse_question(fields: _Fields) -> QuestionBody:
+    items = cut(_parse_packed(fields, "items", ITEM_BYTES, least=1), ITEM_BYTES)
     blinds = b"" if fields["blinds"] == b"" else fixed_bytes(fields, "blinds", POINT_BYTES * len(items))
     key, tag, salt = (fixed_bytes(fields, name, TAG_BYTES) for name in ("key", "tag", "salt"))
     box, from_ms = fixed_bytes(fields, "box", QUESTION_BOX_BYTES), number(fields, "from_ms", 0, TIME_MS_MAX)
     return QuestionBody(key, tag, salt, items, box, cut(blinds, POINT_BYTES), from_ms)
 
 
-def _answer(fields: _Fields) -> AnswerBody:
+def _parse_answer(fields: _Fields) -> AnswerBody:
     replies = tuple(
-        DeskReply(_id(row, "question"), _progress(row), _parts(row, "proofs", PROOF_BYTES))
-        for row in _rows(fields, "replies", DeskReply._fields)
+        DeskReply(_parse_id(row, "question"), _parse_progress(row), _parse_packed(row, "proofs", PROOF_BYTES))
+        for row in _parse_rows(fields, "replies", DeskReply._fields)
     )
     points = tuple(
-        Evaluation(_id(row, "question"), fixed_bytes(row, "key", TAG_BYTES), _parts(row, "points", POINT_BYTES))
-        for row in _rows(fields, "points", Evaluation._fields)
+        Evaluation(
+            _parse_id(row, "question"), fixed_bytes(row, "key", TAG_BYTES), _parse_packed(row, "points", POINT_BYTES)
+        )
+        for row in _parse_rows(fields, "points", Evaluation._fields)
     )
-    return AnswerBody(replies, points, _fill(fields))
+    return AnswerBody(replies, points, _parse_fill(fields))
 
 
-def _heard(fields: _Fields) -> HeardBody:
+def _parse_heard(fields: _Fields) -> HeardBody:
     questions = tuple(
-        AskedAs(_id(row, "target"), _id(row, "question")) for row in _rows(fields, "questions", AskedAs._fields)
+        AskedAs(_parse_id(row, "target"), _parse_id(row, "question"))
+        for row in _parse_rows(fields, "questions", AskedAs._fields)
     )
     responses = tuple(
         Response(
-            _id(row, "target"), code(row, "agency"), _progress(row), _mask(row), fixed_bytes(row, "words", WORDS_BYTES)
+            _parse_id(row, "target"),
+            code(row, "agency"),
+            _parse_progress(row),
+            _parse_mask(row),
+            fixed_bytes(row, "words", WORDS_BYTES),
         )
-        for row in _rows(fields, "responses", Response._fields)
+        for row in _parse_rows(fields, "responses", Response._fields)
     )
     inquiries = tuple(
         Inquiry(
-            _id(row, "target"),
+            _parse_id(row, "target"),
             code(row, "agency"),
-            _mask(row),
+            _parse_mask(row),
             number(row, "time_ms", 0, TIME_MS_MAX),
             number(row, "kept", 0, 1),
             parse_caller(row["caller"]),
         )
-        for row in _rows(fields, "inquiries", Inquiry._fields)
+        for row in _parse_rows(fields, "inquiries", Inquiry._fields)
     )
-    return HeardBody(questions, responses, inquiries, number(fields, "more", 0, TIME_MS_MAX), _fill(fields))
+    return HeardBody(questions, responses, inquiries, number(fields, "more", 0, TIME_MS_MAX), _parse_fill(fields))
 
 
-def _order(fields: _Fields) -> OrderBody:
+def _parse_order(fields: _Fields) -> OrderBody:
     return OrderBody(*(ascending_ids(fields[name], name, most=ITEMS_MAX) for name in ("agree", "drop")))
 
 
-def _rows(fields: _Fields, name: str, columns: tuple[str, ...]) -> Iterator[_Fields]:
+def _parse_rows(fields: _Fields, name: str, columns: tuple[str, ...]) -> Iterator[_Fields]:
+    """Yield each row of the array field `name` as a map from `columns` to its values. Raises FormatError."""
     rows = fields[name]
-    return (_row(row, columns, name) for row in (rows if isinstance(rows, list) else [None]))
+    return (_parse_row(row, columns, name) for row in (rows if isinstance(rows, list) else [None]))
 
 
-def _row(row: Value, columns: tuple[str, ...], name: str) -> _Fields:
+def _parse_row(row: Value, columns: tuple[str, ...], name: str) -> _Fields:
+    """Return an array as a map from `columns` to its values. Raises FormatError if the lengths differ."""
     if not isinstance(row, list) or len(row) != len(columns):
         raise FormatError("a row of {name} is [{columns}]", name=name, columns=", ".join(columns))
     return dict(zip(columns, row, strict=True))
 
 
-def _parts(fields: _Fields, name: str, size: int, least: int = 0, most: int = FORMS_MAX) -> bytes:
+def _parse_packed(fields: _Fields, name: str, size: int, least: int = 0, most: int = FORMS_MAX) -> bytes:
+    """Return the field `name`, which must be `least` to `most` joined parts of `size` bytes. Raises FormatError."""
     value = fields[name]
     if not isinstance(value, bytes) or len(value) % size or not least <= len(value) // size <= most:
         raise FormatError(
@@ -343,28 +357,28 @@ def _parts(fields: _Fields, name: str, size: int, least: int = 0, most: int = FO
     return value
 
 
-def _id(fields: _Fields, name: str) -> EntryId:
+def _parse_id(fields: _Fields, name: str) -> EntryId:
     return EntryId(fixed_bytes(fields, name, 32))
 
 
-def _progress(fields: _Fields) -> Progress:
+def _parse_progress(fields: _Fields) -> Progress:
     return Progress(number(fields, "progress", 0, int(Progress.DONE)))
 
 
-def _mask(fields: _Fields) -> bytes:
-    return _parts(fields, "mask", 1, least=1, most=SELECTORS_MAX // 8)
+def _parse_mask(fields: _Fields) -> bytes:
+    return _parse_packed(fields, "mask", 1, least=1, most=SELECTORS_MAX // 8)
 
 
-def _fill(fields: _Fields) -> bytes | None:
-    return None if fields["fill"] is None else _parts(fields, "fill", 1, most=BODY_BYTES_MAX)
+def _parse_fill(fields: _Fields) -> bytes | None:
+    return None if fields["fill"] is None else _parse_packed(fields, "fill", 1, most=BODY_BYTES_MAX)
 
 
 _PARSERS: Final[dict[str, tuple[type[HitBody], Callable[[_Fields], HitBody]]]] = {
-    "target": (TargetBody, _target),
-    "naming": (NamingBody, _naming),
-    "question": (QuestionBody, _question),
-    "answer": (AnswerBody, _answer),
-    "heard": (HeardBody, _heard),
-    "order": (OrderBody, _order),
+    "target": (TargetBody, _parse_target),
+    "naming": (NamingBody, _parse_naming),
+    "question": (QuestionBody, _parse_question),
+    "answer": (AnswerBody, _parse_answer),
+    "heard": (HeardBody, _parse_heard),
+    "order": (OrderBody, _parse_order),
 }
 HIT_KINDS: Final = frozenset(_PARSERS)

@@ -22,7 +22,7 @@ class Invitation:
 
 
 def encode_invitation(invitation: Invitation) -> bytes:
-    """The invitation file. Raises FormatError when it is too large or an address breaks a rule."""
+    """Return the content of an invitation file. Raises FormatError if it is too large or an address is invalid."""
     raw = pack_file(
         "invitation",
         {"addresses": invitation.addresses, "bundle": invitation.bundle, "charter": invitation.charter_file},
@@ -32,7 +32,7 @@ def encode_invitation(invitation: Invitation) -> bytes:
 
 
 def decode_invitation(raw: bytes) -> Invitation:
-    """The invitation in a file. Raises FormatError."""
+    """Parse an invitation file. Raises FormatError."""
     fields = mapping(unpack_file(raw, "invitation", size_max=INVITATION_BYTES_MAX), "an invitation")
     exactly(fields, ("addresses", "bundle", "charter"), "an invitation")
     charter, bundle = fields["charter"], fields["bundle"]

@@ -1,4 +1,4 @@
-"""Every kind of entry that this program knows (SPEC.md 3.1). Other kinds are passed on, and have no effect.
+"""Every kind of entry that this program knows (SPEC.md 3.1). Other kinds are forwarded, and have no effect.
 
 To add one, add it here, write its parser and its sentence, and give it its section in SPEC.md.
 """
@@ -23,17 +23,19 @@ from protocol.version import parse_version
 
 @dataclass(frozen=True, slots=True)
 class Kind:
-    """One kind.
+    """The description of one kind of entry.
 
-    listed: the store keeps a list of them (its table `kinds`). That has been there since 0.1, for the kinds of 0.1 that
-    decide or attest something; these say nothing where they have a `space`, since their bodies need not be everywhere.
-    found: the search index has rows of them.
+    listed: the store's table `kinds` lists the entries of this kind. The table has existed since 0.1, for the kinds of
+    0.1 that decide or attest something. Such an entry has no effect if it has a `space`, since not every node need have
+    its body.
+    found: the search index has rows for this kind.
     """
 
     name: str
     writers: tuple[str, ...]  # ranks
-    parse: Callable[[bytes], object] | None  # None: only its readers can
-    sentence: Callable[[Any], str] | None = None  # what `parse` gives, for people; None: its fields are shown
+    parse: Callable[[bytes], object] | None  # None: only the readers of its compartment can parse it
+    # describes the result of `parse` for people; None: its fields are shown
+    sentence: Callable[[Any], str] | None = None
     listed: bool = False
     found: bool = False
 

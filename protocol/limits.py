@@ -6,7 +6,7 @@ others are local and may be tightened by a node's settings.
 
 from typing import Final
 
-# Validity: the same on every node, for ever (SPEC.md 2 and 3).
+# Validity: the same on every node, forever (SPEC.md 2 and 3).
 DEPTH_MAX: Final = 16  # nested arrays and maps in one value: no schema here needs more than 8
 ITEMS_MAX: Final = 4096  # in one array or map: bounds what a few bytes that promise a long array can allocate
 REFS_MAX: Final = 32  # ids an entry builds on: a record with more open heads is settled in steps
@@ -47,7 +47,7 @@ CONSULTED_MAX: Final = 500  # records in one consultation: a page of results
 PROOF_BYTES_MAX: Final = 16 * 1024 * 1024  # a proof's file: a record with a few hundred steps, its files left out
 
 PROOF_ITEMS_MAX: Final = 4096  # acts, entries, and paths of one attestation, in one proof: as in any array
-PROOF_ATTESTATIONS_MAX: Final = 256  # two for each agency, and room
+PROOF_ATTESTATIONS_MAX: Final = 256  # two for each agency, with room to spare
 PROOF_HASHES_MAX: Final = 64  # in one path: trees of 2^64 leaves
 
 # A node's version statement. These can never grow: released programs would reject a longer list.
@@ -57,25 +57,26 @@ CAN_WORDS_MAX: Final = 256  # capabilities, one word each
 ERASED_AT_ONCE_MAX: Final = 4096  # entries that one erasure names: as in any array
 
 # Hits: part of the validity of what officers and desks write (SPEC.md 20).
-SELECTORS_MAX: Final = 200  # in one target: an officer's measure of a day
-FORMS_MAX: Final = 500  # in one target, and items in one question: a desk's measure of a day for what is kept
+SELECTORS_MAX: Final = 200  # in one target: an officer's daily quota
+FORMS_MAX: Final = 500  # in one target, and items in one question: a desk's daily quota of kept items
 SELECTOR_FORMS_MAX: Final = 4  # a person's two names, each of which may sound in two ways
 WHY_BYTES_MAX: Final = 240  # these three fit in a question's box, whose size is fixed
 PHONE_BYTES_MAX: Final = 32
 ASKER_NAME_BYTES_MAX: Final = 80
-ASKED_MS: Final = 86_400_000  # a question stands for a day
-KEPT_MS: Final = 180 * 86_400_000  # a kept one for half a year, as in pointer indexes of the police
+ASKED_MS: Final = 86_400_000  # a question is valid for a day
+KEPT_MS: Final = 180 * 86_400_000  # a kept question is valid for half a year, as in police pointer indexes
 ROUND_MS_MIN: Final = 1000  # between a desk's rounds
 ROUND_MS_MAX: Final = 86_400_000
 
-# Clocks: no part of validity. What a writer's program holds its clock to before it signs (SPEC.md A.4).
+# Clocks: not part of validity. A writer's program checks its clock against these before it signs (SPEC.md A.4).
 CLOCK_OFF_MS: Final = 3_600_000  # 1 hour: a smaller error hardly moves a deadline; a larger one is reported
-CLOCK_WRONG_MS: Final = 86_400_000  # 1 day: a clock set to another zone is off by less, and is no reason to stay silent
+CLOCK_WRONG_MS: Final = 86_400_000  # 1 day: a clock in the wrong time zone is off by less, and should not stop signing
 CLOCK_QUIET_MS: Final = 30 * 86_400_000  # a node may be off this long; a longer silence is reported
 CLOCK_ASLEEP_MS: Final = 366 * 86_400_000  # a ledger is hardly ever silent for a year: a wrong year is likelier
 CLOCK_FIRST_MS: Final = 1_735_689_600_000  # 2025-01-01: no network is older than the protocol
-CLOCK_SAID_MS_MIN: Final = 1_000_000  # a smaller number in a ping is a count, and no time
-CLOCK_CARRIED_MS: Final = 60_000  # 1 minute, as exactly as times are shown: a log that is less ahead says nothing of it
+CLOCK_SAID_MS_MIN: Final = 1_000_000  # a smaller number in a ping is a counter, not a time
+# 1 minute, the precision of shown times: if a log is less far ahead, bodies get no time
+CLOCK_CARRIED_MS: Final = 60_000
 
 # Frames and messages: what one peer may make another hold before anything is checked.
 FRAME_ENTRIES_MAX: Final = 4096  # entries in one frame: bounds the work of one transaction
@@ -91,9 +92,9 @@ WANTS_MAX: Final = 1024  # logs asked for in one message
 
 # The file on a stick (SPEC.md 21).
 STICK_BYTES_MIN: Final = 64 * 1024  # a day's few hundred entries look like none
-STICK_BYTES_MAX: Final = 15 << 28  # 3.75 GiB: FAT takes no file of 4
+STICK_BYTES_MAX: Final = 15 << 28  # 3.75 GiB: a file on FAT must be smaller than 4 GiB
 STICK_BOXES_MAX: Final = 65_536  # nodes that can read one file: a reader searches 3 MiB for its box
 STICK_WORDS_BYTES_MAX: Final = 8 * 1024 * 1024  # in one part, unpacked: one word may name 160,000 logs
-STICK_PART_BYTES_MAX: Final = STICK_WORDS_BYTES_MAX + 64 * 1024  # the same where it does not compress
+STICK_PART_BYTES_MAX: Final = STICK_WORDS_BYTES_MAX + 64 * 1024  # such a part if compression makes it larger
 STICK_FILES_MAX: Final = 4096  # in each list of a word: 128 KiB
 STICK_SPANS_MAX: Final = 64  # stretches with missing bodies in a word

@@ -1,7 +1,7 @@
 """The proof of a record: one HTML file, with a page for people and a payload for programs (SPEC.md 16).
 
-raw = write_proof(page, proof)          # page: HTML in which BEGIN END stands once, with nothing between
-proof, page = read_proof(raw)           # size, form and order; `ledger/proof/verdict.py` checks the rest
+raw = write_proof(page, proof)          # page: HTML in which BEGIN END occurs once, with nothing between
+proof, page = read_proof(raw)           # checks size, form and order; `ledger/proof/verdict.py` checks the rest
 
 payload     = canonical {"acts", "attestations", "entries", "network", "page", "record", "version"}
 item        = [header, signature, body, rest]       attestation = [item, [path, ...]]
@@ -33,7 +33,7 @@ BEGIN: Final = b'<script type="application/x-hamkor-proof">\n'
 END: Final = b"</script>"
 _LINE_CHARS: Final = 76
 _PLAIN, _SEALED, _ERASED = 1, 2, 3  # versions of the payload
-_NOT_ONE: Final = "this is no hamkor proof; give a file that hamkor prove wrote"
+_NOT_A_PROOF: Final = "this is no hamkor proof; give a file that hamkor prove wrote"
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,7 +51,8 @@ class Item:
     header: bytes
     signature: Signature
     body: bytes | None  # None: withheld, or erased
-    rest: tuple[tuple[bytes, Signature], ...] = ()  # the entries after it up to one whose signature holds
+    # header and signature of the following entries, up to one whose signature is valid
+    rest: tuple[tuple[bytes, Signature], ...] = ()
     seal: Seal | None = None  # of an entry of the record that was sealed
 
     @property
@@ -62,7 +63,7 @@ class Item:
 
 @dataclass(frozen=True, slots=True)
 class Path:
-    """The way from an entry to the ledger root that a checkpoint attests."""
+    """The Merkle path from an entry to the ledger root that a checkpoint attests."""
 
     entry: int  # index in the proof's entries
     size: int  # of the entry's log, as attested
@@ -89,46 +90,52 @@ class Proof:
     entries: tuple[Item, ...]  # the record's creation, then steps on it ascending by id
     attestations: tuple[Attestation, ...]
     page: bytes = bytes(32)  # SHA-256 of the page; `write_proof` fills it in
-    erased: bool = False  # the text of the first entry was, and erasures are among the others
+    erased: bool = False  # the first entry's text was erased, and the other entries include the erasures
 
 
 # -- the file -------------------------------------------------------------------------------------
 
 
 def write_proof(page: str, proof: Proof) -> bytes:
-    """The file: `page` with the payload in it. Raises FormatError when it would be too large, or is no such page."""
+    """Return the proof file: `page` with the payload embedded.
+
+    Raises FormatError if the file would be too large, or the page has no place for the payload.
+    """
     raw = page.encode()
     payload = encode_payload(replace(proof, page=sha256(raw).digest()))
     before, begin, after = raw.partition(BEGIN)
     text = b64encode(payload)
-    lines = b"".join(text[at : at + _LINE_CHARS] + b"\n" for at in range(0, len(text), _LINE_CHARS))
-    whole = before + begin + lines + after
-    if len(whole) > PROOF_BYTES_MAX:
+    lines = b"".join(text[start : start + _LINE_CHARS] + b"\n" for start in range(0, len(text), _LINE_CHARS))
+    content = before + begin + lines + after
+    if len(content) > PROOF_BYTES_MAX:
         raise FormatError(
             "the proof would take {count} bytes; at most {proof_bytes_max} are allowed",
-            count=len(whole),
+            count=len(content),
             proof_bytes_max=PROOF_BYTES_MAX,
         )
-    read_proof(whole)
-    return whole
+    read_proof(content)
+    return content
 
 
 def read_proof(raw: bytes) -> tuple[Proof, bytes]:
-    """The proof in a file, and the page around it, both only as to size, form and order. Raises FormatError."""
+    """Parse a proof file into the proof and the page around it. Raises FormatError.
+
+    Only size, form and order are checked.
+    """
     if len(raw) > PROOF_BYTES_MAX:
         raise FormatError("a proof is at most {proof_bytes_max} bytes", proof_bytes_max=PROOF_BYTES_MAX)
     try:
         raw.decode()
     except UnicodeDecodeError:
-        raise FormatError(_NOT_ONE) from None
+        raise FormatError(_NOT_A_PROOF) from None
     before, begin, rest = raw.partition(BEGIN)
     content, end, after = rest.partition(END)
     if not begin or not end or raw.count(BEGIN) != 1:
-        raise FormatError(_NOT_ONE)
-    return parse_payload(_unwrap(content)), before + begin + end + after
+        raise FormatError(_NOT_A_PROOF)
+    return parse_payload(_decode_base64_lines(content)), before + begin + end + after
 
 
-def _unwrap(content: bytes) -> bytes:
+def _decode_base64_lines(content: bytes) -> bytes:
     """Decode the lines of base64."""
     *lines, last = content.split(b"\n")
     text = b"".join(lines)
@@ -149,18 +156,23 @@ def _unwrap(content: bytes) -> bytes:
 
 
 def encode_payload(proof: Proof) -> bytes:
-    """The canonical payload. Raises FormatError when it breaks a rule."""
+    """Return the canonical payload of a proof. Raises FormatError if it breaks a rule."""
     sealed = any(item.seal for item in proof.entries)
-    entries = [[*_value(item), _seal_value(item.seal)] if sealed else _value(item) for item in proof.entries]
+    entries = [
+        [*_item_to_list(item), _seal_to_list(item.seal)] if sealed else _item_to_list(item) for item in proof.entries
+    ]
     payload = encode(
         {
-            "acts": [_value(item) for item in proof.acts],
+            "acts": [_item_to_list(item) for item in proof.acts],
             "entries": entries,
             "network": proof.network,
             "page": proof.page,
             "attestations": [
-                [_value(one.item), [[p.entry, p.size, p.log, p.leaf, p.ledger] for p in one.paths]]
-                for one in proof.attestations
+                [
+                    _item_to_list(attestation.item),
+                    [[path.entry, path.size, path.log, path.leaf, path.ledger] for path in attestation.paths],
+                ]
+                for attestation in proof.attestations
             ],
             "record": proof.record,
             "version": _ERASED if proof.erased else _SEALED if sealed else _PLAIN,
@@ -170,30 +182,30 @@ def encode_payload(proof: Proof) -> bytes:
     return payload
 
 
-def _value(item: Item) -> list[object]:
+def _item_to_list(item: Item) -> list[object]:
     return [item.header, item.signature, item.body, [list(pair) for pair in item.rest]]
 
 
-def _seal_value(seal: Seal | None) -> object:
+def _seal_to_list(seal: Seal | None) -> object:
     return None if seal is None else [seal.key, seal.definition]
 
 
 def parse_payload(payload: bytes) -> Proof:
-    """The proof in a payload, as to form and order. Raises FormatError. Cost: O(size)."""
+    """Parse a proof's payload, checking only form and order. Raises FormatError. Cost: O(size)."""
     fields = mapping(decode(payload, size_max=PROOF_BYTES_MAX), "a proof")
     exactly(fields, ("acts", "attestations", "entries", "network", "page", "record", "version"), "a proof")
     version = number(fields, "version", _PLAIN, _ERASED)
-    read = _shown_item if version == _SEALED else _item
-    acts = [_item(value) for value in _array(fields["acts"], 0, PROOF_ITEMS_MAX, "acts")]
-    entries = [read(value) for value in _array(fields["entries"], 1, PROOF_ITEMS_MAX, "entries")]
-    if read is _shown_item and not any(item.seal for item in entries):
+    parse_entry = _parse_item_with_seal if version == _SEALED else _parse_item
+    acts = [_parse_item(value) for value in _array(fields["acts"], 0, PROOF_ITEMS_MAX, "acts")]
+    entries = [parse_entry(value) for value in _array(fields["entries"], 1, PROOF_ITEMS_MAX, "entries")]
+    if parse_entry is _parse_item_with_seal and not any(item.seal for item in entries):
         raise FormatError("a proof in which nothing was sealed is of version 1")
     if version == _ERASED and entries[0].body is not None:
         raise FormatError("a proof of version 3 is about a text that was erased")
-    if any(one.id >= other.id for one, other in pairwise(entries[1:])):
+    if any(step.id >= next_step.id for step, next_step in pairwise(entries[1:])):
         raise FormatError("a proof's steps ascend by id, each once")
-    listed = _array(fields["attestations"], 0, PROOF_ATTESTATIONS_MAX, "attestations")
-    attestations = tuple(_attestation(value, len(entries)) for value in listed)
+    raw_attestations = _array(fields["attestations"], 0, PROOF_ATTESTATIONS_MAX, "attestations")
+    attestations = tuple(_parse_attestation(value, len(entries)) for value in raw_attestations)
     return Proof(
         NetworkId(fixed_bytes(fields, "network", 32)),
         EntryId(fixed_bytes(fields, "record", 32)),
@@ -211,7 +223,7 @@ def _array(value: Value, least: int, most: int, what: str) -> list[Value]:
     return value
 
 
-def _item(value: Value) -> Item:
+def _parse_item(value: Value) -> Item:
     header, signature, body, rest = _array(value, 4, 4, "an item of a proof")
     pairs = [_array(pair, 2, 2, "a signed header") for pair in _array(rest, 0, ANCHOR - 1, "what follows an entry")]
     if not isinstance(body, bytes | None):
@@ -219,10 +231,10 @@ def _item(value: Value) -> Item:
     return Item(*_parse_signed(header, signature), body, tuple(_parse_signed(*pair) for pair in pairs))
 
 
-def _shown_item(value: Value) -> Item:
-    """An entry of the record, with what opens it where it was sealed."""
+def _parse_item_with_seal(value: Value) -> Item:
+    """Parse an entry of a version 2 proof: an item, followed by its key and definition if it was sealed."""
     *parts, seal = _array(value, 5, 5, "an entry of a proof")
-    item = _item(parts)
+    item = _parse_item(parts)
     if seal is None:
         return item
     key, definition = _array(seal, 2, 2, "what opens a body")
@@ -237,26 +249,26 @@ def _parse_signed(header: Value, signature: Value) -> tuple[bytes, Signature]:
     return header, Signature(signature)
 
 
-def _attestation(value: Value, entries: int) -> Attestation:
-    item, listed = _array(value, 2, 2, "an attestation")
-    paths = tuple(_path(path, entries) for path in _array(listed, 1, PROOF_ITEMS_MAX, "paths"))
-    if any(one.entry >= other.entry for one, other in pairwise(paths)):
+def _parse_attestation(value: Value, entry_count: int) -> Attestation:
+    item, raw_paths = _array(value, 2, 2, "an attestation")
+    paths = tuple(_parse_path(path, entry_count) for path in _array(raw_paths, 1, PROOF_ITEMS_MAX, "paths"))
+    if any(path.entry >= next_path.entry for path, next_path in pairwise(paths)):
         raise FormatError("the paths of an attestation ascend by entry, each once")
-    return Attestation(_item(item), paths)
+    return Attestation(_parse_item(item), paths)
 
 
-def _path(value: Value, entries: int) -> Path:
+def _parse_path(value: Value, entry_count: int) -> Path:
     entry, size, log, leaf, ledger = _array(value, 5, 5, "a path")
     numbers = {"entry": entry, "size": size, "leaf": leaf}
     return Path(
-        number(numbers, "entry", 0, entries - 1),
+        number(numbers, "entry", 0, entry_count - 1),
         number(numbers, "size", 0, SEQ_MAX),
-        _hashes(log),
+        _parse_hashes(log),
         number(numbers, "leaf", 0, SEQ_MAX),
-        _hashes(ledger),
+        _parse_hashes(ledger),
     )
 
 
-def _hashes(value: Value) -> tuple[bytes, ...]:
+def _parse_hashes(value: Value) -> tuple[bytes, ...]:
     hashes: Sequence[Value] = _array(value, 0, PROOF_HASHES_MAX, "the hashes of a path")
-    return tuple(fixed_bytes({"a hash": one}, "a hash", 32) for one in hashes)
+    return tuple(fixed_bytes({"a hash": raw_hash}, "a hash", 32) for raw_hash in hashes)

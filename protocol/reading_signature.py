@@ -2,7 +2,7 @@
 
 The reader signs before seeing the results: a Merkle root over them, which reveals nothing. Nodes of 0.1 accept no extra
 field in a consultation. So the signature goes into an entry of its own, directly before the consultation, which they
-pass on unread. A sealed consultation, and a search that found nothing, contain the signature themselves.
+forward unread. A sealed consultation, and a search that found nothing, contain the signature themselves.
 """
 
 from collections.abc import Sequence
@@ -21,34 +21,37 @@ _READING: Final = b"hamkor/reading/1\x00"
 
 
 def read_leaf(salt: bytes, records: Sequence[EntryId]) -> bytes:
-    """The Merkle leaf of one consultation."""
+    """Return the Merkle leaf of one consultation of these records."""
     return sha256(b"\x00" + salt + b"".join(records)).digest()
 
 
 def statement(network_id: NetworkId, node: PublicKey, time_ms: int, root: bytes, command: str, why: str) -> bytes:
-    """The bytes that a reader signs. root: over the results. The account is left out: the node states it."""
+    """Return the bytes that a reader signs. `root` is the Merkle root over the results.
+
+    The account's name is left out, because the node states it.
+    """
     return (
         _READING + network_id + encode({"command": command, "node": node, "read": root, "time_ms": time_ms, "why": why})
     )
 
 
 def is_signed(read: Consultation, network_id: NetworkId, node: PublicKey) -> bool:
-    """Whether the officer whom a consultation in that node's log names has signed it."""
+    """Return whether the officer named in a consultation has signed it. `node` is the author of the consultation."""
     signed = read.signed
     if read.officer is None or signed is None:
         return False
     root = root_from(signed.size, signed.index, read_leaf(signed.salt, read.records), signed.path)
     if root is None:
         return False
-    said = statement(network_id, node, signed.time_ms, root, read.command, read.why)
-    return verify(read.officer, said, signed.signature)
+    signed_bytes = statement(network_id, node, signed.time_ms, root, read.command, read.why)
+    return verify(read.officer, signed_bytes, signed.signature)
 
 
 def parse_reading(body: bytes) -> Reading:
-    """The signature in the body of an entry; names beside these are a newer program's. Raises FormatError."""
+    """Parse the body of a `reading` entry, ignoring fields that a newer program added. Raises FormatError."""
     return reading_of(mapping(decode(body, size_max=BODY_BYTES_MAX), "a reader's signature"))
 
 
 def encode_reading(signed: Reading) -> bytes:
-    """The body of a `reading` entry. Raises FormatError."""
+    """Return the body of a `reading` entry. Raises FormatError."""
     return written(reading_fields(signed), parse_reading)

@@ -10,12 +10,12 @@ from datetime import datetime
 from sys import maxsize
 from typing import Any, Final, TypeAlias
 
-Fits: TypeAlias = Callable[[Any], object]  # true: it does
+Fits: TypeAlias = Callable[[Any], object]  # returns a true value if its argument fits
 
-_KINDS: Final = {"string": str, "integer": int, "boolean": bool, "array": list, "object": dict}
-_OF_TEXT: Final = frozenset({"type", "minLength", "maxLength", "pattern"})
-_TOLD: Final = frozenset(
-    {  # words that ask nothing of a value
+_PYTHON_TYPES: Final = {"string": str, "integer": int, "boolean": bool, "array": list, "object": dict}
+_STRING_KEYWORDS: Final = frozenset({"type", "minLength", "maxLength", "pattern"})
+_ANNOTATIONS: Final = frozenset(
+    {  # keywords that do not constrain a value
         "$schema",
         "$id",
         "title",
@@ -31,7 +31,7 @@ _TOLD: Final = frozenset(
 
 
 def is_time(value: object) -> bool:
-    """RFC 3339 with a zone."""
+    """Return whether a string is an RFC 3339 time with a zone. Other types pass, as in any JSON Schema format."""
     if not isinstance(value, str):
         return True
     try:
@@ -41,83 +41,93 @@ def is_time(value: object) -> bool:
 
 
 def fits(schema: Mapping[str, Any]) -> Fits:
-    """A test that is true only for what fits the schema, in which no `$ref` is left."""
-    words = {word: rule for word, rule in schema.items() if word not in _TOLD}
+    """Compile a schema without `$ref` into a test that is true only for values that fit it.
+
+    If the schema has a keyword that is unknown here, the test is always false.
+    """
+    keywords = {keyword: rule for keyword, rule in schema.items() if keyword not in _ANNOTATIONS}
     tests: list[Fits] = []
-    if words.get("type") == "string" and words.keys() <= _OF_TEXT:
-        return _text(words.get("minLength", 0), words.get("maxLength", maxsize), words.get("pattern"))
-    if "type" in words:
-        kind = _KINDS.get(str(words.pop("type")))
-        tests.append(lambda value: type(value) is kind)
-        if kind is dict:
+    if keywords.get("type") == "string" and keywords.keys() <= _STRING_KEYWORDS:
+        return _string_test(keywords.get("minLength", 0), keywords.get("maxLength", maxsize), keywords.get("pattern"))
+    if "type" in keywords:
+        python_type = _PYTHON_TYPES.get(str(keywords.pop("type")))
+        tests.append(lambda value: type(value) is python_type)
+        if python_type is dict:
             names = ("properties", "required", "additionalProperties")
-            tests.append(_parts(*(words.pop(name, None) for name in names)))
-        if kind is not None:
-            tests += [_RULES[kind, word](words.pop(word)) for of, word in _RULES if of is kind and word in words]
-    if "enum" in words and all(isinstance(one, str) for one in words["enum"]):
-        allowed = frozenset(words.pop("enum"))
+            tests.append(_properties_test(*(keywords.pop(name, None) for name in names)))
+        if python_type is not None:
+            tests += [
+                _RULES[python_type, keyword](keywords.pop(keyword))
+                for rule_type, keyword in _RULES
+                if rule_type is python_type and keyword in keywords
+            ]
+    if "enum" in keywords and all(isinstance(choice, str) for choice in keywords["enum"]):
+        allowed = frozenset(keywords.pop("enum"))
         tests.append(lambda value: type(value) is str and value in allowed)
-    tests += map(fits, words.pop("allOf", ()))
-    return _nothing if words else _all(tests)
+    tests += map(fits, keywords.pop("allOf", ()))
+    return _reject if keywords else _combine_tests(tests)
 
 
-def _text(least: int, most: int, pattern: str | None) -> Fits:
-    """The test for most values, in one call."""
+def _string_test(least: int, most: int, pattern: str | None) -> Fits:
+    """Return a test of a string's length and pattern. Most values are strings, so it takes a single call."""
     if pattern is None:
         return lambda value: type(value) is str and least <= len(value) <= most
     search = re.compile(pattern).search
     return lambda value: type(value) is str and least <= len(value) <= most and search(value)
 
 
-def _nothing(_value: object) -> bool:
+def _reject(_value: object) -> bool:
     return False
 
 
-def _all(tests: list[Fits]) -> Fits:
+def _combine_tests(tests: list[Fits]) -> Fits:
+    """Return a test that passes if all of `tests` pass, tried in order."""
     if len(tests) < 2:
         return tests[0] if tests else lambda _value: True
-    first, rest = tests[0], _all(tests[1:])
+    first, rest = tests[0], _combine_tests(tests[1:])
     return lambda value: first(value) and rest(value)
 
 
-def _parts(properties: Mapping[str, Any] | None, required: list[str] | None, others: object) -> Fits:
-    """The test for an object's properties."""
-    known = {name: fits(schema) for name, schema in (properties or {}).items()}
-    other = _nothing if others is False else fits(others) if isinstance(others, Mapping) else _all([])
-    needed = frozenset(required or ())
+def _properties_test(properties: Mapping[str, Any] | None, required: list[str] | None, additional: object) -> Fits:
+    """Return a test for an object's `properties`, `required` and `additionalProperties`."""
+    property_tests = {name: fits(schema) for name, schema in (properties or {}).items()}
+    other_test = (
+        _reject if additional is False else fits(additional) if isinstance(additional, Mapping) else _combine_tests([])
+    )
+    required_names = frozenset(required or ())
 
     def test(value: dict[str, Any]) -> bool:
         for name, part in value.items():
-            if not known.get(name, other)(part):
+            if not property_tests.get(name, other_test)(part):
                 return False
-        return needed <= value.keys()
+        return required_names <= value.keys()
 
     return test
 
 
-def _each(schema: Mapping[str, Any]) -> Fits:
+def _items_test(schema: Mapping[str, Any]) -> Fits:
     test = fits(schema)
     return lambda value: all(map(test, value))
 
 
-def _at_least(least: int) -> Fits:
+def _min_length_test(least: int) -> Fits:
     return lambda value: len(value) >= least
 
 
-def _at_most(most: int) -> Fits:
+def _max_length_test(most: int) -> Fits:
     return lambda value: len(value) <= most
 
 
 _RULES: Final[Mapping[tuple[type, str], Callable[[Any], Fits]]] = {
-    (str, "minLength"): _at_least,
-    (str, "maxLength"): _at_most,
+    (str, "minLength"): _min_length_test,
+    (str, "maxLength"): _max_length_test,
     (str, "pattern"): lambda rule: re.compile(rule).search,
-    (str, "format"): lambda rule: is_time if rule == "date-time" else _nothing,
+    (str, "format"): lambda rule: is_time if rule == "date-time" else _reject,
     (int, "minimum"): lambda least: lambda value: value >= least,
     (int, "maximum"): lambda most: lambda value: value <= most,
-    (list, "minItems"): _at_least,
-    (list, "maxItems"): _at_most,
-    (list, "items"): _each,
-    (dict, "minProperties"): _at_least,
-    (dict, "maxProperties"): _at_most,
+    (list, "minItems"): _min_length_test,
+    (list, "maxItems"): _max_length_test,
+    (list, "items"): _items_test,
+    (dict, "minProperties"): _min_length_test,
+    (dict, "maxProperties"): _max_length_test,
 }

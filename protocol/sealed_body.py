@@ -52,7 +52,7 @@ _END: Final = b"\x80"
 
 @dataclass(frozen=True, slots=True)
 class Content:
-    """The content of a sealed entry: the kind, refs and body that it would have in plain."""
+    """The content of a sealed entry: the kind, refs and body that it would have if it were not sealed."""
 
     kind: str
     refs: tuple[EntryId, ...]  # ascending
@@ -60,18 +60,18 @@ class Content:
 
 
 def context_of(network_id: NetworkId, author: PublicKey, space: Space) -> bytes:
-    """The context that binds a sealed body to one network, log and compartment."""
+    """Return the context that binds a sealed body to one network, log and compartment."""
     return _CONTEXT + network_id + author + space
 
 
 def seal_content(content: Content, secret: Secret, space: Space, context: bytes, entropy: Entropy) -> bytes:
-    """The body of a `sealed` entry. Raises FormatError where the content is too large, or may not be sealed.
+    """Encrypt `content` into the body of a `sealed` entry. Raises FormatError if it is too large or may not be sealed.
 
-    The nonce is drawn, and hashed with the text: where a restored machine draws the same bytes again, two texts still
-    have two nonces.
+    The nonce is random bytes hashed with the text. So if a restored machine draws the same bytes again, two different
+    texts still get different nonces.
     """
     text = encode([content.kind, content.refs, content.body])
-    _read(text)
+    _parse_content(text)
     size = padded_size(len(text) + len(_END))
     if size > PADDED_BYTES_MAX:
         raise FormatError(
@@ -86,7 +86,7 @@ def seal_content(content: Content, secret: Secret, space: Space, context: bytes,
 
 
 def epoch_of(body: bytes) -> bytes:
-    """The name of the key under which a body is sealed. Raises FormatError where it has not the form of one."""
+    """Return the name of the key under which a body is sealed. Raises FormatError if it is not a sealed body."""
     if body[:1] != _VERSION:
         raise FormatError("the body is sealed in a way that this program does not know")
     size = len(body) - _TEXT_AT - TAG_BYTES
@@ -96,12 +96,12 @@ def epoch_of(body: bytes) -> bytes:
 
 
 def body_key(body: bytes, secret: Secret, context: bytes) -> bytes:
-    """The key of one body, 32 bytes: it opens nothing else."""
+    """Derive the 32-byte key of one sealed body from its epoch's secret. It opens no other body."""
     return derived(secret, context + body[_NONCE_AT:_COMMITMENT_AT])
 
 
 def is_key_of(body: bytes, key: bytes) -> bool:
-    """Whether a body commits to this key."""
+    """Return whether a body commits to this key."""
     return derived(key, COMMITMENT) == body[_COMMITMENT_AT:_TEXT_AT]
 
 
@@ -113,14 +113,14 @@ def open_content(body: bytes, key: bytes, context: bytes) -> Content:
     text = decrypt(key, body[_NONCE_AT:_COMMITMENT_AT], context, body[_TEXT_AT:])
     if text is None:
         raise FormatError("the body does not open: it was damaged before it was signed")
-    inner = text.rstrip(b"\x00")
-    if inner[-1:] != _END or padded_size(len(inner)) != len(text):
+    unpadded = text.rstrip(b"\x00")
+    if unpadded[-1:] != _END or padded_size(len(unpadded)) != len(text):
         raise FormatError("the text is not padded as it should be")
-    return _read(inner[:-1])
+    return _parse_content(unpadded[:-1])
 
 
 def padded_size(size: int) -> int:
-    """The padded size of a text of `size` bytes, end mark included: 256 at least, then by Padmé.
+    """Return the padded size of a text of `size` bytes, end mark included: at least 256, then by Padmé.
 
     Padmé (Nikitin and others, 2019) leaves sizes that begin with few binary digits, and adds at most 12 %.
     """
@@ -132,11 +132,12 @@ def padded_size(size: int) -> int:
 
 
 def contents(kind: str, refs: Iterable[EntryId], body: bytes) -> Content:
-    """The content with these refs, in any order."""
+    """Return a Content with `refs` sorted and without duplicates."""
     return Content(kind, tuple(sorted(set(refs))), body)
 
 
-def _read(text: bytes) -> Content:
+def _parse_content(text: bytes) -> Content:
+    """Parse a decrypted, unpadded text. Raises FormatError if it is malformed or its kind may not be sealed."""
     row = decode(text, size_max=PADDED_BYTES_MAX)
     if not isinstance(row, list) or len(row) != 3 or not isinstance(row[2], bytes):
         raise FormatError("a sealed text is [kind, refs, body]")

@@ -17,12 +17,12 @@ _CONTEXT: Final = b"hamkor/file/1\x00"
 
 
 def seal_piece(key: bytes, number: int, piece: bytes) -> bytes:
-    """The chunk for a piece of a file. key: drawn for this file alone."""
+    """Encrypt the piece of a file with this number into a chunk. `key` must be used for this file only."""
     return encrypt(key, number.to_bytes(NONCE_BYTES, "big"), _CONTEXT, piece)
 
 
 def open_piece(key: bytes, number: int, chunk: bytes) -> bytes:
-    """The piece. Raises FormatError where the chunk is another, or the key."""
+    """Decrypt a chunk into the piece with this number. Raises FormatError if the chunk or the key is wrong."""
     nonce = number.to_bytes(NONCE_BYTES, "big")
     piece = decrypt(key, nonce, _CONTEXT, chunk) if len(chunk) >= TAG_BYTES else None
     if piece is None:
@@ -31,5 +31,5 @@ def open_piece(key: bytes, number: int, chunk: bytes) -> bytes:
 
 
 def without_file_key(fields: Mapping[str, Value]) -> dict[str, Value]:
-    """The fields of a step as they are printed: the key of an attached file belongs on no screen and no paper."""
+    """Return a step's fields without the key of an attached file, which must never be shown or printed."""
     return {name: value for name, value in fields.items() if name != "key" or "chunks" not in fields}

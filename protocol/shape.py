@@ -1,4 +1,4 @@
-"""Taking a decoded map apart: each function returns a field of the right type or raises FormatError naming it.
+"""Reads the fields of a decoded map: each function returns a field of the right type or raises FormatError.
 
 These rules decide which acts have an effect, so they must give one answer on every machine: none of them asks
 Python what a letter is, because that changes with its Unicode tables.
@@ -20,7 +20,7 @@ _ISOLATES = frozenset(map(chr, range(0x2066, 0x206A)))
 
 
 def written(value: object, parse: Callable[[bytes], object]) -> bytes:
-    """The canonical bytes of `value`, after `parse` has accepted them. Raises FormatError."""
+    """Encode `value` canonically, check that `parse` accepts the bytes, and return them. Raises FormatError."""
     try:
         raw = encode(value)
     except TypeError as error:
@@ -30,27 +30,27 @@ def written(value: object, parse: Callable[[bytes], object]) -> bytes:
 
 
 def mapping(value: Value, what: str) -> dict[str, Value]:
-    """A map."""
+    """Return `value`, which must be a map. Raises FormatError, in which `what` names the value."""
     if not isinstance(value, dict):
         raise FormatError("{what} is a map", what=told(what))
     return value
 
 
 def exactly(fields: Mapping[str, Value], names: Iterable[str], what: str) -> None:
-    """These fields and no others."""
+    """Check that a map has the fields `names` and no others. Raises FormatError, in which `what` names the map."""
     wanted = set(names)
     if set(fields) != wanted:
-        off = sorted(set(fields) ^ wanted)
+        mismatched = sorted(set(fields) ^ wanted)
         raise FormatError(
             "{what} has exactly the fields {wanted}; check {off}",
             what=told(what),
             wanted=", ".join(sorted(wanted)),
-            off=", ".join(off)[:100],
+            off=", ".join(mismatched)[:100],
         )
 
 
 def text(fields: Mapping[str, Value], name: str, *, bytes_max: int = NAME_BYTES_MAX, empty: bool = False) -> str:
-    """Text of at most `bytes_max` bytes of UTF-8, without control characters (SPEC.md 2.2)."""
+    """Return the field `name`: text of at most `bytes_max` UTF-8 bytes, without control characters (SPEC.md 2.2)."""
     value = fields.get(name)
     if not isinstance(value, str) or len(value.encode()) > bytes_max or (not value and not empty):
         raise FormatError(
@@ -62,7 +62,7 @@ def text(fields: Mapping[str, Value], name: str, *, bytes_max: int = NAME_BYTES_
 
 
 def code(fields: Mapping[str, Value], name: str, *, empty: bool = False) -> str:
-    """A short name for machines and people: a-z, 0-9 and '-'."""
+    """Return the field `name`: a short identifier made of a-z, 0-9 and '-'. It may be "" only if `empty` is set."""
     value = fields.get(name)
     if not isinstance(value, str) or len(value) > CODE_CHARS_MAX or not _CODE_LETTERS.issuperset(value):
         raise FormatError(
@@ -76,7 +76,7 @@ def code(fields: Mapping[str, Value], name: str, *, empty: bool = False) -> str:
 
 
 def number(fields: Mapping[str, Value], name: str, least: int, most: int) -> int:
-    """A whole number in that range."""
+    """Return the field `name`: an integer from `least` to `most`, inclusive."""
     value = fields.get(name)
     if type(value) is not int or not least <= value <= most:
         raise FormatError("{name} is a whole number from {least} to {most}", name=name, least=least, most=most)
@@ -84,7 +84,7 @@ def number(fields: Mapping[str, Value], name: str, least: int, most: int) -> int
 
 
 def fixed_bytes(fields: Mapping[str, Value], name: str, size: int) -> bytes:
-    """Exactly `size` bytes."""
+    """Return the field `name`: a byte string of exactly `size` bytes."""
     value = fields.get(name)
     if not isinstance(value, bytes) or len(value) != size:
         raise FormatError("{name} is {size} bytes", name=name, size=size)
@@ -92,25 +92,25 @@ def fixed_bytes(fields: Mapping[str, Value], name: str, size: int) -> bytes:
 
 
 def public_key(fields: Mapping[str, Value], name: str) -> PublicKey:
-    """A public key."""
+    """Return the field `name`: a public key of 32 bytes."""
     return PublicKey(fixed_bytes(fields, name, 32))
 
 
 def texts(
     fields: Mapping[str, Value], name: str, *, most: int, bytes_max: int = NAME_BYTES_MAX, ascending: bool = False
 ) -> tuple[str, ...]:
-    """An array of at most `most` texts, where asked in strictly ascending order."""
+    """Return the field `name`: an array of at most `most` texts, strictly ascending if `ascending` is set."""
     value = fields.get(name)
     if not isinstance(value, list) or len(value) > most:
         raise FormatError("{name} is an array of at most {most} texts", name=name, most=most)
-    found = tuple(text({name: item}, name, bytes_max=bytes_max) for item in value)
-    if ascending and list(found) != sorted(set(found)):
+    strings = tuple(text({name: raw_text}, name, bytes_max=bytes_max) for raw_text in value)
+    if ascending and list(strings) != sorted(set(strings)):
         raise FormatError("{name} is in ascending order without repeats", name=name)
-    return found
+    return strings
 
 
 def one_of(fields: Mapping[str, Value], name: str, allowed: Iterable[str]) -> str:
-    """One of the allowed words."""
+    """Return the field `name`: one of the `allowed` words."""
     value = fields.get(name)
     words = tuple(allowed)
     if not isinstance(value, str) or value not in words:

@@ -9,37 +9,41 @@ from typing import Final
 
 from keys.errors import UsageError
 
-WORDS_BYTES: Final = 16  # of a network's id: who drafts a charter can look for two that begin alike, 2^64 trials here
+# of a network's id: the drafter of a charter needs 2^64 trials to find two ids that begin alike
+WORDS_BYTES: Final = 16
 _CONSONANTS: Final = "bdfghjklmnprstvz"
 _VOWELS: Final = "aiou"
 _SHAPE: Final = (_CONSONANTS, _VOWELS, _CONSONANTS, _VOWELS, _CONSONANTS)
-_CYRILLIC: Final = str.maketrans("бдфгҳхжклмнпрствзаиоу", "bdfghhjklmnprstvzaiou")  # who hears a word may write it so
-_BETWEEN: Final = re.compile(r"[\W_]+")
+# a listener may write a word in Cyrillic
+_CYRILLIC: Final = str.maketrans("бдфгҳхжклмнпрствзаиоу", "bdfghhjklmnprstvzaiou")
+_SEPARATORS: Final = re.compile(r"[\W_]+")
 
 
 def to_words(raw: bytes) -> str:
-    """An even number of bytes in words, with hyphens between them."""
-    return "-".join(_word(int.from_bytes(raw[at : at + 2], "big")) for at in range(0, len(raw), 2))
+    """Encode an even number of bytes as words joined by hyphens."""
+    return "-".join(_encode_word(int.from_bytes(raw[start : start + 2], "big")) for start in range(0, len(raw), 2))
 
 
 def from_words(text: str) -> bytes:
-    """The bytes of these words, with any separators. Raises UsageError naming an invalid word."""
-    words = [word for word in _BETWEEN.split(text.casefold().translate(_CYRILLIC)) if word]
-    return b"".join(_value(word).to_bytes(2, "big") for word in words)
+    """Decode words, with any separators, into bytes. Raises UsageError naming an invalid word."""
+    words = [word for word in _SEPARATORS.split(text.casefold().translate(_CYRILLIC)) if word]
+    return b"".join(_decode_word(word).to_bytes(2, "big") for word in words)
 
 
-def _word(value: int) -> str:
+def _encode_word(value: int) -> str:
+    """Return the five-letter word for a 16-bit number."""
     letters = []
-    for places in reversed(_SHAPE):
-        value, at = divmod(value, len(places))
-        letters.append(places[at])
+    for alphabet in reversed(_SHAPE):
+        value, index = divmod(value, len(alphabet))
+        letters.append(alphabet[index])
     return "".join(reversed(letters))
 
 
-def _value(word: str) -> int:
-    if len(word) != len(_SHAPE) or any(letter not in places for letter, places in zip(word, _SHAPE, strict=True)):
+def _decode_word(word: str) -> int:
+    """Return the 16-bit number for a five-letter word. Raises UsageError."""
+    if len(word) != len(_SHAPE) or any(letter not in alphabet for letter, alphabet in zip(word, _SHAPE, strict=True)):
         raise UsageError("{word} is no word of a code: each is like lusab, five letters", word=repr(word[:24]))
     value = 0
-    for letter, places in zip(word, _SHAPE, strict=True):
-        value = value * len(places) + places.index(letter)
+    for letter, alphabet in zip(word, _SHAPE, strict=True):
+        value = value * len(alphabet) + alphabet.index(letter)
     return value

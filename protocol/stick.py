@@ -5,8 +5,10 @@
     segment = up to 65,520 bytes of the text, encrypted; its number is its nonce
     text    = (u32 length, u8 kind, content)*  u32 0  zeros, so that the file has a padded size
 
-Nothing says that it is hamkor's, or for how many. The seal keeps finders out and shows damage; it does not say who
-wrote the file. Each part proves itself: words and entries by their signatures, chunks by their hashes.
+Nothing in the file reveals that it is hamkor's, or exactly how many nodes can read it. The encryption protects a lost
+stick and detects damage, but does not show who wrote the file. Each part is authenticated separately: words and
+entries by their signatures, chunks by their hashes.
+
 Memory: the boxes, one segment and one part.
 """
 
@@ -47,35 +49,35 @@ BoxPad: TypeAlias = Callable[[bytes], bytes | None]  # `box_pad` with a node's k
 
 
 class PartKind(IntEnum):
-    """What a part holds. A reader passes over other kinds."""
+    """The kind of content in a part. A reader skips unknown kinds."""
 
     WORDS = 1  # `stick_word.py`
     FRAME = 2
-    FORK = 3  # the message
-    FILE = 4  # the list of an attached file
-    CHUNK = 5  # of the file whose list came last
+    FORK = 3  # a `fork` message
+    FILE = 4  # the chunk list of an attached file
+    CHUNK = 5  # a chunk of the file whose list came last
 
 
 def box_pad(key: SigningKey, network_id: bytes, ephemeral: bytes) -> bytes | None:
-    """The 48 bytes that mask a node's box in the file with this ephemeral key; None if that is no usable key."""
-    return _pad(agreed_secret(private_of(key), ephemeral), network_id, ephemeral, key.public)
+    """Return the 48 bytes that mask a node's box in the file with this ephemeral key; None if that is no usable key."""
+    return _derive_pad(agreed_secret(private_of(key), ephemeral), network_id, ephemeral, key.public)
 
 
-def _pad(secret: bytes | None, network_id: bytes, ephemeral: bytes, reader: PublicKey) -> bytes | None:
+def _derive_pad(secret: bytes | None, network_id: bytes, ephemeral: bytes, reader: PublicKey) -> bytes | None:
     return None if secret is None else derived(secret, _PURPOSE + network_id + ephemeral + reader, _BOX_BYTES)
 
 
-def _masked(content: bytes, pad: bytes) -> bytes:
-    return bytes(one ^ other for one, other in zip(content, pad, strict=True))
+def _xor(content: bytes, pad: bytes) -> bytes:
+    return bytes(content_byte ^ pad_byte for content_byte, pad_byte in zip(content, pad, strict=True))
 
 
 def file_size(size_bytes: int) -> int:
-    """The size to which a file is padded."""
+    """Return the size to which a file is padded."""
     return max(STICK_BYTES_MIN, padded_size(size_bytes))
 
 
 def largest_file(room_bytes: int) -> int:
-    """The largest padded size that fits; 0 if none does."""
+    """Return the largest padded file size that fits in `room_bytes`, or 0 if none does."""
     size = min(room_bytes, STICK_BYTES_MAX)
     if size < STICK_BYTES_MIN:
         return 0
@@ -106,53 +108,54 @@ class StickWriter:
         content, boxes = bytes(_TAG_BYTES) + bytes([exponent]) + self._key, []
         for reader in sorted(readers):
             public = sealing_public(reader)
-            pad = _pad(public and agreed_secret(private, public), network_id, self.ephemeral, reader)
-            boxes += [] if pad is None else [_masked(content, pad)]
+            pad = _derive_pad(public and agreed_secret(private, public), network_id, self.ephemeral, reader)
+            boxes += [] if pad is None else [_xor(content, pad)]
         boxes += [entropy(_BOX_BYTES) for _ in range((1 << exponent) - len(boxes))]
         self._write = write
         self._head_bytes = EPHEMERAL_BYTES + _BOX_BYTES * len(boxes)
         self._text_bytes_max = self._text_bytes_in(largest_file(room_bytes))
         self._text_bytes = 0
         self._segments = 0
-        self._waiting = b""  # less than a segment
+        self._buffer = b""  # less than a segment
         write(UNFINISHED + b"".join(sorted(boxes)))
 
     @property
     def room_bytes(self) -> int:
-        """How large the content of the next part may be; below 0 if there is no room for one."""
+        """The largest content that the next part may have; negative if no further part fits."""
         return self._text_bytes_max - self._text_bytes - PART_HEAD_BYTES - len(_END)
 
     def add(self, kind: int, content: bytes) -> bool:
-        """Append one part; False, with nothing written, if there is no room for it."""
+        """Append one part and return True. If it does not fit, write nothing and return False."""
         if len(content) > min(self.room_bytes, STICK_PART_BYTES_MAX - 1):
             return False
-        self._put((1 + len(content)).to_bytes(4, "big") + bytes([kind]) + content)
+        self._append_text((1 + len(content)).to_bytes(4, "big") + bytes([kind]) + content)
         return True
 
     def close(self) -> int:
-        """Write the end mark and the padding; returns the size of the file."""
-        self._put(_END)
+        """Write the end mark and the padding, and return the size of the file."""
+        self._append_text(_END)
         size = file_size(self._head_bytes + self._text_bytes + TAG_BYTES * -(-self._text_bytes // _TEXT_BYTES))
         while zeros := min(_TEXT_BYTES, self._text_bytes_in(size) - self._text_bytes):
-            self._put(bytes(zeros))
-        if self._waiting:
-            self._seal(self._waiting)
+            self._append_text(bytes(zeros))
+        if self._buffer:
+            self._write_segment(self._buffer)
         return size
 
     def _text_bytes_in(self, size: int) -> int:
-        """How much text a file of a padded size holds. Its last segment never has less than 96 bytes."""
+        """Return how many bytes of text a file of this padded size holds. Its last segment has at least 96 bytes."""
         sealed = max(0, size - self._head_bytes)
         return sealed - TAG_BYTES * -(-sealed // _SEGMENT_BYTES)
 
-    def _put(self, raw: bytes) -> None:
+    def _append_text(self, raw: bytes) -> None:
+        """Add `raw` to the text, and encrypt and write each segment that is now full."""
         self._text_bytes += len(raw)
-        text = self._waiting + raw
-        whole = len(text) - len(text) % _TEXT_BYTES
-        for at in range(0, whole, _TEXT_BYTES):
-            self._seal(text[at : at + _TEXT_BYTES])
-        self._waiting = text[whole:]
+        text = self._buffer + raw
+        full_bytes = len(text) - len(text) % _TEXT_BYTES
+        for start in range(0, full_bytes, _TEXT_BYTES):
+            self._write_segment(text[start : start + _TEXT_BYTES])
+        self._buffer = text[full_bytes:]
 
-    def _seal(self, text: bytes) -> None:
+    def _write_segment(self, text: bytes) -> None:
         self._write(encrypt(self._key, self._segments.to_bytes(NONCE_BYTES, "big"), self.ephemeral, text))
         self._segments += 1
 
@@ -167,18 +170,18 @@ class OpenedStick:
         self._head_bytes = head_bytes
 
     def parts(self) -> Iterator[tuple[int, bytes]]:
-        """Kind and content of each part, from the first on; one reading at a time.
+        """Yield the kind and content of each part, in order. Only one iteration may run at a time.
 
-        Raises FormatError where the file is damaged or ends too soon. The parts before that are as they were written.
+        Raises FormatError if the file is damaged or truncated. The parts yielded before that are intact.
         """
         segments, text = self._segments(), bytearray()
 
         def take(size: int) -> bytes:
             while len(text) < size:
                 text.extend(next(segments))
-            taken = bytes(text[:size])
+            content = bytes(text[:size])
             del text[:size]
-            return taken
+            return content
 
         while size := int.from_bytes(take(4), "big"):
             if size > STICK_PART_BYTES_MAX:
@@ -186,33 +189,33 @@ class OpenedStick:
             yield take(1)[0], take(size - 1)
 
     def _segments(self) -> Iterator[bytes]:
-        """The text, for as long as it is asked for."""
+        """Yield the decrypted segments. Raises FormatError at a damaged segment, and at the end of the file."""
         self._stream.seek(self._head_bytes)
         number = 0
         while True:
             sealed, nonce = self._stream.read(_SEGMENT_BYTES), number.to_bytes(NONCE_BYTES, "big")
             text = decrypt(self._key, nonce, self._ephemeral, sealed) if len(sealed) > TAG_BYTES else None
             if text is None:
-                where = self._head_bytes + number * _SEGMENT_BYTES
-                raise FormatError("it is altered or cut short after byte {where}", where=where)
+                offset = self._head_bytes + number * _SEGMENT_BYTES
+                raise FormatError("it is altered or cut short after byte {where}", where=offset)
             yield text
             number += 1
 
 
 def open_stick(stream: BinaryIO, pad_of: BoxPad) -> OpenedStick | None:
-    """The file, opened by a node; None if it has no box for that node, as any other file has not."""
+    """Open a stick's file with a node's `pad_of`. Return None if it has no box for that node, or is another file."""
     stream.seek(0)
     ephemeral = stream.read(EPHEMERAL_BYTES)
     pad = pad_of(ephemeral) if len(ephemeral) == EPHEMERAL_BYTES else None
     if pad is None:
         return None
     boxes = stream.read(_BOX_BYTES * STICK_BOXES_MAX)
-    at = boxes.find(pad[:_TAG_BYTES])
-    while at > 0 and at % _BOX_BYTES:
-        at = boxes.find(pad[:_TAG_BYTES], at + 1)
-    if at < 0 or at + _BOX_BYTES > len(boxes):
+    offset = boxes.find(pad[:_TAG_BYTES])
+    while offset > 0 and offset % _BOX_BYTES:
+        offset = boxes.find(pad[:_TAG_BYTES], offset + 1)
+    if offset < 0 or offset + _BOX_BYTES > len(boxes):
         return None
-    exponent, *key = _masked(boxes[at : at + _BOX_BYTES], pad)[_TAG_BYTES:]
+    exponent, *key = _xor(boxes[offset : offset + _BOX_BYTES], pad)[_TAG_BYTES:]
     if not _BOXES_MIN <= 1 << exponent <= STICK_BOXES_MAX:
         return None
     return OpenedStick(stream, ephemeral, bytes(key), EPHEMERAL_BYTES + (_BOX_BYTES << exponent))

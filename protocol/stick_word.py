@@ -33,62 +33,62 @@ Holding: TypeAlias = Mapping[PublicKey, tuple[int, bytes]]  # log -> its size, a
 
 @dataclass(frozen=True, slots=True)
 class Word:
-    """What a node says. Its lists stay packed, since a node keeps the word of every visitor."""
+    """A node's statement of what it holds. The lists stay packed, since a node stores one from every visitor."""
 
     node: PublicKey
-    serial: int  # of two words of a node the greater holds
+    serial: int  # of two words by one node, the one with the greater serial applies
     time_ms: int  # by its clock
-    signed: int  # how far its own log goes, here or by anybody's word: checkpoints before that are older
+    signed: int  # the size of its own log, here or in anybody's word: checkpoints before that are older
     heads: bytes = b""  # `pack_heads`
     bodies: bytes = b""  # `pack_spans`: entries that it holds without their bodies
-    wants: bytes = b""  # hashes of the lists of files that its entries attach in plain, and that it lacks
-    offers: bytes = b""  # the same of the sealed files that were attached there
-    took: bytes = b""  # the same of the offered files that it has, or had
+    wants: bytes = b""  # hashes of the chunk lists of files that its unsealed entries attach, and that it lacks
+    offers: bytes = b""  # hashes of the chunk lists of the sealed files that were attached at this node
+    took: bytes = b""  # hashes of the chunk lists of the offered files that it has, or had
 
     def holding(self) -> dict[PublicKey, tuple[int, bytes]]:
-        """How far it held each log."""
-        return {PublicKey(key): (size, last) for key, size, last in _HEAD.iter_unpack(self.heads)}
+        """Return, for each log, the size that the node held and the print of its last entry."""
+        return {PublicKey(key): (size, id_print) for key, size, id_print in _HEAD.iter_unpack(self.heads)}
 
     def spans(self) -> list[tuple[PublicKey, int, int]]:
-        """Log, first seq and end of each stretch of `bodies`."""
+        """Return (log, first seq, end) for each range of entries that the node holds without bodies."""
         return [(PublicKey(key), first, end) for key, first, end in _SPAN.iter_unpack(self.bodies)]
 
 
 @dataclass(frozen=True, slots=True)
 class SignedWord:
-    """A word as it travels. Nothing in it is checked yet but its shape."""
+    """A word with its signed bytes. Only its shape has been checked."""
 
     word: Word
     raw: bytes  # the signature, then the map
 
     def holds(self, network_id: bytes) -> bool:
-        """Whether its node signed it for this network."""
+        """Return whether the word's node signed it for this network."""
         message = _signed_bytes(network_id, sha256(self.raw[SIGNATURE_BYTES:]).digest())
         return verify(self.word.node, message, self.raw[:SIGNATURE_BYTES])
 
 
 def pack_heads(holding: Holding) -> bytes:
-    """`Word.heads`."""
+    """Pack the size and print of each log into the bytes of `Word.heads`."""
     return b"".join(_HEAD.pack(key, *holding[key]) for key in sorted(holding))
 
 
 def pack_spans(spans: Iterable[tuple[PublicKey, int, int]]) -> bytes:
-    """`Word.bodies`."""
+    """Pack (log, first seq, end) ranges into the bytes of `Word.bodies`."""
     return b"".join(_SPAN.pack(*span) for span in spans)
 
 
 def hashes_in(packed: bytes) -> set[bytes]:
-    """The hashes in `Word.wants`, `offers` or `took`."""
-    return {packed[at : at + _HASH_BYTES] for at in range(0, len(packed), _HASH_BYTES)}
+    """Unpack the hashes in `Word.wants`, `Word.offers` or `Word.took`."""
+    return {packed[start : start + _HASH_BYTES] for start in range(0, len(packed), _HASH_BYTES)}
 
 
 def encode_word(word: Word) -> bytes:
-    """The map, which stands after its signature."""
+    """Encode a word as the canonical map that follows its signature."""
     return encode({name: getattr(word, name) for name in Word.__dataclass_fields__})
 
 
 def word_signature(key: SigningKey, network_id: bytes, digest: bytes) -> bytes:
-    """A node's signature on the word whose map has this SHA-256."""
+    """Sign the word whose encoded map has the SHA-256 `digest`."""
     return key.sign(_signed_bytes(network_id, digest))
 
 
@@ -97,16 +97,16 @@ def _signed_bytes(network_id: bytes, digest: bytes) -> bytes:
 
 
 def read_word(raw: bytes) -> SignedWord:
-    """The word in a signature and a map; other names in it are a newer program's. Raises FormatError."""
+    """Parse a signature followed by a word's map, ignoring fields that a newer program added. Raises FormatError."""
     fields = mapping(decode(raw[SIGNATURE_BYTES:], size_max=STICK_WORDS_BYTES_MAX), "a word")
     word = Word(
         public_key(fields, "node"),
         number(fields, "serial", 0, SEQ_MAX),
         number(fields, "time_ms", 0, TIME_MS_MAX),
         number(fields, "signed", 0, SEQ_MAX),
-        _items(fields, "heads", _HEAD.size, STICK_WORDS_BYTES_MAX // _HEAD.size),
-        _items(fields, "bodies", _SPAN.size, STICK_SPANS_MAX),
-        *(_items(fields, name, _HASH_BYTES, STICK_FILES_MAX) for name in ("wants", "offers", "took")),
+        _parse_packed(fields, "heads", _HEAD.size, STICK_WORDS_BYTES_MAX // _HEAD.size),
+        _parse_packed(fields, "bodies", _SPAN.size, STICK_SPANS_MAX),
+        *(_parse_packed(fields, name, _HASH_BYTES, STICK_FILES_MAX) for name in ("wants", "offers", "took")),
     )
     sizes = [size for _, size, _ in _HEAD.iter_unpack(word.heads)] + [max(span[1:]) for span in word.spans()]
     if max(sizes, default=0) > SEQ_MAX:
@@ -114,7 +114,8 @@ def read_word(raw: bytes) -> SignedWord:
     return SignedWord(word, raw)
 
 
-def _items(fields: Mapping[str, Value], name: str, size: int, most: int) -> bytes:
+def _parse_packed(fields: Mapping[str, Value], name: str, size: int, most: int) -> bytes:
+    """Return the field `name`, which must be at most `most` joined items of `size` bytes. Raises FormatError."""
     value = fields.get(name)
     if not isinstance(value, bytes) or len(value) % size or len(value) > most * size:
         raise FormatError("{name} is at most {most} items of {size} bytes", name=name, most=most, size=size)
@@ -122,28 +123,29 @@ def _items(fields: Mapping[str, Value], name: str, size: int, most: int) -> byte
 
 
 def pack_words(words: Iterable[SignedWord]) -> Iterator[bytes]:
-    """The contents of the parts that hold these words."""
-    plain = b""
+    """Yield the compressed contents of the parts that hold these words."""
+    uncompressed = b""
     for word in words:
-        if plain and len(plain) + len(word.raw) > _PART_BYTES:
-            yield _ZSTD + zstandard.compress(plain)
-            plain = b""
-        plain += len(word.raw).to_bytes(4, "big") + word.raw
-    if plain:
-        yield _ZSTD + zstandard.compress(plain)
+        if uncompressed and len(uncompressed) + len(word.raw) > _PART_BYTES:
+            yield _ZSTD + zstandard.compress(uncompressed)
+            uncompressed = b""
+        uncompressed += len(word.raw).to_bytes(4, "big") + word.raw
+    if uncompressed:
+        yield _ZSTD + zstandard.compress(uncompressed)
 
 
 def unpack_words(content: bytes) -> Iterator[SignedWord]:
-    """The words in one part. Raises FormatError. Memory: twice STICK_WORDS_BYTES_MAX."""
-    plain, at = _unpacked(content), 0
-    while at < len(plain):
-        start, at = at + 4, at + 4 + int.from_bytes(plain[at : at + 4], "big")
-        if at > len(plain):
+    """Yield the words in one part. Raises FormatError. Memory: twice STICK_WORDS_BYTES_MAX."""
+    uncompressed, offset = _decompress(content), 0
+    while offset < len(uncompressed):
+        start, offset = offset + 4, offset + 4 + int.from_bytes(uncompressed[offset : offset + 4], "big")
+        if offset > len(uncompressed):
             raise FormatError("a word is cut short")
-        yield read_word(plain[start:at])
+        yield read_word(uncompressed[start:offset])
 
 
-def _unpacked(content: bytes) -> bytes:
+def _decompress(content: bytes) -> bytes:
+    """Return a part's words, decompressed if its first byte says so, within the size limit. Raises FormatError."""
     flag, content = content[:1], content[1:]
     if flag == _PLAIN and len(content) <= STICK_WORDS_BYTES_MAX:
         return content
@@ -160,7 +162,7 @@ def _unpacked(content: bytes) -> bytes:
 
 
 def _is_empty_frame(content: bytes) -> bool:
-    """For a frame that states 0 bytes, which the library's `decompress` would believe without reading it."""
+    """Return whether a zstd frame that states 0 bytes is really empty. The library's `decompress` does not check."""
     reader = zstandard.ZstdDecompressor().decompressobj()
     is_empty = content.startswith(zstandard.FRAME_HEADER) and not reader.decompress(content)
     return is_empty and reader.eof and not reader.unused_data

@@ -15,7 +15,7 @@ from protocol.shape import code, exactly, mapping, public_key, written
 
 @dataclass(frozen=True, slots=True)
 class Team:
-    """The author's agency means these agencies' people when it writes to that unit."""
+    """Says which agencies' people the author's agency addresses when it writes to the joint team `unit`."""
 
     unit: str
     agencies: tuple[PublicKey, ...]  # their first root keys, ascending
@@ -23,12 +23,12 @@ class Team:
 
 
 def team(unit: str, agencies: Iterable[PublicKey], saw: Iterable[EntryId] = ()) -> Team:
-    """One with these agencies and ids, in any order."""
+    """Return a Team with `agencies` and `saw` sorted and without duplicates."""
     return Team(unit, tuple(sorted(set(agencies))), tuple(sorted(set(saw))))
 
 
 def encode_team(said: Team) -> bytes:
-    """The body of a `team` entry. Raises FormatError."""
+    """Return the body of a `team` entry. Raises FormatError."""
     return written({"agencies": said.agencies, "saw": said.saw, "unit": said.unit}, parse_team)
 
 
@@ -36,10 +36,10 @@ def parse_team(body: bytes) -> Team:
     """Parse the body of a `team` entry. Raises FormatError."""
     fields = mapping(decode(body, size_max=BODY_BYTES_MAX), "a team")
     exactly(fields, ("agencies", "saw", "unit"), "a team")
-    listed = fields["agencies"]
-    if not isinstance(listed, list) or not 1 <= len(listed) <= AGENCIES_MAX:
+    raw_agencies = fields["agencies"]
+    if not isinstance(raw_agencies, list) or not 1 <= len(raw_agencies) <= AGENCIES_MAX:
         raise FormatError("the agencies of a team are an array of 1 to {agencies_max}", agencies_max=AGENCIES_MAX)
-    agencies = tuple(public_key({"agencies": one}, "agencies") for one in listed)
-    if any(one >= other for one, other in pairwise(agencies)):
+    agencies = tuple(public_key({"agencies": agency}, "agencies") for agency in raw_agencies)
+    if any(agency >= next_agency for agency, next_agency in pairwise(agencies)):
         raise FormatError("{name} is in ascending order without repeats", name="agencies")
     return Team(code(fields, "unit"), agencies, ascending_ids(fields["saw"], "saw", most=NAMED_ENTRIES_MAX))

@@ -28,75 +28,76 @@ _QUOTING: Final = re.compile("^.*>", re.M)  # also with initials before it: "AK>
 
 
 def to_text(file: bytes) -> str:
-    """The text form of a file. Raises FormatError for a file of another kind: a key is nothing to send."""
+    """Return the text form of a card, charter or invitation. Raises FormatError for other files, such as keys."""
     kind = next((kind for kind in TEXT_KINDS if file.startswith(f"hamkor {kind} ".encode())), None)
     if kind is None:
         raise FormatError("only cards, charters and invitations have a text form")
     letters = b32encode(file + sha256(file).digest()[:_CHECK_BYTES]).decode().rstrip("=")
-    lines = [letters[at : at + _LINE_CHARS] for at in range(0, len(letters), _LINE_CHARS)]
+    lines = [letters[start : start + _LINE_CHARS] for start in range(0, len(letters), _LINE_CHARS)]
     return "\n".join([f"BEGIN HAMKOR {kind.upper()}", *lines, f"END HAMKOR {kind.upper()}", ""])
 
 
 def from_text(raw: bytes, kind: str) -> list[bytes]:
-    """The files of that kind that a text holds, each once, in order; none where it mentions none.
+    """Return the distinct files of that kind in a text, in order. The list is empty if the text has none.
 
     Raises FormatError if every block of that kind is cut short or damaged.
     """
     files: dict[bytes, None] = {}
     problem: FormatError | None = None
-    for letters in _blocks(_decoded(raw), kind):
+    for block in _find_blocks(_decode_text(raw), kind):
         try:
-            files[_file(letters, kind)] = None
+            files[_decode_block(block, kind)] = None
         except FormatError as error:
             problem = problem or error
-    if problem is not None and not files:  # else it was quoted badly after it had come well
+    if problem is not None and not files:  # a damaged quotation next to an intact copy is ignored
         raise problem
     return list(files)
 
 
 def is_over(raw: bytes) -> bool:
-    """Whether a text form has reached its END line; for reading a paste line by line."""
-    marks = _MARK.findall(_decoded(raw))
+    """Return whether a text form has reached its END line. This is for reading a paste line by line."""
+    marks = _MARK.findall(_decode_text(raw))
     return bool(marks) and marks[-1][0].upper() == "END"
 
 
-def _decoded(raw: bytes) -> str:
+def _decode_text(raw: bytes) -> str:
     """Decode text saved by any program. Only ASCII letters matter."""
     text = raw.decode("utf-16" if raw.startswith((BOM_UTF16_BE, BOM_UTF16_LE)) else "utf-8", "replace")
-    return _QUOTED_PRINTABLE.sub(lambda found: "" if found[1].isspace() else " ", text.replace("\0", ""))
+    return _QUOTED_PRINTABLE.sub(lambda escape: "" if escape[1].isspace() else " ", text.replace("\0", ""))
 
 
-def _blocks(text: str, kind: str) -> Iterator[str | None]:
+def _find_blocks(text: str, kind: str) -> Iterator[str | None]:
     """Yield the text between each BEGIN and END of that kind; None if one of the two is missing."""
-    begun = None
+    start = None
     for mark in _MARK.finditer(text):
         if mark[2].lower() != kind:
             continue
         if mark[1].upper() == "BEGIN":
-            if begun is not None:
+            if start is not None:
                 yield None
-            begun = mark.end()
+            start = mark.end()
         else:
-            yield None if begun is None else text[begun : mark.start()]
-            begun = None
-    if begun is not None:
+            yield None if start is None else text[start : mark.start()]
+            start = None
+    if start is not None:
         yield None
 
 
-def _file(between: str | None, kind: str) -> bytes:
+def _decode_block(block: str | None, kind: str) -> bytes:
+    """Decode the text between BEGIN and END into the file. Raises FormatError if it is None or damaged."""
     name = kind.upper()
-    if between is None:
+    if block is None:
         raise FormatError(
             "this {kind} is cut short: copy it whole, from BEGIN HAMKOR {name} to END HAMKOR {name}",
             kind=told(kind),
             name=name,
         )
-    letters = "".join(filter(str.isalnum, _QUOTING.sub("", between))).upper()
+    letters = "".join(filter(str.isalnum, _QUOTING.sub("", block))).upper()
     try:
         raw = b32decode(letters + "=" * (-len(letters) % 8))
     except (Error, ValueError):
         raw = b""
-    file, check = raw[:-_CHECK_BYTES], raw[-_CHECK_BYTES:]
-    if not file.startswith(f"hamkor {kind} ".encode()) or sha256(file).digest()[:_CHECK_BYTES] != check:
+    file, checksum = raw[:-_CHECK_BYTES], raw[-_CHECK_BYTES:]
+    if not file.startswith(f"hamkor {kind} ".encode()) or sha256(file).digest()[:_CHECK_BYTES] != checksum:
         raise FormatError("some letters of this {kind} were lost or changed on the way: copy it again", kind=told(kind))
     return file

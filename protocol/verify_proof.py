@@ -1,41 +1,46 @@
 #!/usr/bin/env python3
-"""Check the proof of a record, trusting nobody: one file that needs Python 3.11 and PyNaCl, and nothing of hamkor.
+"""Verify the proof of a record. This one file needs only Python 3.11 and PyNaCl, and nothing else of hamkor.
 
-    python verify_proof.py PROOF CHARTER            what it shows, for a person (on a terminal)
-    python verify_proof.py --json PROOF CHARTER     the same as one line of JSON (anywhere else)
+    python verify_proof.py PROOF CHARTER            print the result for a person (the default on a terminal)
+    python verify_proof.py --json PROOF CHARTER     print the result as one line of JSON (the default elsewhere)
 
 PROOF is a file from `hamkor prove`: a page that can be read and printed, with the evidence inside. CHARTER is the
-network's founding document, as a file or as the text of a mail. It is the one thing that you must already have and
-believe: get it from an agency, and compare the network id, which is printed, with one that you were told by other
-means. Nothing is fetched; no clock is asked.
+network's founding document, as a file or as the text of an email. The charter is the only thing that you must already
+have and trust. Get it from an agency, and compare the network id that this program prints with one that you obtained by
+other means. The program uses neither the network nor the clock.
 
-WHAT IS CHECKED, in this order; numbers and words are those of SPEC.md 16, the law that this file was written from.
+WHAT IS CHECKED, in this order. The numbers and names are those of SPEC.md 16, from which this file was written.
  (0) charter     every founding agency signed the charter
-  1  form        the file and the payload in it have the one form that is allowed, and no other
+  1  form        the file and the payload in it have exactly the required form
   2  page        the page is the one that the evidence was made for
-  3  network     it is about the network of this charter
-  4  entry       every signed entry is well formed, and each body has the size and hash that was signed
+  3  network     the proof is about the network of this charter
+  4  entry       every signed entry is well formed, and each body has the size and hash that were signed
   5  signature   every entry was signed by its author's key, or a later entry that commits to it was (strict Ed25519)
-  6  act         step by step from the charter: each certificate, revocation and council decision was made by one who
-                 might make it
-  7  standing    every author was certified, every attesting node as a node, and nothing lies after a revocation
-  8  sealed      each sealed entry has the readers that the proof names, and opens with the one key given for it
-  9  record      the entries are the record that is named, and steps on that record; where the text of the first one
+  6  act         starting from the charter, each certificate, revocation and council decision was made by a key that
+                 was authorised to make it
+  7  standing    every author was certified, every attesting key was certified as a node, and no entry lies after a
+                 revocation
+  8  sealed      each sealed (encrypted) entry has the readers that the proof names, and opens with the key given for it
+  9  record      the entries are the record that is named, and steps on that record; if the text of the first entry
                  was erased, two authorised keys ordered that, and gave a reason
- 10  checkpoint  every attestation is a checkpoint whose signed note holds
- 11  path        every entry lies, by a Merkle path, in the log and ledger to which a checkpoint attests
+ 10  checkpoint  every attestation is a checkpoint whose note is validly signed
+ 11  path        a Merkle path places every attested entry in the log and the ledger that the checkpoint attests
 
-PROVEN    nodes of at least as many agencies as the council needs attest that the record existed. Exit status 0.
-UNPROVEN  all checks hold, but too few agencies attest. Exit status 1.
-REFUSED   a check failed, named by its word. Nothing in the file may be relied on. Exit status 1; 2 where the file is
-          no proof (`form`) or the charter is no good (`charter`).
+PROVEN    Nodes of at least as many agencies as the council needs attest that the record existed. Exit status 0.
+UNPROVEN  All checks pass, but too few agencies attest. Exit status 1.
+REFUSED   The check that is named failed. Nothing in the file may be relied on. Exit status 1, or 2 if the file is not
+          a proof (`form`) or the charter is invalid (`charter`).
 
-WHAT A PROOF CANNOT SHOW: that there is nothing else. A later revocation, another branch of a log, a later step may
-have been left out; an audit of the whole ledger shows those. Times are claims of the clocks of whoever wrote them;
-that agencies independent of one another attest an entry is what dates it. A body may be withheld: then only its hash
-is shown. For a sealed entry it shows the one text that was signed, but not that its readers could open it
-too: an audit with a reader's key shows that. A key says who held the key, not who sat at the keyboard. Nobody signs
-the page: only this program's output counts.
+WHAT A PROOF CANNOT SHOW
+- That there is nothing else. A later revocation, another branch of a log or a later step may have been left out. An
+  audit of the whole ledger shows those.
+- The exact time. Each time comes from the clock of whoever wrote the entry. What dates an entry is that agencies
+  independent of one another attest it.
+- A body that was withheld. Then only its hash is shown.
+- That the readers of a sealed entry could open it too. The proof shows the one text that was signed; an audit with a
+  reader's key shows the rest.
+- Who sat at the keyboard. A signature shows only which key was used.
+- That the page is true. Nobody signs the page: rely only on this program's output.
 """
 
 import json
@@ -56,33 +61,33 @@ FILE_BYTES_MAX, CHARTER_BYTES_MAX, BODY_BYTES_MAX, HEADER_BYTES_MAX = 16 << 20, 
 NUMBER_MAX = 2**53 - 1
 PLAIN, SEALED, ERASED = 1, 2, 3  # versions of a proof
 PADDED_MIN, PADDED_MAX = 256, 252 << 10
-MAIL_BYTES_MAX = 2 << 20  # a charter as text, and what a mail has around it
+MAIL_BYTES_MAX = 2 << 20  # a charter in text form, with the rest of the email around it
 BEGIN, END = b'<script type="application/x-hamkor-proof">\n', b"</script>"
 
-Cutoff = tuple[int, bytes | None]  # seq and id of the last entry of a log that counts; 0 and None: none does
+Cutoff = tuple[int, bytes | None]  # seq and id of the last entry of a log that counts; (0, None) if no entry counts
 
 
 class Malformed(Exception):  # noqa: N818
-    """These bytes are not in the form that SPEC.md gives them."""
+    """The bytes do not have the form that SPEC.md requires."""
 
 
 class Refused(Exception):  # noqa: N818
-    """A check failed; the argument is its word."""
+    """A check failed. The argument is the name of the check."""
 
 
 def need(holds: object, reason: str) -> None:
-    """Refuse the proof for that reason, unless it `holds`."""
+    """Raise Refused with `reason`, the name of a check, unless `holds` is true."""
     if not holds:
         raise Refused(reason)
 
 
 def hashed(*parts: bytes) -> bytes:
-    """SHA-256 of the parts, one after another."""
+    """Return the SHA-256 of the concatenated parts."""
     return sha256(b"".join(parts)).digest()
 
 
 def signed(key: bytes, signature: bytes, message: bytes) -> bool:
-    """Whether the signature holds, by libsodium's strict rule (SPEC.md 3.2)."""
+    """Return whether `signature` is `key`'s signature on `message`, by libsodium's strict rule (SPEC.md 3.2)."""
     try:
         crypto_sign_open(signature + message, key)
     except BadSignatureError:
@@ -92,9 +97,9 @@ def signed(key: bytes, signature: bytes, message: bytes) -> bool:
 
 # -- canonical msgpack (SPEC.md 2) ------------------------------------------------------------------
 
-SHORT = {  # what a first byte says by itself: what comes, and its number or size
-    byte: (what, byte - base)
-    for what, low, high, base in (
+SHORT = {  # first byte -> (type, number or size), for values whose first byte says both
+    byte: (value_type, byte - base)
+    for value_type, low, high, base in (
         ("integer", 0x00, 0x7F, 0),
         ("map", 0x80, 0x8F, 0x80),
         ("array", 0x90, 0x9F, 0x90),
@@ -105,7 +110,7 @@ SHORT = {  # what a first byte says by itself: what comes, and its number or siz
     )
     for byte in range(low, high + 1)
 }
-LONG = {  # what comes, how many bytes its number or size takes, and the least that needs so many
+LONG = {  # first byte -> (type, width of the number or size in bytes, the least value that needs this width)
     0xC4: ("bytes", 1, 0),
     0xC5: ("bytes", 2, 1 << 8),
     0xC6: ("bytes", 4, 1 << 16),
@@ -119,7 +124,8 @@ LONG = {  # what comes, how many bytes its number or size takes, and the least t
     0xCE: ("integer", 4, 1 << 16),
     0xCF: ("integer", 8, 1 << 32),
 }
-NEGATIVE = {0xD0: (1, -33), 0xD1: (2, -129), 0xD2: (4, -(1 << 15) - 1), 0xD3: (8, -(1 << 31) - 1)}  # and the most
+# first byte -> (width in bytes, the greatest negative integer that needs this width)
+NEGATIVE = {0xD0: (1, -33), 0xD1: (2, -129), 0xD2: (4, -(1 << 15) - 1), 0xD3: (8, -(1 << 31) - 1)}
 
 
 class Reader:
@@ -132,152 +138,160 @@ class Reader:
         self.raw, self.at = raw, 0
 
     def take(self, size: int) -> bytes:
-        """The next `size` bytes."""
+        """Return the next `size` bytes.
+
+        ...
+        Read the next `size` bytes.
+        """
         start, self.at = self.at, self.at + size
         if self.at > len(self.raw):
             raise Malformed
         return self.raw[start : self.at]
 
     def head(self) -> tuple[str, int]:
-        """The next value's type, and its number (integer, nil, bool) or its size in bytes or items."""
+        """Read the start of the next value. Return its type, and its number (integer, nil, bool) or its size."""
         first = self.take(1)[0]
         if first in SHORT:
             return SHORT[first]
         if first in NEGATIVE:
             width, most = NEGATIVE[first]
-            what, number = "integer", int.from_bytes(self.take(width), "big", signed=True)
-            fine = number <= most
+            value_type, number = "integer", int.from_bytes(self.take(width), "big", signed=True)
+            is_valid = number <= most
         elif first in LONG:
-            what, width, least = LONG[first]
+            value_type, width, least = LONG[first]
             number = int.from_bytes(self.take(width), "big")
-            fine = number >= least and (number <= 4096 or what not in ("array", "map"))
+            is_valid = number >= least and (number <= 4096 or value_type not in ("array", "map"))
         else:
-            raise Malformed  # a fraction, an extension, a size of more than 2 bytes
-        if not fine:
-            raise Malformed  # a shorter form would do, or too many items
-        return what, number
+            raise Malformed  # a float, an extension type, or an array or map with a 4-byte size
+        if not is_valid:
+            raise Malformed  # a shorter encoding exists, or there are too many items
+        return value_type, number
 
     def one(self, what: str, least: int = 0, most: int = FILE_BYTES_MAX) -> int:
-        """The number or size of the next value, which must be a `what`."""
-        found, number = self.head()
-        if found != what or not least <= number <= most:
+        """Read the start of a value of the type `what`. Return its number or size, which must be `least` to `most`."""
+        actual_type, number = self.head()
+        if actual_type != what or not least <= number <= most:
             raise Malformed
         return number
 
     def items(self, least: int, most: int) -> range:
-        """A range over the items of the array that begins here; the caller reads each."""
+        """Read the start of an array of `least` to `most` items, and return a range over them.
+
+        The caller reads each.
+        """
         return range(self.one("array", least, most))
 
     def number(self, most: int = NUMBER_MAX) -> int:
-        """An integer from 0 to `most`."""
+        """Read an integer from 0 to `most`."""
         return self.one("integer", 0, most)
 
     def bytes_of(self, size: int | None = None) -> bytes:
-        """Bytes; so many, where a size is given."""
+        """Read a byte string. If `size` is given, it must have exactly that size."""
         return self.take(self.one("bytes") if size is None else self.one("bytes", size, size))
 
     def text_of(self, size: int) -> str:
-        """The next `size` bytes as UTF-8."""
+        """Read the next `size` bytes as UTF-8 text."""
         try:
             return self.take(size).decode()
         except UnicodeDecodeError:
             raise Malformed from None
 
     def nil(self) -> bool:
-        """Whether nil comes next; it is passed over."""
-        found = self.raw[self.at : self.at + 1] == b"\xc0"
-        self.at += found
-        return found
+        """Skip the next value and return True if it is nil. Otherwise read nothing and return False."""
+        is_nil = self.raw[self.at : self.at + 1] == b"\xc0"
+        self.at += is_nil
+        return is_nil
 
     def value(self, depth: int = 0) -> Any:
-        """Any value: int, None, bool, bytes, str, list or dict."""
-        what, number = self.head()
-        if what in ("integer", "nil", "bool"):
-            return number if what == "integer" else bool(number) if what == "bool" else None
-        if what in ("bytes", "text"):
-            return self.take(number) if what == "bytes" else self.text_of(number)
+        """Read a value of any type: int, None, bool, bytes, str, list or dict. `depth` is its level of nesting."""
+        value_type, number = self.head()
+        if value_type in ("integer", "nil", "bool"):
+            return number if value_type == "integer" else bool(number) if value_type == "bool" else None
+        if value_type in ("bytes", "text"):
+            return self.take(number) if value_type == "bytes" else self.text_of(number)
         if depth == 16:
             raise Malformed
-        if what == "array":
+        if value_type == "array":
             return [self.value(depth + 1) for _ in range(number)]
-        found: dict[str, Any] = {}
-        before = ""
+        fields: dict[str, Any] = {}
+        previous_name = ""
         for _ in range(number):
             name = self.text_of(self.one("text"))
-            if found and name <= before:  # by code points is by UTF-8 bytes
+            if fields and name <= previous_name:  # the order of code points equals the order of UTF-8 bytes
                 raise Malformed
-            found[name], before = self.value(depth + 1), name
-        return found
+            fields[name], previous_name = self.value(depth + 1), name
+        return fields
 
     def end(self) -> None:
-        """Nothing may follow."""
+        """Check that all the bytes have been read."""
         if self.at != len(self.raw):
             raise Malformed
 
 
 def decode(raw: bytes) -> Any:
-    """The one value in `raw`."""
+    """Decode `raw`, which must be exactly one canonical value. Raises Malformed."""
     reader = Reader(raw)
-    found = reader.value()
+    value = reader.value()
     reader.end()
-    return found
+    return value
 
 
 # -- the shapes of values (SPEC.md 4.1, 4.3, 9.1, 2.2, 13.2) ------------------------------------------
 
 Rule = Callable[[Any], bool]
-HIDDEN = re.compile("[\x00-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]")  # could turn the text round
+# control characters, and those that can reverse the direction of text
+HIDDEN = re.compile("[\x00-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]")
 
 
 def is_text(value: Any, least: int = 1, most: int = 200) -> bool:
-    """Whether the value is text of `least` to `most` bytes, without hidden characters."""
+    """Return whether the value is text of `least` to `most` bytes, without hidden characters."""
     return type(value) is str and least <= len(value.encode()) <= most and HIDDEN.search(value) is None
 
 
 def like(pattern: str) -> Rule:
-    """A rule for text: the whole of it matches."""
+    """Return a rule that accepts text of which the whole matches the regular expression `pattern`."""
     return lambda value: type(value) is str and re.fullmatch(pattern, value) is not None
 
 
 def sized(size: int) -> Rule:
-    """A rule for bytes: so many."""
+    """Return a rule that accepts byte strings of exactly `size` bytes."""
     return lambda value: type(value) is bytes and len(value) == size
 
 
 def between(least: int, most: int) -> Rule:
-    """A rule for integers."""
+    """Return a rule that accepts integers from `least` to `most`, inclusive."""
     return lambda value: type(value) is int and least <= value <= most
 
 
 def is_ascending(values: list[Any]) -> bool:
-    """Whether the values ascend strictly, so that none repeats."""
-    return all(one < other for one, other in pairwise(values))
+    """Return whether the values ascend strictly, so that none repeats."""
+    return all(value < next_value for value, next_value in pairwise(values))
 
 
 def many(rule: Rule, most: int, *, ascending: bool = True) -> Rule:
-    """A rule for arrays: at most so many items, each by `rule`, strictly ascending unless it is said otherwise."""
+    """Return a rule that accepts arrays of at most `most` items that follow `rule`, by default strictly ascending."""
     return lambda value: (
         type(value) is list and len(value) <= most and all(map(rule, value)) and (not ascending or is_ascending(value))
     )
 
 
 def anything(_: Any) -> bool:
-    """A rule that all values follow."""
+    """Accept any value. This is the rule for fields that are checked elsewhere."""
     return True
 
 
 def fits(value: Any, shape: dict[str, Rule]) -> bool:
-    """Whether it is a map with exactly these fields, each by its rule."""
+    """Return whether `value` is a map with exactly the fields of `shape`, each of which follows its rule."""
     return type(value) is dict and value.keys() == shape.keys() and all(shape[name](value[name]) for name in shape)
 
 
 def is_cutoff(seq: Any, entry_id: Any) -> bool:
-    """Whether these are the seq and id of a last entry that counts; 0 and nil: none does."""
+    """Return whether these are a valid seq and id for the last entry that counts, or 0 and nil for "none counts"."""
     return between(0, 0)(seq) if entry_id is None else is_number(seq) and is_id(entry_id)
 
 
 def is_row(value: Any) -> bool:
-    """[key, seq, id]: a cutoff of that key."""
+    """Return whether `value` is [key, seq, id]: a key and the cutoff of its log."""
     return type(value) is list and len(value) == 3 and is_id(value[0]) and is_cutoff(*value[1:])
 
 
@@ -285,7 +299,7 @@ is_id, is_number, is_code = sized(32), between(0, NUMBER_MAX), like("[a-z0-9-]{1
 is_word = like("[a-z][a-z0-9_]{0,23}")
 AGENCY: dict[str, Rule] = {"key": is_id, "name": is_code, "title": is_text}
 CHARTER: dict[str, Rule] = {
-    "agencies": many(lambda one: fits(one, AGENCY), 64, ascending=False),
+    "agencies": many(lambda agency: fits(agency, AGENCY), 64, ascending=False),
     "founded_ms": is_number,
     "network": is_text,
     "nonce": sized(16),
@@ -338,7 +352,7 @@ CHECKPOINT: dict[str, Rule] = {
 
 
 def is_reader(value: Any) -> bool:
-    """[agency, unit, name]: an agency's people, those of one unit, or a person."""
+    """Return whether `value` is [agency, unit, name], which names a whole agency, one of its units, or a person."""
     if type(value) is not list or len(value) != 3 or not is_id(value[0]):
         return False
     return (value[1] == "" or is_code(value[1])) and is_text(value[2], 0) and "" in value[1:]
@@ -352,12 +366,12 @@ DEFINITION: dict[str, Rule] = {
 
 
 def is_change(change: tuple[str, Any]) -> bool:
-    """Whether the council can be asked for it."""
+    """Return whether (name, terms) is a well-formed change that can be proposed to the council."""
     return change[0] in CHANGES and CHANGES[change[0]](change[1])
 
 
 def is_act(value: Any) -> bool:
-    """Whether it is one of the acts of 4.3."""
+    """Return whether `value` is a well-formed act of SPEC.md 4.3."""
     shape = ACTS.get(str(value.get("act"))) if type(value) is dict else None
     if shape is None or not fits(value, {"act": like("[a-z]+"), **shape}):
         return False
@@ -368,7 +382,7 @@ def is_act(value: Any) -> bool:
 
 
 class Charter(NamedTuple):
-    """Who founded the network."""
+    """The verified charter: the network's id and name, the council's threshold, and the founding agencies."""
 
     network: bytes
     name: str
@@ -377,51 +391,54 @@ class Charter(NamedTuple):
 
 
 def from_mail(raw: bytes, kind: str = "CHARTER") -> bytes:
-    """The charter file that a text holds, once or several times (SPEC.md 19.1); anything else as it is."""
+    """Extract the charter file from its text form (SPEC.md 19.1). Input without a text form is returned unchanged.
+
+    The text may contain the charter several times. Raises Refused unless it has exactly one distinct intact copy.
+    """
     if raw.startswith(b"hamkor "):
         return raw
     text = raw.decode("utf-16" if raw[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8", "replace").replace("\0", "")
     text = re.sub("=[0-9A-F]{2}", " ", re.sub("=\r?\n", "", text))
-    gap = r"[\W_]{1,40}"
-    _, *blocks = re.split(rf"(?i)BEGIN{gap}HAMKOR{gap}{kind}(?![^\W_])", text)
-    found = set()
+    separator = r"[\W_]{1,40}"
+    _, *blocks = re.split(rf"(?i)BEGIN{separator}HAMKOR{separator}{kind}(?![^\W_])", text)
+    files = set()
     for block in blocks:
-        between, *more = re.split(rf"(?i)END{gap}HAMKOR{gap}{kind}(?![^\W_])", block)
-        letters = "".join(filter(str.isalnum, re.sub("(?m)^.*>", "", between))).upper()
-        if more and re.fullmatch("[A-Z2-7]*", letters) and len(letters) % 8 not in (1, 3, 6):
-            whole = b32decode(letters + "=" * (-len(letters) % 8))
-            found |= {whole[:-5]} if hashed(whole[:-5])[:5] == whole[-5:] else set()
-    need(len(found) == 1 or not blocks, "charter")  # a damaged copy beside a sound one does no harm
-    return found.pop() if found else raw
+        inside, *after_end = re.split(rf"(?i)END{separator}HAMKOR{separator}{kind}(?![^\W_])", block)
+        letters = "".join(filter(str.isalnum, re.sub("(?m)^.*>", "", inside))).upper()
+        if after_end and re.fullmatch("[A-Z2-7]*", letters) and len(letters) % 8 not in (1, 3, 6):
+            decoded = b32decode(letters + "=" * (-len(letters) % 8))
+            files |= {decoded[:-5]} if hashed(decoded[:-5])[:5] == decoded[-5:] else set()
+    need(len(files) == 1 or not blocks, "charter")  # a damaged copy next to an intact one is ignored
+    return files.pop() if files else raw
 
 
 def read_charter(raw: bytes) -> Charter:
-    """The charter in a charter file. Raises Refused unless every agency in it has signed it."""
-    first = b"hamkor charter 1\n"
-    need(len(raw) <= CHARTER_BYTES_MAX and raw.startswith(first), "charter")
+    """Parse and verify a charter file. Raises Refused unless every agency in it has signed it."""
+    first_line = b"hamkor charter 1\n"
+    need(len(raw) <= CHARTER_BYTES_MAX and raw.startswith(first_line), "charter")
     try:
-        value = decode(raw[len(first) :])
+        value = decode(raw[len(first_line) :])
     except Malformed:
         raise Refused("charter") from None
-    need(fits(value, {"charter": lambda one: fits(one, CHARTER), "signatures": anything}), "charter")
+    need(fits(value, {"charter": lambda fields: fits(fields, CHARTER), "signatures": anything}), "charter")
     charter, signatures = value["charter"], value["signatures"]
     names = [agency["name"] for agency in charter["agencies"]]
     roots = {agency["name"]: agency["key"] for agency in charter["agencies"]}
     need(is_ascending(names) and len(set(roots.values())) == len(names) >= charter["threshold"], "charter")
     need(fits(signatures, dict.fromkeys(names, sized(64))), "charter")
-    reader = Reader(raw)  # the very bytes of the charter: they follow the head of the map and the field's name
-    reader.at = start = len(first + b"\x82\xa7charter")
+    reader = Reader(raw)  # find the exact bytes that were signed: they follow the start of the map and the field's name
+    reader.at = start = len(first_line + b"\x82\xa7charter")
     reader.value()
-    text = raw[start : reader.at]
-    need(all(signed(roots[name], signatures[name], b"hamkor/charter/1\0" + text) for name in names), "charter")
-    return Charter(hashed(text), charter["network"], charter["threshold"], roots)
+    signed_bytes = raw[start : reader.at]
+    need(all(signed(roots[name], signatures[name], b"hamkor/charter/1\0" + signed_bytes) for name in names), "charter")
+    return Charter(hashed(signed_bytes), charter["network"], charter["threshold"], roots)
 
 
 # -- the file (SPEC.md 16, check 1) ------------------------------------------------------------------
 
 
 class Header(NamedTuple):
-    """What an author signed, as far as a proof asks for it (SPEC.md 3.1)."""
+    """The fields that an author signed, as far as a proof needs them (SPEC.md 3.1)."""
 
     key: bytes
     seq: int
@@ -436,19 +453,20 @@ class Header(NamedTuple):
 
 @dataclass
 class Item:
-    """An entry, and the headers after it up to one that is signed."""
+    """An entry in a proof, with the headers that follow it in its log up to one that is validly signed."""
 
     raw: bytes  # the header
     signature: bytes
     body: bytes | None
-    rest: list[tuple[bytes, bytes]]  # header and signature
+    rest: list[tuple[bytes, bytes]]  # the header and signature of each following entry
     id: bytes
-    seal: tuple[bytes, bytes] | None = None  # the key of a body that was sealed, and for whom: a definition
-    header: Header = field(init=False)  # from check 4 on
+    # for a sealed entry: the key of its body, and the definition of its readers
+    seal: tuple[bytes, bytes] | None = None
+    header: Header = field(init=False)  # the parsed header; check 4 sets it
 
 
 class Path(NamedTuple):
-    """From an entry to the root of a log, and from there to the root of the ledger."""
+    """The Merkle paths from an entry to the root of its log, and from that log to the root of the ledger."""
 
     entry: int
     size: int
@@ -458,7 +476,7 @@ class Path(NamedTuple):
 
 
 class Proof(NamedTuple):
-    """The payload."""
+    """The payload of a proof file."""
 
     acts: list[Item]
     attestations: list[tuple[Item, list[Path]]]
@@ -469,12 +487,12 @@ class Proof(NamedTuple):
     version: int
 
     def items(self) -> list[Item]:
-        """All signed entries, in the order in which they are checked."""
+        """Return all signed entries, in the order in which they are checked."""
         return [*self.acts, *self.entries, *(item for item, _ in self.attestations)]
 
 
 def read_file(raw: bytes) -> tuple[Proof, bytes]:
-    """The payload of a proof file, and the hash of the page. Raises Malformed."""
+    """Check 1: parse a proof file, and return its payload and the hash of its page. Raises Malformed."""
     start = raw.find(BEGIN) + len(BEGIN)
     stop = raw.find(END, start)
     if len(raw) > FILE_BYTES_MAX or raw.count(BEGIN) != 1 or stop < 0:
@@ -484,16 +502,16 @@ def read_file(raw: bytes) -> tuple[Proof, bytes]:
         payload = b64decode(raw[start:stop].replace(b"\n", b""), validate=True)
     except ValueError:
         raise Malformed from None
-    again = b64encode(payload)
-    if raw[start:stop] != b"".join(again[at : at + 76] + b"\n" for at in range(0, len(again), 76)):
-        raise Malformed  # lines of another length, no padding, or bits that say nothing
+    reencoded = b64encode(payload)
+    if raw[start:stop] != b"".join(reencoded[offset : offset + 76] + b"\n" for offset in range(0, len(reencoded), 76)):
+        raise Malformed  # wrong line lengths, missing padding, or unused bits that are not zero
     return read_payload(Reader(payload)), hashed(raw[:start], raw[stop:])
 
 
 def read_payload(reader: Reader) -> Proof:
-    """All that the payload holds; the names in its map are in ascending order."""
-    sealed = reader.raw.endswith(bytes([SEALED]))  # the version stands last
-    parts: dict[str, Callable[[], Any]] = {
+    """Read the whole payload: a map whose names are in ascending order. Raises Malformed."""
+    sealed = reader.raw.endswith(bytes([SEALED]))  # the version is the last byte
+    field_readers: dict[str, Callable[[], Any]] = {
         "acts": lambda: [read_item(reader) for _ in reader.items(0, 4096)],
         "attestations": lambda: [read_attestation(reader) for _ in reader.items(0, 256)],
         "entries": lambda: [read_entry(reader) if sealed else read_item(reader) for _ in reader.items(1, 4096)],
@@ -502,25 +520,30 @@ def read_payload(reader: Reader) -> Proof:
         "record": lambda: reader.bytes_of(32),
         "version": lambda: reader.one("integer", PLAIN, ERASED),
     }
-    found: dict[str, Any] = {}
-    reader.one("map", len(parts), len(parts))
-    for name, part in parts.items():
+    fields: dict[str, Any] = {}
+    reader.one("map", len(field_readers), len(field_readers))
+    for name, read_field in field_readers.items():
         if reader.text_of(reader.one("text")) != name:
             raise Malformed
-        found[name] = part()
+        fields[name] = read_field()
     reader.end()
-    proof = Proof(**found)
+    proof = Proof(**fields)
     if proof.version == ERASED and proof.entries[0].body is not None:
         raise Malformed
     if any(path.entry >= len(proof.entries) for _, paths in proof.attestations for path in paths):
         raise Malformed
-    if not is_ascending([step.id for step in proof.entries[1:]]) or sealed != any(one.seal for one in proof.entries):
+    if not is_ascending([step.id for step in proof.entries[1:]]) or sealed != any(
+        entry.seal for entry in proof.entries
+    ):
         raise Malformed
     return proof
 
 
 def read_item(reader: Reader, *, counted: bool = False) -> Item:
-    """[header, signature, body, [[header, signature], ...]]. counted: the array's own head was read."""
+    """Read [header, signature, body, [[header, signature], ...]].
+
+    If `counted` is set, the caller has already read the start of the array.
+    """
     if not counted:
         reader.items(4, 4)
     raw, signature = reader.bytes_of(), reader.bytes_of(64)
@@ -533,7 +556,10 @@ def read_item(reader: Reader, *, counted: bool = False) -> Item:
 
 
 def read_entry(reader: Reader) -> Item:
-    """[header, signature, body, rest, seal]; seal: nil or [key, definition]."""
+    """Read an entry of a version 2 proof: [header, signature, body, rest, seal].
+
+    The seal is nil or [key, definition].
+    """
     reader.items(5, 5)
     item = read_item(reader, counted=True)
     if not reader.nil():
@@ -543,7 +569,7 @@ def read_entry(reader: Reader) -> Item:
 
 
 def read_attestation(reader: Reader) -> tuple[Item, list[Path]]:
-    """[item, [[entry, size, [hash, ...], leaf, [hash, ...]], ...]]."""
+    """Read a checkpoint and its paths: [item, [[entry, size, [hash, ...], leaf, [hash, ...]], ...]]."""
     reader.items(2, 2)
     item, paths = read_item(reader), []
     for _ in reader.items(1, 4096):
@@ -556,7 +582,7 @@ def read_attestation(reader: Reader) -> tuple[Item, list[Path]]:
 
 
 def read_hashes(reader: Reader) -> list[bytes]:
-    """[hash, ...]."""
+    """Read an array of at most 64 hashes."""
     return [reader.bytes_of(32) for _ in reader.items(0, 64)]
 
 
@@ -564,7 +590,7 @@ def read_hashes(reader: Reader) -> list[bytes]:
 
 
 def read_header(raw: bytes) -> Header:
-    """A header, by the rules of 3.1. Raises Malformed."""
+    """Parse a header by the rules of SPEC.md 3.1. Raises Malformed."""
     reader = Reader(raw)
     reader.items(10, 10)
     reader.one("integer", 1, 1)
@@ -582,41 +608,46 @@ def read_header(raw: bytes) -> Header:
 
 
 def check_item(item: Item) -> None:
-    """Check 4: its header, body, and the chain of headers after it. Raises Malformed."""
+    """Check 4: the item's header, its body and the chain of headers after it. Sets `item.header`. Raises Malformed."""
     header = item.header = read_header(item.raw)
     if item.body is not None and (len(item.body), hashed(item.body)) != (header.body_size, header.body_hash):
         raise Malformed
-    before = item.id
+    previous_id = item.id
     for seq, (raw, signature) in enumerate(item.rest, header.seq + 1):
-        after = read_header(raw)
-        if (after.key, after.seq, after.prev) != (header.key, seq, before):
+        successor = read_header(raw)
+        if (successor.key, successor.seq, successor.prev) != (header.key, seq, previous_id):
             raise Malformed
-        before = hashed(b"\0", raw, signature)
+        previous_id = hashed(b"\0", raw, signature)
 
 
 def is_signed(item: Item, network: bytes) -> bool:
-    """Check 5: the last of the headers after it is signed, or itself where there are none."""
+    """Check 5: return whether the author signed the last header in `rest`, or the item itself if there is none."""
     raw, signature = item.rest[-1] if item.rest else (item.raw, item.signature)
     return signed(item.header.key, signature, b"hamkor/entry/1\0" + network + raw)
 
 
 def body_of(item: Item, shape: dict[str, Rule] | None = None) -> dict[str, Any]:
-    """The map in an entry's body; empty where it is not there or cannot be read, or has not what `shape` asks for."""
+    """Return the map in an entry's body; {} if the body is missing or malformed, or a field of `shape` is.
+
+    Fields that `shape` does not name are allowed.
+    """
     try:
-        found = decode(item.body or b"")
+        fields = decode(item.body or b"")
     except Malformed:
         return {}
-    if type(found) is not dict or not fits({name: found[name] for name in shape or {} if name in found}, shape or {}):
+    if type(fields) is not dict or not fits(
+        {name: fields[name] for name in shape or {} if name in fields}, shape or {}
+    ):
         return {}
-    return found
+    return fields
 
 
-# -- who may (SPEC.md 16, acts in a proof; checks 6 and 7) -------------------------------------------
+# -- authority (SPEC.md 16, acts in a proof; checks 6 and 7) ----------------------------------------
 
 
 @dataclass
 class Proposal:
-    """A change put to the council, and which agencies said yes."""
+    """A change proposed to the council, and the agencies that have voted for it."""
 
     what: str
     terms: Any
@@ -625,21 +656,24 @@ class Proposal:
 
 
 class Authority:
-    """Who speaks for whom: it begins with the charter and changes with each act that is read."""
+    """Tracks which keys are authorised for which agency. It starts from the charter, and each act updates it."""
 
     def __init__(self, charter: Charter) -> None:
         self.threshold = charter.threshold
-        self.members = dict(charter.roots)  # the root key of each agency that is a member now
-        self.roots = {key: name for name, key in charter.roots.items()}  # every key that ever was one
+        self.members = dict(charter.roots)  # the root key of each current member of the council
+        # the agency of every key that was ever a root key
+        self.roots = {key: name for name, key in charter.roots.items()}
         self.certified: dict[bytes, dict[str, Any]] = {}  # the certificate of each key
-        self.cutoffs: dict[bytes, Cutoff] = {}  # of keys that have ended
+        # the last entry that counts, for each key that was revoked, replaced or removed
+        self.cutoffs: dict[bytes, Cutoff] = {}
         self.proposals: dict[bytes, Proposal] = {}
         self.read: set[bytes] = set()
         self.first = {key: key for key in self.roots}  # each key -> the first root key of its agency
-        self.removed: dict[tuple[bytes, str | None], bytes] = {}  # the same of keys that removals name, by code
+        # (key, agency's name) -> that agency's first root key, for the keys that a removal names
+        self.removed: dict[tuple[bytes, str | None], bytes] = {}
 
     def take(self, item: Item) -> None:
-        """Check 6: read the next act, and give it its effect. Raises Refused."""
+        """Check 6: check that the next act is well formed and authorised, and apply it. Raises Refused."""
         act, key = body_of(item), item.header.key
         need(item.header.kind == "act" and item.header.space is None, "act")
         need(is_act(act) and item.id not in self.read, "act")
@@ -647,122 +681,137 @@ class Authority:
         subject = act.get("subject", b"")
         match act["act"]:
             case "certify":
-                need(self._speaks(key, act["agency"], act["rank"]), "act")
+                need(self._may_certify(key, act["agency"], act["rank"]), "act")
                 need(subject not in self.certified and subject not in self.roots, "act")
                 self.certified[subject], self.first[subject] = act, self.first[key]
             case "unit":
-                need(any(self._speaks(key, agency, "officer") for agency in self.members), "act")
+                need(any(self._may_certify(key, agency, "officer") for agency in self.members), "act")
             case "revoke":
                 need(subject in self.certified, "act")
-                need(self._speaks(key, self.certified[subject]["agency"], self.certified[subject]["rank"]), "act")
-                self._cut(subject, (act["seq"], act["id"]))
+                need(self._may_certify(key, self.certified[subject]["agency"], self.certified[subject]["rank"]), "act")
+                self._add_cutoff(subject, (act["seq"], act["id"]))
             case "propose":
-                ((what, terms),) = act["change"].items()
-                self.proposals[item.id] = Proposal(what, terms)
-                self._say_yes(key, self.proposals[item.id])
+                ((change_name, terms),) = act["change"].items()
+                self.proposals[item.id] = Proposal(change_name, terms)
+                self._record_vote(key, self.proposals[item.id])
             case _:  # approve
                 need(act["proposal"] in self.proposals, "act")
-                self._say_yes(key, self.proposals[act["proposal"]])
+                self._record_vote(key, self.proposals[act["proposal"]])
 
-    def _speaks(self, key: bytes, agency: str, rank: str) -> bool:
-        """Whether the key may certify or revoke keys of that rank for that agency."""
-        own = self.certified.get(key, {})
-        by_admin = rank != "admin" and (own.get("agency"), own.get("rank")) == (agency, "admin")
+    def _may_certify(self, key: bytes, agency: str, rank: str) -> bool:
+        """Return whether `key` may certify or revoke keys of that rank for that agency."""
+        certificate = self.certified.get(key, {})
+        by_admin = rank != "admin" and (certificate.get("agency"), certificate.get("rank")) == (agency, "admin")
         return agency in self.members and (self.members[agency] == key or by_admin)
 
-    def _say_yes(self, key: bytes, proposal: Proposal) -> None:
+    def _record_vote(self, key: bytes, proposal: Proposal) -> None:
+        """Count the vote of the root key `key`, and apply the proposal once it passes.
+
+        The agency that is to be removed or given a new key has no vote on that. Raises Refused if `key` is not the root
+        key of a current member.
+        """
         name, terms = self.roots.get(key, ""), proposal.terms
         need(self.members.get(name) == key, "act")
         proposal.yes.add(name)
-        concerned = terms["name"] if proposal.what in ("rekey", "remove") else None
-        voices = [agency for agency in proposal.yes if agency in self.members and agency != concerned]
-        if not proposal.passed and len(voices) >= self.threshold and self._can_be_done(proposal.what, terms):
+        affected_agency = terms["name"] if proposal.what in ("rekey", "remove") else None
+        voters = [agency for agency in proposal.yes if agency in self.members and agency != affected_agency]
+        if not proposal.passed and len(voters) >= self.threshold and self._is_applicable(proposal.what, terms):
             proposal.passed = True
-            self._do(proposal.what, terms)
+            self._apply_change(proposal.what, terms)
 
-    def _can_be_done(self, what: str, terms: Any) -> bool:
-        """SPEC.md 4.4.1, the table of changes."""
-        count = len(self.members)
-        if what == "threshold":
-            return bool(terms <= count)
-        member = terms["name"] in self.members
-        if what == "remove":
-            return member and count > self.threshold
-        return terms["key"] not in self.roots and (member if what == "rekey" else not member and count < 64)
+    def _is_applicable(self, change_name: str, terms: Any) -> bool:
+        """Return whether a change can be applied to the council as it is now (the table in SPEC.md 4.4.1)."""
+        member_count = len(self.members)
+        if change_name == "threshold":
+            return bool(terms <= member_count)
+        is_member = terms["name"] in self.members
+        if change_name == "remove":
+            return is_member and member_count > self.threshold
+        return terms["key"] not in self.roots and (
+            is_member if change_name == "rekey" else not is_member and member_count < 64
+        )
 
-    def _do(self, what: str, terms: Any) -> None:
-        if what == "threshold":
+    def _apply_change(self, change_name: str, terms: Any) -> None:
+        """Apply a change that the council has passed: "threshold", "admit", "rekey" or "remove"."""
+        if change_name == "threshold":
             self.threshold = terms
-        if what == "rekey":
-            self._cut(self.members[terms["name"]], (terms["seq"], terms["id"]))
-        if what == "remove":
-            kept = {key: (seq, entry_id) for key, seq, entry_id in terms["cutoffs"]}
-            gone = self.first[self.members[terms["name"]]]
-            self.removed = {(key, terms["name"]): gone for key in kept} | self.removed
-            of_it = [key for key, act in self.certified.items() if act["agency"] == terms["name"]]
-            for key in (self.members.pop(terms["name"]), *of_it):
-                self._cut(key, kept.get(key, (0, None)))
-        if what in ("admit", "rekey"):
-            self.first[terms["key"]] = self.first[self.members[terms["name"]]] if what == "rekey" else terms["key"]
+        if change_name == "rekey":
+            self._add_cutoff(self.members[terms["name"]], (terms["seq"], terms["id"]))
+        if change_name == "remove":
+            cutoffs = {key: (seq, entry_id) for key, seq, entry_id in terms["cutoffs"]}
+            first_root = self.first[self.members[terms["name"]]]
+            self.removed = {(key, terms["name"]): first_root for key in cutoffs} | self.removed
+            agency_keys = [key for key, act in self.certified.items() if act["agency"] == terms["name"]]
+            for key in (self.members.pop(terms["name"]), *agency_keys):
+                self._add_cutoff(key, cutoffs.get(key, (0, None)))
+        if change_name in ("admit", "rekey"):
+            self.first[terms["key"]] = (
+                self.first[self.members[terms["name"]]] if change_name == "rekey" else terms["key"]
+            )
             self.members[terms["name"]] = terms["key"]
             self.roots[terms["key"]] = terms["name"]
 
-    def _cut(self, key: bytes, cutoff: Cutoff) -> None:
-        """Add a cutoff. A key's lowest cutoff counts (SPEC.md 4.4.3)."""
-        both = cutoff, self.cutoffs.get(key, cutoff)
-        self.cutoffs[key] = min(both, key=lambda one: (one[1] is not None, one[0], one[1] or b""))
+    def _add_cutoff(self, key: bytes, cutoff: Cutoff) -> None:
+        """Add a cutoff to a key's log. If it has one already, the lower one applies (SPEC.md 4.4.3)."""
+        candidates = cutoff, self.cutoffs.get(key, cutoff)
+        self.cutoffs[key] = min(
+            candidates, key=lambda candidate: (candidate[1] is not None, candidate[0], candidate[1] or b"")
+        )
 
     def counts(self, item: Item) -> bool:
-        """Whether the entry is within its log's cutoff, if there is one."""
+        """Return whether the entry counts: its log has no cutoff, or the entry is at or before the cutoff."""
         if item.header.key not in self.cutoffs:
             return True
-        (seq, last), here = self.cutoffs[item.header.key], item.header.seq
-        return last is not None and (here < seq or (here == seq and item.id == last))
+        (last_seq, last_id), seq = self.cutoffs[item.header.key], item.header.seq
+        return last_id is not None and (seq < last_seq or (seq == last_seq and item.id == last_id))
 
     def agency(self, key: bytes) -> str | None:
-        """The agency that a key is or was of."""
+        """Return the name of the agency that a key belongs or belonged to, or None if the key is unknown."""
         return self.roots.get(key) or self.certified.get(key, {}).get("agency")
 
 
 def check_standing(proof: Proof, authority: Authority) -> None:
-    """Check 7."""
+    """Check 7: no entry lies after a cutoff, every author is known, and only nodes attest. Raises Refused."""
     need(all(authority.counts(item) for item in proof.items()), "standing")
     need(all(authority.agency(entry.header.key) for entry in proof.entries), "standing")
     nodes = [authority.certified.get(item.header.key, {}) for item, _ in proof.attestations]
     need(all(certificate.get("rank") == "node" for certificate in nodes), "standing")
 
 
-# -- what was sealed (SPEC.md 13.4; check 8) -----------------------------------------------------------
+# -- sealed entries (SPEC.md 13.4; check 8) ---------------------------------------------------------
 
 
 def unsealed(item: Item, network: bytes) -> Item:
-    """The entry as it would be if it had been written in plain. Raises Refused."""
+    """Check 8: decrypt a sealed entry, and return it as if it had been written unencrypted. Raises Refused.
+
+    An entry without a seal is returned unchanged.
+    """
     if item.seal is None:
         return item
     header, body, (key, definition) = item.header, item.body or b"", item.seal
     need(header.kind == "sealed" and header.space is not None, "sealed")
     need(hashed(b"hamkor/space/1\0", network, definition) == header.space, "sealed")
     context = b"hamkor/body/1\0" + network + header.key + (header.space or b"")
-    version, nonce, commitment, hidden = body[:1], body[17:41], body[41:73], body[73:]
-    need(version == b"\x01" and PADDED_MIN <= len(hidden) - 16 <= PADDED_MAX, "sealed")
+    version, nonce, commitment, ciphertext = body[:1], body[17:41], body[41:73], body[73:]
+    need(version == b"\x01" and PADDED_MIN <= len(ciphertext) - 16 <= PADDED_MAX, "sealed")
     need(commitment == blake2b(b"hamkor/commitment/1", key=key, digest_size=32).digest(), "sealed")
     try:
-        text = crypto_aead_xchacha20poly1305_ietf_decrypt(hidden, context, nonce, key)
-        said = text.rstrip(b"\0")  # the text, and 80
-        content, readers = decode(said[:-1]), decode(definition)
+        text = crypto_aead_xchacha20poly1305_ietf_decrypt(ciphertext, context, nonce, key)
+        unpadded = text.rstrip(b"\0")  # the content, followed by the end mark 0x80
+        content, readers = decode(unpadded[:-1]), decode(definition)
     except (CryptoError, Malformed):
         raise Refused("sealed") from None
-    need(said.endswith(b"\x80") and len(text) == padded(len(said)) and fits(readers, DEFINITION), "sealed")
+    need(unpadded.endswith(b"\x80") and len(text) == padded(len(unpadded)) and fits(readers, DEFINITION), "sealed")
     need(type(content) is list and len(content) == 3 and type(content[2]) is bytes, "sealed")
-    kind, refs, plain = content
+    kind, refs, plain_body = content
     need(kind in ("record", "step") and many(is_id, 32)(refs), "sealed")
-    found = replace(item, body=plain)
-    found.header = header._replace(kind=kind, refs=refs, space=None)
-    return found
+    decrypted = replace(item, body=plain_body)
+    decrypted.header = header._replace(kind=kind, refs=refs, space=None)
+    return decrypted
 
 
 def padded(size: int) -> int:
-    """The padded size of a text: 256 at least, then by Padmé."""
+    """Return the size to which a sealed text of `size` bytes is padded: at least 256, then by the Padmé scheme."""
     exponent = size.bit_length() - 1
     unit = 1 << max(0, exponent - exponent.bit_length())
     return max(PADDED_MIN, -(-size // unit) * unit)
@@ -772,47 +821,56 @@ def padded(size: int) -> int:
 
 
 def check_record(proof: Proof) -> None:
-    """Check 9: the creation, and steps on that record."""
+    """Check 9: the first entry creates the record that is named, and the others are steps on it. Raises Refused."""
     first, *steps = proof.entries
     need(first.id == proof.record and first.header.kind == "record" and body_of(first, RECORD), "record")
     check_steps(proof.record, steps)
 
 
 def check_steps(record: bytes, steps: list[Item]) -> None:
-    """Whether these are steps on that record."""
+    """Check that each of `steps` is a step on the record with the id `record`. Raises Refused."""
     for step in steps:
         need(step.header.kind == "step" and record in step.header.refs, "record")
         need(step.body is None or body_of(step, STEP).get("record") == record, "record")
 
 
 def check_erased(proof: Proof, authority: Authority) -> None:
-    """Check 9 of version 3: an erased text, its erasures by two keys, and steps on it."""
+    """Check 9 for version 3: at least two authorised keys erased the first entry's text. Raises Refused.
+
+    The entries that are not erasures must be steps on it.
+    """
     first, *others = proof.entries
-    said = [entry for entry in others if is_erasure(entry)]
+    erasures = [entry for entry in others if is_erasure(entry)]
     need(first.id == proof.record and first.header.kind in ("record", "sealed", "step"), "record")
-    need(all(erases(entry, first, authority) for entry in said), "record")
-    need(len({entry.header.key for entry in said}) > 1, "record")
+    need(all(erases(entry, first, authority) for entry in erasures), "record")
+    need(len({entry.header.key for entry in erasures}) > 1, "record")
     check_steps(proof.record, [entry for entry in others if not is_erasure(entry)])
 
 
 def erases(item: Item, first: Item, authority: Authority) -> bool:
-    """Whether an erasure names that text, by a key with a say over its author (SPEC.md 14)."""
+    """Return whether `item` is an erasure of `first` by a key that may order it (SPEC.md 14).
+
+    That is a root key, an admin or a coordinator of the agency that owns the text.
+    """
     body, key = body_of(item), item.header.key
-    own = authority.certified.get(key, {})
-    answers = key in authority.roots or own.get("rank") == "admin"
-    answers = answers or (own.get("rank") == "officer" and "coordinator" in own["roles"])
+    certificate = authority.certified.get(key, {})
+    may_erase = key in authority.roots or certificate.get("rank") == "admin"
+    may_erase = may_erase or (certificate.get("rank") == "officer" and "coordinator" in certificate["roles"])
     author = first.header.key
     owner = authority.removed.get((author, authority.agency(author)), authority.first[author])
-    mine = answers and authority.first[key] == owner
-    return bool(mine and item.header.space is None and fits(body, ERASURE) and first.id in body["entries"])
+    is_authorised = may_erase and authority.first[key] == owner
+    return bool(is_authorised and item.header.space is None and fits(body, ERASURE) and first.id in body["entries"])
 
 
 def read_checkpoint(item: Item, network: bytes) -> dict[str, Any]:
-    """Check 10: the body of a checkpoint whose note holds (SPEC.md 15.1). Raises Refused."""
+    """Check 10: return the body of a checkpoint, if it is well formed and its note is signed (SPEC.md 15.1).
+
+    Raises Refused otherwise.
+    """
     body = body_of(item)
     need(item.header.kind == "checkpoint" and item.header.space is None, "checkpoint")
     need(fits(body, CHECKPOINT), "checkpoint")
-    heads = [body["heads"][at : at + 72] for at in range(0, len(body["heads"]), 72)]  # key, u64 size, id
+    heads = [body["heads"][offset : offset + 72] for offset in range(0, len(body["heads"]), 72)]  # key, u64 size, id
     need(len(heads) <= 3600 and is_ascending([head[:32] for head in heads]), "checkpoint")
     for head in heads:
         size = int.from_bytes(head[32:40], "big")
@@ -824,29 +882,32 @@ def read_checkpoint(item: Item, network: bytes) -> dict[str, Any]:
 
 
 def root_over(leaf: bytes, index: int, size: int, path: list[bytes]) -> bytes | None:
-    """The root of a tree of `size` leaves that has `leaf` at `index`, by RFC 9162 2.1.3.2; None: no such path."""
+    """Return the Merkle root that `path` leads to from `leaf`, at `index` in a tree of `size` leaves.
+
+    Returns None if the path does not fit such a tree. Source: RFC 9162 2.1.3.2.
+    """
     if index >= size:
         return None
-    at, last, root = index, size - 1, leaf
-    for beside in path:
+    position, last, root = index, size - 1, leaf
+    for sibling in path:
         if last == 0:
             return None
-        if at & 1 or at == last:
-            root = hashed(b"\x01", beside, root)
-            while not at & 1 and at:
-                at, last = at >> 1, last >> 1
+        if position & 1 or position == last:
+            root = hashed(b"\x01", sibling, root)
+            while not position & 1 and position:
+                position, last = position >> 1, last >> 1
         else:
-            root = hashed(b"\x01", root, beside)
-        at, last = at >> 1, last >> 1
+            root = hashed(b"\x01", root, sibling)
+        position, last = position >> 1, last >> 1
     return root if last == 0 else None
 
 
 def is_attested(entry: Item, path: Path, checkpoint: dict[str, Any]) -> bool:
-    """Check 11: the path leads from the entry, through the root of its log, to the root of the ledger."""
-    log = root_over(entry.id, entry.header.seq, path.size, path.in_log)
-    if log is None:
+    """Check 11: return whether the path leads from the entry, through its log's root, to the checkpoint's root."""
+    log_root = root_over(entry.id, entry.header.seq, path.size, path.in_log)
+    if log_root is None:
         return False
-    leaf = hashed(b"\0", entry.header.key, path.size.to_bytes(8, "big"), log)
+    leaf = hashed(b"\0", entry.header.key, path.size.to_bytes(8, "big"), log_root)
     return bool(root_over(leaf, path.leaf, checkpoint["logs"], path.in_ledger) == checkpoint["root"])
 
 
@@ -859,15 +920,19 @@ class Shown(NamedTuple):
     charter: Charter
     proof: Proof
     authority: Authority
-    attested: list[dict[str, int]]  # of each entry: the agencies that attest it, and the earliest time each claims
+    # for each entry: the agencies that attest it, and the earliest time that each claims
+    attested: list[dict[str, int]]
 
     def proven(self) -> bool:
-        """Whether enough agencies attest the creation of the record."""
+        """Return whether enough agencies attest the creation of the record."""
         return len(self.attested[0]) >= self.authority.threshold
 
 
 def examine(raw: bytes, charter_raw: bytes) -> Shown:
-    """Make all checks. Raises Refused. Cost: some 60 us for each signature, some 20 for each header in `rest`."""
+    """Run all checks on a proof file and a charter file, and return what the proof shows. Raises Refused.
+
+    Cost: about 60 us for each signature, and 20 us for each header in `rest`.
+    """
     charter = read_charter(charter_raw)
     try:
         proof, page = read_file(raw)  # 1
@@ -902,7 +967,7 @@ def examine(raw: bytes, charter_raw: bytes) -> Shown:
 
 
 def check(proof: bytes, charter: bytes) -> dict[str, Any]:
-    """The verdict on a proof file, given a charter file, as the line of JSON has it. Raises nothing."""
+    """Return the verdict on a proof file, given a charter file, as the map that `--json` prints. Never raises."""
     try:
         return as_json(examine(proof, charter))
     except Refused as refused:
@@ -910,7 +975,7 @@ def check(proof: bytes, charter: bytes) -> dict[str, Any]:
 
 
 def as_json(shown: Shown) -> dict[str, Any]:
-    """The result, for a program."""
+    """Return the result of a proof that was not refused, as the map that `--json` prints."""
     return {
         "verdict": "proven" if shown.proven() else "unproven",
         "reason": None if shown.proven() else "threshold",
@@ -933,20 +998,20 @@ def as_json(shown: Shown) -> dict[str, Any]:
 
 
 def is_erasure(entry: Item) -> bool:
-    """Whether an entry of a proof says why the text of the first one went."""
+    """Return whether an entry is an erasure: an order to erase a text, with the reason."""
     return entry.header.kind == "erasure"
 
 
 def as_text(shown: Shown) -> str:
-    """The result, for a person."""
-    word, than = ("PROVEN", "at least") if shown.proven() else ("UNPROVEN", "fewer than")
+    """Return the result of a proof that was not refused, as text for a person."""
+    verdict, bound = ("PROVEN", "at least") if shown.proven() else ("UNPROVEN", "fewer than")
     lines = [
-        f"{word}: nodes of {than} {shown.authority.threshold} agencies attest record {shown.proof.record.hex()}",
+        f"{verdict}: nodes of {bound} {shown.authority.threshold} agencies attest record {shown.proof.record.hex()}",
         f"network {shown.charter.name}, id {shown.charter.network.hex()}",
     ]
     for entry, attested in zip(shown.proof.entries, shown.attested, strict=True):
         header, body = entry.header, body_of(entry)
-        who = shown.authority.certified.get(header.key, {"name": "the root key", "rank": "agency"})
+        author = shown.authority.certified.get(header.key, {"name": "the root key", "rank": "agency"})
         says = json.dumps(body["fields"], ensure_ascii=False, default=bytes.hex) if "fields" in body else "(withheld)"
         if is_erasure(entry):
             says = f"the text was erased ({body['ground']}): {body['reason']}"
@@ -961,18 +1026,24 @@ def as_text(shown: Shown) -> str:
                 if entry.seal
                 else ()
             ),
-            f"  by {who['name']}, {who['rank']} of {shown.authority.agency(header.key)}, key {header.key.hex()}",
+            f"  by {author['name']}, {author['rank']} of {shown.authority.agency(header.key)}, key {header.key.hex()}",
             f"  dated {dated(header.time_ms, body.get('time_ms'))} by its author",
-            *(f"  attested by {name}, dated {moment(when)} by its node" for name, when in sorted(attested.items())),
+            *(
+                f"  attested by {name}, dated {moment(time_ms)} by its node"
+                for name, time_ms in sorted(attested.items())
+            ),
             *(() if attested else ("  attested by nobody in this proof",)),
         ]
     lines += ["", "Not shown: whether there are later steps, revocations or other branches. An audit shows those."]
     # Unprintable characters are escaped, so that they cannot control a terminal.
-    return "\n".join("".join(c if c.isprintable() else f"\\u{ord(c):04x}" for c in line) for line in lines)
+    return "\n".join(
+        "".join(character if character.isprintable() else f"\\u{ord(character):04x}" for character in line)
+        for line in lines
+    )
 
 
 def readers_of(definition: bytes, authority: Authority) -> str:
-    """The readers of a sealed entry, each an agency, its people in a unit, or a person."""
+    """Describe the readers of a sealed entry for a person. Each is an agency, one of its units, or a person."""
     return ", ".join(
         f"{authority.roots.get(key, key.hex()[:12])}{unit and f'/{unit}'}{name and f' {name}'}"
         for key, unit, name in decode(definition)["readers"]
@@ -980,40 +1051,43 @@ def readers_of(definition: bytes, authority: Authority) -> str:
 
 
 def dated(header_ms: int, said_ms: object) -> str:
-    """When an entry was written, by its author's word (SPEC.md 9.3); both dates where they differ."""
+    """Format the time at which the author claims to have written an entry (SPEC.md 9.3).
+
+    If `said_ms`, the time in the body, is earlier than the header's time, both are shown.
+    """
     if type(said_ms) is not int or not 0 <= said_ms < header_ms:
         return moment(header_ms)
     return f"{moment(said_ms)} (in its log, which was ahead: {moment(header_ms)})"
 
 
 def moment(time_ms: int) -> str:
-    """A time for a person; years after 9999 stay a number."""
+    """Format ms since 1970 as a date and time in UTC. A time after the year 9999 is shown as a number."""
     if time_ms >= 253_402_300_800_000:
         return f"{time_ms} ms after 1970"
     return f"{datetime.fromtimestamp(time_ms // 1000, UTC):%Y-%m-%d %H:%M:%S} UTC"
 
 
 def main(arguments: list[str]) -> int:
-    """The command line; returns the exit status."""
-    options = [word for word in arguments if word.startswith("--")]
-    paths = [word for word in arguments if not word.startswith("--")]
+    """Run the command line, and return the exit status."""
+    options = [argument for argument in arguments if argument.startswith("--")]
+    paths = [argument for argument in arguments if not argument.startswith("--")]
     if len(paths) != 2 or options not in ([], ["--json"], ["--text"]):
         sys.stderr.write("usage: python verify_proof.py [--json | --text] PROOF CHARTER\n")
         return 2
     try:
         with open(paths[0], "rb") as proof, open(paths[1], "rb") as charter:  # noqa: PTH123
-            shown = examine(proof.read(FILE_BYTES_MAX + 1), from_mail(charter.read(MAIL_BYTES_MAX)))
+            findings = examine(proof.read(FILE_BYTES_MAX + 1), from_mail(charter.read(MAIL_BYTES_MAX)))
     except OSError as error:
         sys.stderr.write(f"{error}\n")
         return 2
     except Refused as refused:
         reason = str(refused)
-        found, status = {"verdict": "refused", "reason": reason}, 2 if reason in ("form", "charter") else 1
+        verdict, status = {"verdict": "refused", "reason": reason}, 2 if reason in ("form", "charter") else 1
         text = f"REFUSED ({reason}): nothing in this file may be relied on"
     else:
-        found, status, text = as_json(shown), 0 if shown.proven() else 1, as_text(shown)
+        verdict, status, text = as_json(findings), 0 if findings.proven() else 1, as_text(findings)
     for_person = options == ["--text"] or (not options and sys.stdout.isatty())
-    sys.stdout.write((text if for_person else json.dumps(found, sort_keys=True)) + "\n")
+    sys.stdout.write((text if for_person else json.dumps(verdict, sort_keys=True)) + "\n")
     return status
 
 

@@ -1,7 +1,7 @@
-"""The zone in which people write and read times: Uzbekistan's, all over the country, all the year.
+"""The time zone in which people write and read times: that of Uzbekistan, which has no daylight saving time.
 
-A time that was shown can be typed back, whatever the machine's zone. On the wire and in `--json` a time has no zone, or
-names it.
+A time that was shown can be typed back, whatever the machine's zone. On the wire and in `--json`, a time is either
+independent of zones or names its zone.
 """
 
 from datetime import UTC, datetime, timedelta, timezone
@@ -13,10 +13,10 @@ _MS_MAX: Final = 253_402_282_799_999  # the last ms of the year 9999 there
 
 
 def local(time_ms: int) -> datetime:
-    """The time in that zone, no earlier than 1970 and no later than a calendar reaches."""
+    """Convert ms since 1970 to a datetime in Uzbekistan's zone, clamped to the years 1970 to 9999."""
     return datetime.fromtimestamp(max(0, min(time_ms, _MS_MAX)) // 1000, UTC).astimezone(ZONE)
 
 
 def written(time_ms: int) -> str:
-    """A time as it is shown, to the minute: 2026-03-14 22:40."""
+    """Format a time in Uzbekistan's zone, to the minute: 2026-03-14 22:40."""
     return local(time_ms).strftime("%Y-%m-%d %H:%M")

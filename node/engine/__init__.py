@@ -1,11 +1,12 @@
-"""The heart of a node as a pure state machine: events in, outputs out; no clock, no randomness, no I/O.
+"""The core of a node as a pure state machine: it takes events, returns outputs, and does no I/O.
 
-Imports `ledger`, `protocol`, `keys`. Begin with `events.py` (all its inputs and outputs), then `engine.py`.
+The time and randomness are passed in. It imports `ledger`, `protocol` and `keys`. Start reading at `events.py`, which
+has all inputs and outputs, then `engine.py`.
 
-| to change                                          | open           |
-|----------------------------------------------------|----------------|
-| how a peer is chosen, for whatever                 | `peer_choice.py`  |
-| who is told what, and whether pushed or announced  | `gossip.py`    |
-| what is asked for, and when another is asked       | `sync.py`      |
-| a time, a bound, a peer's budget                   | `settings.py`  |
+| to change                                         | open             |
+|---------------------------------------------------|------------------|
+| how a peer is chosen for any purpose              | `peer_choice.py` |
+| which peers get a push, and which an announcement | `gossip.py`      |
+| what is requested, and when another peer is asked | `sync.py`        |
+| a timeout, a limit, or a peer's budget            | `settings.py`    |
 """

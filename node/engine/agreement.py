@@ -14,7 +14,7 @@ class Agreement:
     wait_ms: int = 0
 
     def note(self, digest: bytes, mono_ns: int, settings: EngineSettings) -> None:
-        """Both hold that now."""
+        """Record that both nodes have `digest` now. If it is unchanged after a full wait, the wait doubles."""
         if self.digest != digest:
             self.digest, self.wait_ms = digest, settings.same_wait_ms
         elif self.until_ns <= mono_ns:
@@ -22,5 +22,5 @@ class Agreement:
         self.until_ns = mono_ns + self.wait_ms * MS
 
     def holds(self, digest: bytes, mono_ns: int) -> bool:
-        """Whether this node, which holds that, need not ask the other."""
+        """Return whether the last match with this peer still applies to `digest`, so the comparison can be skipped."""
         return self.digest == digest and mono_ns < self.until_ns

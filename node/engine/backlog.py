@@ -1,7 +1,7 @@
-"""How many entries peers hold that are still to come, and how long they will take. No I/O, no clock.
+"""Estimates how many entries are still to be fetched from peers, and how long that will take. No I/O, no clock.
 
-It says nothing of a fetch that is over in a moment, nor of entries that a peer names and never sends. It outlasts a
-link that goes dark, because the entries are still missing then.
+It does not report a fetch that is over in a moment, or entries that a peer announces and never sends. It keeps
+reporting after a link is lost, because the entries are still missing then.
 """
 
 from collections import deque
@@ -15,102 +15,118 @@ from node.engine.peer import Peer
 from node.engine.sync import Sync
 
 _SECOND_NS: Final = 10**9
-_BRIEF_NS: Final = 3 * _SECOND_NS  # a shorter fetch is not worth a word
-_STALLED_NS: Final = 120 * _SECOND_NS  # without an entry from a peer that is there: it will not send them
-_DARK_NS: Final = 3600 * _SECOND_NS  # the same where the link is gone
+_BRIEF_NS: Final = 3 * _SECOND_NS  # a shorter fetch is not worth reporting
+_STALLED_NS: Final = 120 * _SECOND_NS  # a connected peer that sends no entry for this long will not send them
+_DISCONNECTED_NS: Final = 3600 * _SECOND_NS  # the same limit for a peer whose link is lost
 _FINDING_NS: Final = 30 * _SECOND_NS  # from a hello until the first want, at 2.4 kbit/s
-_MANY: Final = 100  # entries: programs that count otherwise differ by fewer
-_SAMPLES_MAX: Final = 100  # of progress, a second apart at least: the rate is of the last minutes
+_MANY_ENTRIES: Final = 100  # programs that count entries differently differ by fewer than this
+_SAMPLES_MAX: Final = 100  # progress samples, at least a second apart, so the rate covers the last minutes
 
 
 @dataclass(frozen=True, slots=True)
 class StillToCome:
-    """Entries that are known to be missing. seconds: until all are here; None: nothing arrives now."""
+    """The number of entries known to be missing, and the seconds until all are here (None if nothing is arriving)."""
 
     entries: int
     seconds: int | None
 
 
 class Backlog:
-    """Follows the wants of `sync` over `peers`."""
+    """Follows the requests that `sync` makes to `peers`, and the entries that arrive for them."""
 
     def __init__(self, ledger: Ledger, sync: Sync, peers: Mapping[PublicKey, Peer]) -> None:
         self._ledger = ledger
         self._sync = sync
         self._peers = peers
-        self._ends: dict[PublicKey, tuple[int, PublicKey]] = {}  # log -> the size that was asked for, and of whom
+        # log -> the size that was requested, and from which peer
+        self._requested: dict[PublicKey, tuple[int, PublicKey]] = {}
         self._began_ns = 0
         self._hello: tuple[Peer, int] | None = None  # the last peer that said it holds many more, and when
-        self._come = 0
-        self._samples: deque[tuple[int, int]] = deque(maxlen=_SAMPLES_MAX)  # mono_ns, and `_come` by then
+        self._arrived_count = 0
+        self._samples: deque[tuple[int, int]] = deque(maxlen=_SAMPLES_MAX)  # (mono_ns, entries arrived by then)
 
     def greeted(self, peer: Peer, mono_ns: int) -> None:
-        """A link's first hello has come."""
-        if (peer.entries or 0) - self._ledger.entries >= _MANY:
+        """Note a link's first hello, if the peer says that it holds many more entries than this node."""
+        if (peer.entries or 0) - self._ledger.entries >= _MANY_ENTRIES:
             self._hello = peer, mono_ns
 
     def asked(self, key: PublicKey, mono_ns: int) -> None:
-        """Note the want for a log that is being sent."""
+        """Note that a want for the log `key` is being sent."""
         wanted = self._sync.wanting.get(key)
         if wanted is None:
             return  # it is a search for a fork
-        is_again = self._ends.get(key) == (wanted.end, wanted.peer) and not self._samples  # it sent none before
-        if not self._ends or (mono_ns - self._last_ns() > _STALLED_NS and not is_again):
+        # the peer sent nothing the last time
+        is_repeat = self._requested.get(key) == (wanted.end, wanted.peer) and not self._samples
+        if not self._requested or (mono_ns - self._last_progress_ns() > _STALLED_NS and not is_repeat):
             self._began_ns = mono_ns
             self._samples.clear()  # a long pause says nothing of the rate
-        self._ends[key] = wanted.end, wanted.peer
+        self._requested[key] = wanted.end, wanted.peer
 
     def arrived(self, key: PublicKey, end: int, count: int, mono_ns: int) -> None:
-        """A log has grown by `count` entries, to `end`."""
-        if key not in self._ends:
+        """Note that a log has grown by `count` entries, to the size `end`."""
+        if key not in self._requested:
             return
-        self._come += count
+        self._arrived_count += count
         if self._samples and mono_ns - self._samples[-1][0] < _SECOND_NS:
-            self._samples[-1] = self._samples[-1][0], self._come
+            self._samples[-1] = self._samples[-1][0], self._arrived_count
         else:
-            self._samples.append((mono_ns, self._come))
-        if end >= self._ends[key][0]:
-            del self._ends[key]
+            self._samples.append((mono_ns, self._arrived_count))
+        if end >= self._requested[key][0]:
+            del self._requested[key]
 
     def settled(self, peer: PublicKey) -> None:
-        """That peer holds the same as this node: nothing more is to come from it."""
-        self._ends = {key: asked for key, asked in self._ends.items() if asked[1] != peer}
+        """Stop expecting entries from a peer, because it holds the same as this node."""
+        self._requested = {key: request for key, request in self._requested.items() if request[1] != peer}
 
     def rest(self, mono_ns: int) -> StillToCome | None:
-        """What is still to come; None if nothing is, or not for long. Cost: O(logs that are behind)."""
-        if not self._ends or mono_ns - self._began_ns < _BRIEF_NS:
-            return self._by_hello(mono_ns)
-        quiet_ns = mono_ns - self._last_ns()
-        wanted = dark = 0
-        for key, (end, source) in self._ends.items():
-            lacking, peer = max(0, end - self._ledger.heads.get(key).size), self._peers.get(source)
-            if key in self._sync.wanting:
-                wanted += lacking
-            elif peer is None or peer.life.asked_ns is not None:
-                dark += lacking
-        firsts = [peer for peer in self._peers.values() if peer.same_ms is None and not peer.compared]
-        said = max((peer.entries or 0 for peer in firsts if self._sync.is_wanting(peer.key)), default=0)
-        wanted = max(wanted, said - self._ledger.entries - dark)  # of logs whose certificates are still to come, too
-        if wanted and quiet_ns < _STALLED_NS:
-            seconds = self._seconds(wanted + dark, mono_ns)  # a busy network always has a few entries on their way
-            return StillToCome(wanted + dark, seconds) if seconds is None or seconds * _SECOND_NS >= _BRIEF_NS else None
-        return StillToCome(dark, None) if dark and self._samples and quiet_ns < _DARK_NS else None
+        """Return what is still to be fetched; None if nothing is, or it will take only a moment.
 
-    def _by_hello(self, mono_ns: int) -> StillToCome | None:
-        """What a new peer has said that it holds beyond this node: on a slow link, finding the logs takes seconds."""
+        Cost: O(logs behind).
+        """
+        if not self._requested or mono_ns - self._began_ns < _BRIEF_NS:
+            return self._estimate_from_hello(mono_ns)
+        quiet_ns = mono_ns - self._last_progress_ns()
+        arriving = unreachable = 0
+        for key, (end, source) in self._requested.items():
+            missing, peer = max(0, end - self._ledger.heads.get(key).size), self._peers.get(source)
+            if key in self._sync.wanting:
+                arriving += missing
+            elif peer is None or peer.life.asked_ns is not None:
+                unreachable += missing
+        new_peers = [peer for peer in self._peers.values() if peer.same_ms is None and not peer.compared]
+        claimed = max((peer.entries or 0 for peer in new_peers if self._sync.is_wanting(peer.key)), default=0)
+        # also count the logs whose certificates have not arrived yet
+        arriving = max(arriving, claimed - self._ledger.entries - unreachable)
+        if arriving and quiet_ns < _STALLED_NS:
+            seconds = self._estimate_seconds(
+                arriving + unreachable, mono_ns
+            )  # a busy network always has a few entries on their way
+            return (
+                StillToCome(arriving + unreachable, seconds)
+                if seconds is None or seconds * _SECOND_NS >= _BRIEF_NS
+                else None
+            )
+        return StillToCome(unreachable, None) if unreachable and self._samples and quiet_ns < _DISCONNECTED_NS else None
+
+    def _estimate_from_hello(self, mono_ns: int) -> StillToCome | None:
+        """Return how many more entries a new peer claimed in its hello; None if that is few or no longer current.
+
+        This covers the seconds that finding the logs takes on a slow link.
+        """
         peer, hello_ns = self._hello or (None, 0)
         if peer is None or self._peers.get(peer.key) is not peer or peer.same_ms is not None or peer.compared:
             return None
-        more, room = (peer.entries or 0) - self._ledger.entries, self._ledger.room
+        extra_entries, room = (peer.entries or 0) - self._ledger.entries, self._ledger.room
         is_due = _SECOND_NS <= mono_ns - hello_ns < _FINDING_NS and not (room is not None and room.full)
-        return StillToCome(more, None) if is_due and more >= _MANY else None
+        return StillToCome(extra_entries, None) if is_due and extra_entries >= _MANY_ENTRIES else None
 
-    def _last_ns(self) -> int:
-        """When an entry last came, or the fetch began."""
+    def _last_progress_ns(self) -> int:
+        """Return when an entry last arrived, or else when the fetch began."""
         return self._samples[-1][0] if self._samples else self._began_ns
 
-    def _seconds(self, entries: int, mono_ns: int) -> int | None:
+    def _estimate_seconds(self, entries: int, mono_ns: int) -> int | None:
+        """Return the seconds that `entries` will take at the recent rate, or None if the rate is not known yet."""
         if len(self._samples) < 2:
             return None
-        first_ns, first = self._samples[0]
-        return entries * (mono_ns - first_ns) // ((self._come - first) * _SECOND_NS)
+        first_ns, first_count = self._samples[0]
+        return entries * (mono_ns - first_ns) // ((self._arrived_count - first_count) * _SECOND_NS)

@@ -17,7 +17,7 @@ class Origin:
     frame: int | None = None
     request: int | None = None
     size_bytes: int = 0
-    written: bool = False  # here, just now: nobody else has it
+    written: bool = False  # just written on this machine, so no other node has it
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,7 +36,7 @@ class CommitQueue:
         self._settings = settings
         self._queue: deque[tuple[Origin, Offered | str]] = deque()  # a str is a bundle's path
         self._pace = RateLimit(settings.commit_wait_ms * MS, settings.burst)
-        self._size_bytes = 0  # that came into it since it was empty
+        self._size_bytes = 0  # added since the queue was last empty
         self._awaited = False  # a local writer waits for one of the items
 
     def __len__(self) -> int:
@@ -44,7 +44,7 @@ class CommitQueue:
 
     @property
     def awaited(self) -> bool:
-        """Whether somebody on this machine waits for something in it."""
+        """Whether a local writer is waiting for one of the queued items."""
         return self._awaited
 
     def add(self, origin: Origin, item: "Offered | str") -> None:
@@ -54,8 +54,8 @@ class CommitQueue:
         self._awaited = self._awaited or origin.request is not None
 
     def drop(self, peer: Peer) -> None:
-        """Drop the items from a link that is gone: sync will fetch them again."""
-        self._queue = deque(item for item in self._queue if item[0].peer is not peer)
+        """Drop the items from a closed link. Sync will fetch them again."""
+        self._queue = deque(queued for queued in self._queue if queued[0].peer is not peer)
 
     def clear(self) -> tuple[Origin, ...]:
         """Empty the queue, and return the items' origins."""
@@ -64,7 +64,7 @@ class CommitQueue:
         return origins
 
     def due_ns(self) -> int | None:
-        """The monotonic time at which the next commit is due; None if the queue is empty."""
+        """Return the monotonic time at which the next commit is due; None if the queue is empty."""
         if not self._queue:
             return None
         return 0 if self._awaited or self._size_bytes >= self._settings.gather_bytes else self._pace.due_ns()

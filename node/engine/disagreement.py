@@ -4,13 +4,13 @@ Two nodes compare digests repeatedly. The one that is behind fetches what it lac
 digests keep differing and neither changes, nothing is in transit: each has the other's entries, and counts them
 differently.
 
-| what happens                                              | what it says                                        |
+| what happens                                              | what it means                                       |
 |-----------------------------------------------------------|-----------------------------------------------------|
-| the digests differ, and both are what they were last time | one comparison more                                 |
-| one of them is another                                    | something came: the count starts anew               |
-| a want was not answered, or a frame not acknowledged      | one is behind, and cannot help it: the same         |
-| the link is gone                                          | the same                                            |
-| the digests are equal                                     | they agree: what was found of these two is over     |
+| the digests differ, and both are what they were last time | one more comparison is counted                      |
+| one of them has changed                                   | something arrived: the count restarts               |
+| a want was not answered, or a frame not acknowledged      | one is behind without fault: the count restarts     |
+| the link is gone                                          | the count restarts                                  |
+| the digests are equal                                     | they agree: any disagreement between them ends      |
 """
 
 from collections.abc import Iterable, Mapping
@@ -20,10 +20,10 @@ from typing import Final
 from keys.signing import PublicKey
 from node.engine.events import Now
 
-TIMES_MIN: Final = 4  # comparisons with one outcome
-PARTS: Final = 20  # of the wait: a comparison that comes sooner after another is part of the same exchange
+TIMES_MIN: Final = 4  # comparisons with the same pair of digests, before a disagreement is confirmed
+PARTS: Final = 20  # comparisons less than 1/PARTS of the wait apart belong to the same exchange, and count once
 LOGS_MAX: Final = 1024  # differing logs remembered per peer
-PRINT_BYTES: Final = 8  # of a digest: as much as each message of a reconciliation has
+PRINT_BYTES: Final = 8  # of a digest: as many as each message of a reconciliation contains
 
 
 @dataclass(slots=True)
@@ -37,7 +37,7 @@ class Disagreement:
     last_ns: int  # mono: when they were last compared
     times: int = 1
     logs: dict[PublicKey, None] = field(default_factory=dict)  # the logs known to differ
-    released: bool = False  # the other reads the acts as version 0.1 does, and that is all the difference
+    released: bool = False  # the only difference is that the peer reads the acts as version 0.1 does
 
 
 class Disagreements:
@@ -45,16 +45,17 @@ class Disagreements:
 
     def __init__(self, wait_ns: int) -> None:
         self.found: dict[PublicKey, Disagreement] = {}
-        self.held: dict[PublicKey, Mapping[PublicKey, int]] = {}  # of some logs, by who is linked: how much at the last
+        # linked peer -> the sizes of some logs when both last matched
+        self.held: dict[PublicKey, Mapping[PublicKey, int]] = {}
         self._wait_ns = wait_ns
-        self._open: dict[PublicKey, Disagreement] = {}
+        self._suspected: dict[PublicKey, Disagreement] = {}
 
     def compared(self, peer: PublicKey, ours: bytes, theirs: bytes, now: Now) -> Disagreement | None:
         """Note that two digests differ. Returns the disagreement if this comparison newly confirms it."""
-        state = self._open.get(peer)
+        state = self._suspected.get(peer)
         pair = ours[:PRINT_BYTES], theirs[:PRINT_BYTES]
         if state is None or (state.ours, state.theirs) != pair:
-            self._open[peer] = Disagreement(*pair, now.mono_ns, now.wall_ms, now.mono_ns)
+            self._suspected[peer] = Disagreement(*pair, now.mono_ns, now.wall_ms, now.mono_ns)
             return None
         if now.mono_ns - state.last_ns < self._wait_ns // PARTS:
             return None
@@ -65,29 +66,29 @@ class Disagreements:
         return state
 
     def differ(self, peer: PublicKey, logs: Iterable[PublicKey]) -> None:
-        """These logs are not the same at that peer."""
-        known = self._open.get(peer)
-        if known is not None:
-            known.logs |= dict.fromkeys(logs)
-            while len(known.logs) > LOGS_MAX:
-                known.logs.popitem()
+        """Note that these logs differ at a peer, if a disagreement with it is suspected."""
+        disagreement = self._suspected.get(peer)
+        if disagreement is not None:
+            disagreement.logs |= dict.fromkeys(logs)
+            while len(disagreement.logs) > LOGS_MAX:
+                disagreement.logs.popitem()
 
     def excuse(self, peer: PublicKey) -> None:
         """Restart the count: one side is behind through no fault of its own."""
-        self._open.pop(peer, None)
+        self._suspected.pop(peer, None)
 
     def gone(self, peer: PublicKey) -> None:
-        """The link is gone. The other may come back with an older copy of its disk."""
+        """Reset what is known about a peer whose link has closed. It may come back with an older copy of its disk."""
         self.excuse(peer)
         self.held.pop(peer, None)
 
     def agree(self, peer: PublicKey, held: Mapping[PublicKey, int]) -> None:
         """Note that both match. held: the sizes of some logs at that moment."""
         self.held[peer] = held
-        self._open.pop(peer, None)
+        self._suspected.pop(peer, None)
         self.found.pop(peer, None)
 
     def size(self) -> int:
-        """How many things are held."""
-        found = sum(1 + len(known.logs) for known in (*self._open.values(), *self.found.values()))
-        return found + sum(map(len, self.held.values()))
+        """Return the number of items held in memory."""
+        count = sum(1 + len(disagreement.logs) for disagreement in (*self._suspected.values(), *self.found.values()))
+        return count + sum(map(len, self.held.values()))

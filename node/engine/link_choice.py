@@ -1,13 +1,13 @@
-"""Whom a node dials, where not all link with all (SPEC.md 18.3). No I/O, no clock.
+"""Chooses which nodes to dial when not every node links with every other (SPEC.md 18.3). No I/O, no clock.
 
 | a node dials                                       | when                                              |
 |----------------------------------------------------|---------------------------------------------------|
-| the best of those that can carry its entries on    | while it has fewer links with such than it wants  |
-| one node that no route reaches                     | now and then: so parts of a network find together |
+| the best of those that can relay its entries       | while it has fewer such links than it wants       |
+| one node that no route reaches                     | now and then: so that a split network reconnects  |
 | a node with which it wishes to exchange a file     | at once, and the link lasts while the file moves  |
 
-Best is who was linked before and who failed least often, then who is in the settings; chance decides the rest, alike on
-both sides. Nobody counts on a metered node to carry entries, and a metered node ends the links that it can spare.
+Nodes that were linked before and failed least often come first, then those in the settings. A hash of both keys breaks
+ties, so both sides agree. Nobody relies on a metered node to relay entries, and it closes the links that it can spare.
 """
 
 from collections.abc import Collection, Container, Mapping, Sequence
@@ -19,23 +19,23 @@ from keys.signing import PublicKey
 from node.engine.engine import Engine
 from node.engine.events import Now
 
-LINKS: Final = 8  # that a node opens unless its settings say otherwise
+LINKS: Final = 8  # the number of links that a node opens unless its settings say otherwise
 METERED_LINKS_MAX: Final = 2  # a node that is set to so few pays for each byte
 _SECOND_NS: Final = 10**9
 _PROBE_S: Final = 15  # between dials to nodes that no route reaches, at least
-_PROBE_S_A_NODE: Final = 2  # so that a whole fleet does not fall upon a node that comes back
+_PROBE_S_A_NODE: Final = 2  # per node in the fleet, so that the whole fleet does not dial a returning node at once
 _METERED_PROBE_S: Final = 600
-_WISH_S: Final = 120  # that a link for a file outlasts its last use
+_WISH_S: Final = 120  # how long a link for a file stays open after its last use
 _WISHES_MAX: Final = 4
-_SETTLED_MS: Final = 20_000  # a younger link may not have told its routes
+_SETTLED_MS: Final = 20_000  # a younger link may not have sent its routes yet
 
 
 @dataclass(frozen=True, slots=True)
 class Census:
-    """The certified nodes, by what their logs say.
+    """The certified nodes, as their logs describe them.
 
     running: how many have ever written. dialable: those that publish addresses. has_older: one of those that have
-    written does not know large fleets.
+    written runs a program that does not support large fleets.
     """
 
     nodes: frozenset[PublicKey] = frozenset()
@@ -51,82 +51,103 @@ class Census:
 
 
 def is_metered(links: int) -> bool:
-    """Whether a node with this setting pays for each byte."""
+    """Return whether a node with this setting pays for each byte.
+
+    ...
+    Return whether a node that is set to open `links` links is taken to pay for each byte.
+    """
     return 0 < links <= METERED_LINKS_MAX
 
 
 class LinkChoice:
-    """Chooses for the node of `engine`. links: its setting; given: the nodes in its settings; known: linked before."""
+    """Chooses the links of the node of `engine`.
+
+    links: its setting for the number of links. given: the nodes in its settings. known: the nodes it was linked to
+    before.
+    """
 
     def __init__(self, engine: Engine, links: int, given: Sequence[PublicKey], known: Container[PublicKey]) -> None:
         self.census = Census()
         self._engine = engine
-        self._most = links or LINKS
+        self._links_wanted = links or LINKS
         self._is_metered = is_metered(links)
         # An invitation names all nodes in one order: if every newcomer followed it, all would dial the same few.
-        self._given = {key: at if len(given) <= LINKS else 0 for at, key in enumerate(given)}
-        self._known = known
+        self._configured_ranks = {key: at if len(given) <= LINKS else 0 for at, key in enumerate(given)}
+        self._linked_before = known
         self._turns = 0
         self._wishes: dict[PublicKey, int] = {}  # node -> until mono_ns
         self._probed: dict[PublicKey, int] = {}  # node -> when, mono_ns
         self._probe_ns: int | None = None  # when the next is due
 
     def to_dial(self, due: Mapping[PublicKey, int], dialling: Collection[PublicKey], now: Now) -> list[PublicKey]:
-        """Whom to begin to dial. due: the nodes that may be dialled now, with how often that has failed."""
+        """Return the nodes to start dialling.
+
+        `due` maps the nodes that may be dialled now to their number of failures.
+        """
         if not self.census.is_sparse:
             return list(due)
         engine, metered = self._engine, self.census.metered
         wished = [key for key in due if self._is_wished(key, now)]
         full = {key for key in due if engine.turned_away.get(key, 0) > now.mono_ns}
-        shunned = full | metered
-        room = self._most - len(self._carriers()) - len(set(dialling) - metered if engine.peers else dialling)
+        avoided = full | metered
+        free_slots = (
+            self._links_wanted
+            - len(self._relaying_peers())
+            - len(set(dialling) - metered if engine.peers else dialling)
+        )
         chosen: list[PublicKey] = []
-        if room > 0:
-            usable = due.keys() - shunned if engine.peers else due.keys()
-            chosen = sorted(usable, key=lambda key: (key in shunned, self._merit(key, due[key]), self._rank(key)))
-            del chosen[room:]
+        if free_slots > 0:
+            usable = due.keys() - avoided if engine.peers else due.keys()
+            chosen = sorted(
+                usable, key=lambda key: (key in avoided, self._dial_priority(key, due[key]), self._tie_breaker(key))
+            )
+            del chosen[free_slots:]
             self._turns += bool(chosen)
-        return list(dict.fromkeys([*wished, *chosen, *self._probe(due.keys() - full, now)]))
+        return list(dict.fromkeys([*wished, *chosen, *self._choose_unreachable(due.keys() - full, now)]))
 
-    def _merit(self, node: PublicKey, failures: int) -> tuple[int, int]:
-        """By turns: a node that was linked before must not wait for hundreds that never answer, nor they for it."""
-        is_new = node not in self._known
+    def _dial_priority(self, node: PublicKey, failures: int) -> tuple[int, int]:
+        """Return a sort key for dialling: lower is better.
+
+        It alternates between putting earlier peers first and putting few failures first. So an earlier peer need not
+        wait for hundreds of nodes that never answer, nor they for it.
+        """
+        is_new = node not in self._linked_before
         return (failures, is_new) if self._turns % 2 else (is_new, failures)
 
-    def _probe(self, due: set[PublicKey], now: Now) -> list[PublicKey]:
-        """One node that no route reaches, if it is time: the one that was tried longest ago."""
+    def _choose_unreachable(self, due: set[PublicKey], now: Now) -> list[PublicKey]:
+        """Return the node without a route that was tried longest ago, as a list of one; [] if no probe is due."""
         engine = self._engine
         is_due = self._probe_ns is not None and now.mono_ns >= self._probe_ns
         if is_due or self._probe_ns is None:
             wait_s = _METERED_PROBE_S if self._is_metered else max(_PROBE_S, _PROBE_S_A_NODE * len(self.census.nodes))
             self._probe_ns = now.mono_ns + wait_s * _SECOND_NS
         if not is_due or (self._is_metered and all(engine.routes.links_of(peer) is None for peer in engine.peers)):
-            return []  # older peers tell no routes: a metered node would end up with a link to everybody
-        apart = due - engine.routes.far() - (self.census.metered if self._is_metered else set())
-        chosen = sorted(apart, key=lambda key: (self._probed.get(key, 0), self._rank(key)))[:1]
+            return []  # older peers send no routes, so a metered node would end up with a link to everybody
+        unreachable = due - engine.routes.far() - (self.census.metered if self._is_metered else set())
+        chosen = sorted(unreachable, key=lambda key: (self._probed.get(key, 0), self._tie_breaker(key)))[:1]
         self._probed |= dict.fromkeys(chosen, now.mono_ns)
         return chosen
 
     def to_end(self, now: Now) -> PublicKey | None:
-        """A link that can be spared: any of a metered node's, or one that was made for a file."""
+        """Return a peer whose link can be closed, or None: any spare link of a metered node, or one made for a file."""
         engine = self._engine
         self._wishes = {key: until for key, until in self._wishes.items() if until > now.mono_ns or key in engine.peers}
-        carriers = self._carriers() - {key for key in self._wishes if self._is_wished(key, now)}
+        carriers = self._relaying_peers() - {key for key in self._wishes if self._is_wished(key, now)}
         spare = [
             key
             for key, peer in engine.peers.items()
             if (self._is_metered or key in self._wishes)
             and not self._is_wished(key, now)
-            and len(carriers - {key}) >= self._most
+            and len(carriers - {key}) >= self._links_wanted
             and abs(now.wall_ms - peer.since_ms) >= _SETTLED_MS
             and not (peer.inbound and engine.routes.links_of(key) is None)  # an older node would dial again at once
             and not peer.to_send
             and engine.routes.through(key) is not None
         ]
-        return max(spare, key=lambda key: (key in self._wishes, self._rank(key)), default=None)
+        return max(spare, key=lambda key: (key in self._wishes, self._tie_breaker(key)), default=None)
 
     def wish(self, node: PublicKey, now: Now) -> bool:
-        """Want a link with that node for a while; False: there are too many such wishes."""
+        """Ask for a temporary link to a node, to exchange a file. Return False if there are too many such requests."""
         others = sum(self._is_wished(key, now) for key in self._wishes if key != node)
         if others >= (1 if self._is_metered else _WISHES_MAX):
             return False
@@ -134,19 +155,24 @@ class LinkChoice:
         return True
 
     def used(self, peer: PublicKey, now: Now) -> None:
-        """Part of a file went over that link: if it was made for one, it stays."""
+        """Note that part of a file went over a link. If the link was made for a file, it stays open longer."""
         if peer in self._wishes:
             self._wishes[peer] = now.mono_ns + _WISH_S * _SECOND_NS
 
     def _is_wished(self, node: PublicKey, now: Now) -> bool:
+        """Return whether a temporary link to this node is currently wanted for a file."""
         return self._wishes.get(node, 0) > now.mono_ns
 
-    def _carriers(self) -> set[PublicKey]:
-        """The peers that count as this node's links: vehicles that dialled it lead nowhere."""
+    def _relaying_peers(self) -> set[PublicKey]:
+        """Return the peers that can relay this node's entries.
+
+        Metered peers cannot, nor can those that dialled in and have no address, such as vehicles.
+        """
         dialable, metered = self.census.dialable, self.census.metered
         peers = self._engine.peers.items()
         return {key for key, peer in peers if (key in dialable or not peer.inbound) and key not in metered}
 
-    def _rank(self, node: PublicKey) -> tuple[int, bytes]:
+    def _tie_breaker(self, node: PublicKey) -> tuple[int, bytes]:
+        """Return a sort key: the node's position in the settings, then a hash that both nodes compute alike."""
         pair = b"".join(sorted((self._engine.key, node)))
-        return self._given.get(node, LINKS + 1), sha256(pair).digest()
+        return self._configured_ranks.get(node, LINKS + 1), sha256(pair).digest()

@@ -39,7 +39,7 @@ def program(lacks: list[str]) -> Iterator[None]:
     """This program, or an older one without these acts."""
     with pytest.MonkeyPatch.context() as patch:
         for act in lacks:
-            patch.setattr(f"protocol.acts._{act}", unknown)
+            patch.setattr(f"protocol.acts._parse_{act}", unknown)
             patch.setattr("ledger.storage.layout._PROGRAM", encode_version(Version("an older program")))
         forget_acts()
         try:
