@@ -36,9 +36,8 @@ def login_of(pid: int) -> Login | None:
     original_pid = pid
     while (parent := _read_process(process.parent)) and (parent.session, parent.uid) == (process.session, process.uid):
         pid, process = process.parent, parent
-    if pid == original_pid and (
-        leader := _read_process(process.session)
-    ):  # under `sudo`, the account has no shell here
+    # Under `sudo`, the account has no shell here.
+    if pid == original_pid and (leader := _read_process(process.session)):
         pid, process = process.session, leader
     return Login(pid, process.started)
 

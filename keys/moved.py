@@ -109,9 +109,8 @@ class _MovedModuleFinder:
         if name not in _modules and name not in _names:
             return None
         spec = ModuleSpec(name, cast("Any", self))
-        if name in _modules and (
-            current_spec := _find_spec(_modules[name])
-        ):  # for `python -m`, which looks for the file
+        # For `python -m`, which looks for the file.
+        if name in _modules and (current_spec := _find_spec(_modules[name])):
             spec.origin, spec.has_location = current_spec.origin, current_spec.has_location
         return spec
 

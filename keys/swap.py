@@ -6,11 +6,8 @@ from pathlib import Path
 from typing import Final
 
 _ROOT: Final = Path("/")
-_INTEGRITY_ONLY: Final = (
-    "CRYPT-INTEGRITY-",
-    "CRYPT-VERITY-",
-    "CRYPT-SUBDEV-",
-)  # cryptsetup devices that do not encrypt
+# The cryptsetup devices that do not encrypt.
+_INTEGRITY_ONLY: Final = ("CRYPT-INTEGRITY-", "CRYPT-VERITY-", "CRYPT-SUBDEV-")
 
 
 def is_swapped(root: Path = _ROOT) -> bool:

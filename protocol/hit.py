@@ -271,7 +271,8 @@ def _parse_target(fields: _Fields) -> TargetBody:
         record,
     )
     number({"selectors": len(selectors)}, "selectors", 1, SELECTORS_MAX)
-    number({"forms": min(len(selector.forms) for selector in selectors) and len(target.masks())}, "forms", 1, FORMS_MAX)
+    each_has_forms = all(selector.forms for selector in selectors)
+    number({"forms": len(target.masks()) if each_has_forms else 0}, "forms", 1, FORMS_MAX)
     return target
 
 

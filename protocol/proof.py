@@ -161,21 +161,18 @@ def encode_payload(proof: Proof) -> bytes:
     entries = [
         [*_item_to_list(item), _seal_to_list(item.seal)] if sealed else _item_to_list(item) for item in proof.entries
     ]
+    version = _SEALED if sealed else _PLAIN
+    if proof.erased:
+        version = _ERASED
     payload = encode(
         {
             "acts": [_item_to_list(item) for item in proof.acts],
             "entries": entries,
             "network": proof.network,
             "page": proof.page,
-            "attestations": [
-                [
-                    _item_to_list(attestation.item),
-                    [[path.entry, path.size, path.log, path.leaf, path.ledger] for path in attestation.paths],
-                ]
-                for attestation in proof.attestations
-            ],
+            "attestations": [_attestation_to_list(attestation) for attestation in proof.attestations],
             "record": proof.record,
-            "version": _ERASED if proof.erased else _SEALED if sealed else _PLAIN,
+            "version": version,
         }
     )
     parse_payload(payload)
@@ -184,6 +181,11 @@ def encode_payload(proof: Proof) -> bytes:
 
 def _item_to_list(item: Item) -> list[object]:
     return [item.header, item.signature, item.body, [list(pair) for pair in item.rest]]
+
+
+def _attestation_to_list(attestation: Attestation) -> list[object]:
+    paths = [[path.entry, path.size, path.log, path.leaf, path.ledger] for path in attestation.paths]
+    return [_item_to_list(attestation.item), paths]
 
 
 def _seal_to_list(seal: Seal | None) -> object:

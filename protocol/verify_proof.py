@@ -205,10 +205,16 @@ class Reader:
     def value(self, depth: int = 0) -> Any:
         """Read a value of any type: int, None, bool, bytes, str, list or dict. `depth` is its level of nesting."""
         value_type, number = self.head()
-        if value_type in ("integer", "nil", "bool"):
-            return number if value_type == "integer" else bool(number) if value_type == "bool" else None
-        if value_type in ("bytes", "text"):
-            return self.take(number) if value_type == "bytes" else self.text_of(number)
+        if value_type == "integer":
+            return number
+        if value_type == "nil":
+            return None
+        if value_type == "bool":
+            return bool(number)
+        if value_type == "bytes":
+            return self.take(number)
+        if value_type == "text":
+            return self.text_of(number)
         if depth == 16:
             raise Malformed
         if value_type == "array":
@@ -397,17 +403,23 @@ def from_mail(raw: bytes, kind: str = "CHARTER") -> bytes:
     """
     if raw.startswith(b"hamkor "):
         return raw
-    text = raw.decode("utf-16" if raw[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8", "replace").replace("\0", "")
-    text = re.sub("=[0-9A-F]{2}", " ", re.sub("=\r?\n", "", text))
+    encoding = "utf-16" if raw[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8"
+    text = raw.decode(encoding, "replace").replace("\0", "")
+    text = re.sub("=\r?\n", "", text)  # the line breaks of quoted-printable email,
+    text = re.sub("=[0-9A-F]{2}", " ", text)  # and its escaped characters
     separator = r"[\W_]{1,40}"
     _, *blocks = re.split(rf"(?i)BEGIN{separator}HAMKOR{separator}{kind}(?![^\W_])", text)
     files = set()
     for block in blocks:
         inside, *after_end = re.split(rf"(?i)END{separator}HAMKOR{separator}{kind}(?![^\W_])", block)
-        letters = "".join(filter(str.isalnum, re.sub("(?m)^.*>", "", inside))).upper()
-        if after_end and re.fullmatch("[A-Z2-7]*", letters) and len(letters) % 8 not in (1, 3, 6):
+        unquoted = re.sub("(?m)^.*>", "", inside)
+        letters = "".join(filter(str.isalnum, unquoted)).upper()
+        is_base32 = re.fullmatch("[A-Z2-7]*", letters) and len(letters) % 8 not in (1, 3, 6)
+        if after_end and is_base32:
             decoded = b32decode(letters + "=" * (-len(letters) % 8))
-            files |= {decoded[:-5]} if hashed(decoded[:-5])[:5] == decoded[-5:] else set()
+            content, checksum = decoded[:-5], decoded[-5:]
+            if hashed(content)[:5] == checksum:
+                files.add(content)
     need(len(files) == 1 or not blocks, "charter")  # a damaged copy next to an intact one is ignored
     return files.pop() if files else raw
 
@@ -635,10 +647,11 @@ def body_of(item: Item, shape: dict[str, Rule] | None = None) -> dict[str, Any]:
         fields = decode(item.body or b"")
     except Malformed:
         return {}
-    if type(fields) is not dict or not fits(
-        {name: fields[name] for name in shape or {} if name in fields}, shape or {}
-    ):
+    if type(fields) is not dict:
         return {}
+    for name, rule in (shape or {}).items():
+        if name not in fields or not rule(fields[name]):
+            return {}
     return fields
 
 
@@ -727,9 +740,11 @@ class Authority:
         is_member = terms["name"] in self.members
         if change_name == "remove":
             return is_member and member_count > self.threshold
-        return terms["key"] not in self.roots and (
-            is_member if change_name == "rekey" else not is_member and member_count < 64
-        )
+        if terms["key"] in self.roots:  # a root key is never used twice
+            return False
+        if change_name == "rekey":
+            return is_member
+        return not is_member and member_count < 64
 
     def _apply_change(self, change_name: str, terms: Any) -> None:
         """Apply a change that the council has passed: "threshold", "admit", "rekey" or "remove"."""
@@ -976,25 +991,31 @@ def check(proof: bytes, charter: bytes) -> dict[str, Any]:
 
 def as_json(shown: Shown) -> dict[str, Any]:
     """Return the result of a proof that was not refused, as the map that `--json` prints."""
-    return {
+    entries = []
+    for entry, attested in zip(shown.proof.entries, shown.attested, strict=True):
+        fields: dict[str, Any] = {
+            "id": entry.id.hex(),
+            "author": entry.header.key.hex(),
+            "agency": shown.authority.agency(entry.header.key),
+            "agencies": sorted(attested),
+        }
+        if entry.seal:
+            fields["sealed"] = True
+        if is_erasure(entry):
+            body = body_of(entry)
+            fields["ground"], fields["reason"] = body["ground"], body["reason"]
+        entries.append(fields)
+    verdict: dict[str, Any] = {
         "verdict": "proven" if shown.proven() else "unproven",
         "reason": None if shown.proven() else "threshold",
         "network": shown.charter.network.hex(),
         "record": shown.proof.record.hex(),
         "threshold": shown.authority.threshold,
-        "entries": [
-            {
-                "id": entry.id.hex(),
-                "author": entry.header.key.hex(),
-                "agency": shown.authority.agency(entry.header.key),
-                "agencies": sorted(attested),
-                **({"sealed": True} if entry.seal else {}),
-                **({name: body_of(entry)[name] for name in ("ground", "reason")} if is_erasure(entry) else {}),
-            }
-            for entry, attested in zip(shown.proof.entries, shown.attested, strict=True)
-        ],
-        **({"erased": True} if shown.proof.version == ERASED else {}),
+        "entries": entries,
     }
+    if shown.proof.version == ERASED:
+        verdict["erased"] = True
+    return verdict
 
 
 def is_erasure(entry: Item) -> bool:
@@ -1010,36 +1031,40 @@ def as_text(shown: Shown) -> str:
         f"network {shown.charter.name}, id {shown.charter.network.hex()}",
     ]
     for entry, attested in zip(shown.proof.entries, shown.attested, strict=True):
-        header, body = entry.header, body_of(entry)
-        author = shown.authority.certified.get(header.key, {"name": "the root key", "rank": "agency"})
-        says = json.dumps(body["fields"], ensure_ascii=False, default=bytes.hex) if "fields" in body else "(withheld)"
-        if is_erasure(entry):
-            says = f"the text was erased ({body['ground']}): {body['reason']}"
-        elif shown.proof.version == ERASED and entry.id == shown.proof.record:
-            says = f"(erased; SHA-256 {header.body_hash.hex()}, {header.body_size} bytes)"
-        lines += [
-            "",
-            f"{header.kind} {body.get('type') or body.get('step') or ''} {entry.id.hex()}",
-            f"  says {says}",
-            *(
-                (f"  sealed for {readers_of(entry.seal[1], shown.authority)}; this proof has its key, and no other's",)
-                if entry.seal
-                else ()
-            ),
-            f"  by {author['name']}, {author['rank']} of {shown.authority.agency(header.key)}, key {header.key.hex()}",
-            f"  dated {dated(header.time_ms, body.get('time_ms'))} by its author",
-            *(
-                f"  attested by {name}, dated {moment(time_ms)} by its node"
-                for name, time_ms in sorted(attested.items())
-            ),
-            *(() if attested else ("  attested by nobody in this proof",)),
-        ]
+        lines += ["", *_describe_entry(shown, entry, attested)]
     lines += ["", "Not shown: whether there are later steps, revocations or other branches. An audit shows those."]
-    # Unprintable characters are escaped, so that they cannot control a terminal.
-    return "\n".join(
-        "".join(character if character.isprintable() else f"\\u{ord(character):04x}" for character in line)
-        for line in lines
-    )
+    return "\n".join(map(_escape_unprintable, lines))
+
+
+def _describe_entry(shown: Shown, entry: Item, attested: dict[str, int]) -> list[str]:
+    """Return the lines of text about one entry. `attested` maps each attesting agency to the time that it claims."""
+    header, body, authority = entry.header, body_of(entry), shown.authority
+    if is_erasure(entry):
+        content = f"the text was erased ({body['ground']}): {body['reason']}"
+    elif shown.proof.version == ERASED and entry.id == shown.proof.record:
+        content = f"(erased; SHA-256 {header.body_hash.hex()}, {header.body_size} bytes)"
+    elif "fields" in body:
+        content = json.dumps(body["fields"], ensure_ascii=False, default=bytes.hex)
+    else:
+        content = "(withheld)"
+    type_name = body.get("type") or body.get("step") or ""
+    lines = [f"{header.kind} {type_name} {entry.id.hex()}", f"  says {content}"]
+    if entry.seal:
+        _, definition = entry.seal
+        lines.append(f"  sealed for {readers_of(definition, authority)}; this proof has its key, and no other's")
+    author = authority.certified.get(header.key, {"name": "the root key", "rank": "agency"})
+    lines.append(f"  by {author['name']}, {author['rank']} of {authority.agency(header.key)}, key {header.key.hex()}")
+    lines.append(f"  dated {dated(header.time_ms, body.get('time_ms'))} by its author")
+    for agency, time_ms in sorted(attested.items()):
+        lines.append(f"  attested by {agency}, dated {moment(time_ms)} by its node")
+    if not attested:
+        lines.append("  attested by nobody in this proof")
+    return lines
+
+
+def _escape_unprintable(line: str) -> str:
+    """Replace unprintable characters with escapes, so that the text of a record cannot control a terminal."""
+    return "".join(character if character.isprintable() else f"\\u{ord(character):04x}" for character in line)
 
 
 def readers_of(definition: bytes, authority: Authority) -> str:
@@ -1082,10 +1107,13 @@ def main(arguments: list[str]) -> int:
         return 2
     except Refused as refused:
         reason = str(refused)
-        verdict, status = {"verdict": "refused", "reason": reason}, 2 if reason in ("form", "charter") else 1
+        verdict = {"verdict": "refused", "reason": reason}
+        status = 2 if reason in ("form", "charter") else 1
         text = f"REFUSED ({reason}): nothing in this file may be relied on"
     else:
-        verdict, status, text = as_json(findings), 0 if findings.proven() else 1, as_text(findings)
+        verdict = as_json(findings)
+        status = 0 if findings.proven() else 1
+        text = as_text(findings)
     for_person = options == ["--text"] or (not options and sys.stdout.isatty())
     sys.stdout.write((text if for_person else json.dumps(verdict, sort_keys=True)) + "\n")
     return status

@@ -98,9 +98,8 @@ class Backlog:
         # also count the logs whose certificates have not arrived yet
         arriving = max(arriving, claimed - self._ledger.entries - unreachable)
         if arriving and quiet_ns < _STALLED_NS:
-            seconds = self._estimate_seconds(
-                arriving + unreachable, mono_ns
-            )  # a busy network always has a few entries on their way
+            # A busy network always has a few entries on their way.
+            seconds = self._estimate_seconds(arriving + unreachable, mono_ns)
             return (
                 StillToCome(arriving + unreachable, seconds)
                 if seconds is None or seconds * _SECOND_NS >= _BRIEF_NS

@@ -85,9 +85,8 @@ class Bodies:
         request.logs -= answered_logs
         request.got_bodies = request.got_bodies or not late_logs.isdisjoint(answered_logs)
         if answered_logs and not request.logs:
-            cursor.at = (
-                min(cursor.at, request.start) if request.got_bodies else cursor.at
-            )  # it may have sent only some of them
+            # It may have sent only some of them.
+            cursor.at = min(cursor.at, request.start) if request.got_bodies else cursor.at
             self._request, self._next_ns = None, mono_ns
         return answered_logs
 

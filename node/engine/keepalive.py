@@ -57,11 +57,10 @@ class Life:
         both.
         """
         if self.asked_ns is None:
-            quarters, quarters_per_wait = 4 + inbound, 4
-            return (
-                silence_ms >= settings.rest_ms * quarters // quarters_per_wait
-                or clock_ms >= settings.rest_clock_ms * quarters // quarters_per_wait
-            )
+            quarters = 5 if inbound else 4
+            rest_ms = settings.rest_ms * quarters // 4
+            rest_clock_ms = settings.rest_clock_ms * quarters // 4
+            return silence_ms >= rest_ms or clock_ms >= rest_clock_ms
         return silence_ms >= settings.ping_after_ms or clock_ms >= settings.clock_after_ms
 
     def is_over(self, silence_ms: int, settings: EngineSettings) -> bool:

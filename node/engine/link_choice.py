@@ -90,11 +90,8 @@ class LinkChoice:
         wished = [key for key in due if self._is_wished(key, now)]
         full = {key for key in due if engine.turned_away.get(key, 0) > now.mono_ns}
         avoided = full | metered
-        free_slots = (
-            self._links_wanted
-            - len(self._relaying_peers())
-            - len(set(dialling) - metered if engine.peers else dialling)
-        )
+        pending = set(dialling) - metered if engine.peers else dialling
+        free_slots = self._links_wanted - len(self._relaying_peers()) - len(pending)
         chosen: list[PublicKey] = []
         if free_slots > 0:
             usable = due.keys() - avoided if engine.peers else due.keys()
