@@ -18,6 +18,7 @@ from typing import Any, cast
 _ARGS = "(args)"  # marks a function that took parsed arguments
 _LAYERS = ("keys.", "protocol.", "ledger.", "node.", "sim.")
 _modules: dict[str, str] = {}  # released module -> current module
+_packages: dict[str, str] = {}  # released package that is gone -> the module to import with it
 _names: dict[str, dict[str, str]] = {}  # released module -> released name -> "module:name"
 
 
@@ -82,7 +83,9 @@ def table() -> tuple[Mapping[str, str], Mapping[str, Mapping[str, str]]]:
     for line in _read_table_lines():
         if not line.startswith("#") and ":" not in line:
             former, current_module, *names = line.split()
-            if not names:
+            if former.endswith(".*"):
+                _packages[former.removesuffix(".*")] = current_module
+            elif not names:
                 _modules[former] = current_module
             for name in names:
                 old_name = name.removesuffix(_ARGS).partition("=")[0]
@@ -94,7 +97,7 @@ def _load(target: str) -> Any:
     """Import and return the object that "module:name" names. With the suffix "(args)", wrap it in an adapter."""
     module, _, name = target.partition(":")
     attribute = attrgetter(name.removesuffix(_ARGS))(import_module(module))
-    return _load("node.cli.adapter:Adapter")(attribute) if name.endswith(_ARGS) else attribute
+    return _load("node.cli.parsing.adapter:Adapter")(attribute) if name.endswith(_ARGS) else attribute
 
 
 class _MovedModuleFinder:
@@ -106,6 +109,8 @@ class _MovedModuleFinder:
     def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
         if name.startswith(_LAYERS):
             table()
+        if name in _packages:
+            return ModuleSpec(name, cast("Any", self), is_package=True)
         if name not in _modules and name not in _names:
             return None
         spec = ModuleSpec(name, cast("Any", self))
@@ -119,6 +124,8 @@ class _MovedModuleFinder:
 
     def exec_module(self, module: ModuleType) -> None:
         former = module.__name__
+        if former in _packages:
+            import_module(_packages[former])
         if former in _modules:
             module = sys.modules[former] = import_module(_modules[former])
         for name, target in _names.get(former, {}).items():

@@ -12,6 +12,8 @@ from functools import reduce
 from typing import Final
 
 _PLACEHOLDER: Final = re.compile(r"\{(\w+)\}")
+_SENTENCE_WITH_ADVICE: Final = "{message} {advice}"
+_CLAUSE_WITH_ADVICE: Final = "{message}; {advice}"
 
 
 class Told(str):
@@ -33,6 +35,19 @@ def told(template: str, /, **values: object) -> Told:
     message = Told(filled(template, texts) if texts else template)
     message.template, message.values = template, texts
     return message
+
+
+def with_advice(message: str, advice: str) -> Told:
+    """Append what to type at a terminal to a message, such that `split_advice` can take it off again."""
+    template = _SENTENCE_WITH_ADVICE if message.endswith((".", ":", "!", "?")) else _CLAUSE_WITH_ADVICE
+    return told(template, message=message, advice=advice)
+
+
+def split_advice(message: str) -> tuple[str, str]:
+    """Return the two parts that `with_advice` joined, or the whole message and ""."""
+    if isinstance(message, Told) and message.template in (_SENTENCE_WITH_ADVICE, _CLAUSE_WITH_ADVICE):
+        return message.values.get("message", ""), message.values.get("advice", "")
+    return message, ""
 
 
 def either(choices: Iterable[str]) -> Told:

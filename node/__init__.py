@@ -1,14 +1,23 @@
-"""How does it run? The engine, which is pure, and around it all that touches the world.
+"""Everything that touches the outside world: the daemon, the command line and the local page.
 
-    engine       decides: what to commit, send, ask        daemon       runs it: disk, links, indexer, control socket
-    transport    links to other nodes, over libp2p         requests     what can be asked of a ledger, as plain values
-    stick        sync without a link, by a sealed file
-    client       reaches the node of a home, or its store  commands     what the commands do
-    cli          the words of the command line             pages        reports, proofs and audits as HTML
-    web          `hamkor page`, above all other rooms    package      builds the .deb and the .tar.gz
+Each package imports only from those listed below it, and from `keys`, `protocol` and `ledger`.
 
-Imports every floor below. Only `transport` knows libp2p; only `clock.py` reads a clock; `cli`, `client` and `commands`
-import neither libp2p nor the engine. Begin with `engine/engine.py`, then `daemon/driver.py`.
+    web, cli    the two front ends: they parse, call `app`, and show the result
+    app         everything that an officer can do
+    reports     HTML documents to print
+    client      reaches a running or a stopped node
+    daemon      the running node
+    requests    answers the requests to a node
+    api         the contract with a node: its requests and their answers
+    home        the node's folder
+    files       attached files
+    transport   connections to other nodes; the only package that uses libp2p
+    engine      decides what to store and send; it does no I/O
+    text        translation, labels and sentences
+    system      the clock, accounts, child processes and systemd
+
+`package` builds the .deb and the .tar.gz. `compat` holds code that only programs written for older releases use.
+To follow an entry, start with `engine/engine.py`. To follow a command, start with `cli/commands/read/find.py`.
 """
 
 import keys.moved  # noqa: F401  # finds modules under their released names

@@ -11,7 +11,7 @@ from time import perf_counter
 from typing import TYPE_CHECKING, Final
 
 from keys.errors import UsageError
-from node.progress import ProgressBar
+from node.cli.terminal.progress import ProgressBar
 
 if TYPE_CHECKING:  # the world is loaded when it is wanted, not for --help
     from sim.parallel import Done
@@ -57,7 +57,7 @@ def run(args: argparse.Namespace) -> int:
     from sim.scenario import draw, with_set
 
     if args.exercise is not None:
-        from sim.exercise.simulation import scenario
+        from sim.exercise_scenario import scenario
 
         return _one(with_set(scenario(args.exercise, 1 if args.seed is None else args.seed), args.set), args)
     several = args.seeds is not None

@@ -6,7 +6,8 @@
 4. A fork is known to all, and nothing above it counts.
 6. Memory does not grow with the ledger: what an engine holds is bounded by links and logs.
 8. No relay keeps a body back: of what counts, all have what one has.
-9. What is sealed opens for its readers and for nobody else, and says the same to all of them (`access_judge.py`).
+9. What is sealed opens for its readers and for nobody else, and says the same to all of them
+(`sim/checks/access_judge.py`).
 10. A text that two keys of its agency erased is on no disk.
 7. What was signed by a right clock is shown with its time, however far that clock was ahead before.
 """
@@ -23,13 +24,13 @@ from protocol.body import time_of
 from protocol.frame import Run
 from protocol.limits import CLOCK_CARRIED_MS
 from protocol.message import Fork
-from sim.access_judge import Judge
-from sim.attesters import check_attested
-from sim.disk import MemoryStorage
-from sim.erasures import still_held
-from sim.model import Found, judge_world, naive_root
-from sim.stage import Machine
-from sim.withheld_bodies import kept_back
+from sim.actors.erasures import still_held
+from sim.checks.access_judge import Judge
+from sim.checks.attesters import check_attested
+from sim.checks.model import Found, judge_world, naive_root
+from sim.checks.withheld_bodies import kept_back
+from sim.machines.disk import MemoryStorage
+from sim.machines.stage import Machine
 from sim.world import World
 
 SPARE = 512  # things that an engine may hold beside those for each link and log

@@ -14,8 +14,8 @@ from typing import Any, Final
 
 from keys.errors import StorageError, UsageError
 from keys.signing import PublicKey
+from sim.machines.stage import SECOND
 from sim.scenario import RunResult, Scenario
-from sim.stage import SECOND
 from sim.world import World
 
 LOOKS: Final = 2400  # about so many a run

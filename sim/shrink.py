@@ -10,8 +10,8 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Final
 
+from sim.machines.stage import Weather
 from sim.scenario import WEATHER, Scenario, kind
-from sim.stage import Weather
 
 RUNS_MAX: Final = 300
 NODES_MIN: Final = 2

@@ -1,12 +1,14 @@
 """The simulated world: real engines and ledgers over simulated disks, clocks and links, in one plain event heap.
 
     World(seed, size, weather)     founded; nothing has happened yet
-    World.run(until_ns)            let time pass (`stage.py`)
+    World.run(until_ns)            let time pass (`sim/machines/stage.py`)
     World.calm_down()              faults and writing stop
 
-Machines crash in the middle of a commit and start again from what their disk kept. `links.py` is the network,
-`writers.py` the people, `sealed_writers.py` those who write for some only, `agencies.py` and `hostile.py` those who
-certify them, `liar.py` the node that keeps to no rule, `founding.py` the charter and the keys.
+Machines crash in the middle of a commit and start again from what their disk kept. `sim/machines/links.py` is the
+network,
+`sim/actors/writers.py` the people, `sim/actors/sealed_writers.py` those who write for some only,
+`sim/actors/agencies.py` and `sim/actors/hostile.py` those who certify them, `sim/actors/liar.py` the node that keeps to
+no rule, `sim/machines/founding.py` the charter and the keys.
 """
 
 from functools import partial
@@ -34,19 +36,19 @@ from node.engine.events import (
     TimerFired,
 )
 from node.engine.settings import EngineSettings
-from sim.agencies import Agencies
-from sim.attesters import Attesters
-from sim.caches import share
-from sim.disk import MemoryStorage
-from sim.erasures import ErasurePlan
-from sim.founding import ROGUES, founding, key_of
-from sim.hostile import Hostile
-from sim.liar import Liar
-from sim.links import SimulatedLinks
-from sim.sealed_writers import SealedWriters
-from sim.stage import MINUTE, MS, SECOND, Backup, Machine, Stage, Weather
-from sim.withheld_bodies import kept_back
-from sim.writers import Writers
+from sim.actors.agencies import Agencies
+from sim.actors.erasures import ErasurePlan
+from sim.actors.hostile import Hostile
+from sim.actors.liar import Liar
+from sim.actors.sealed_writers import SealedWriters
+from sim.actors.writers import Writers
+from sim.checks.attesters import Attesters
+from sim.checks.withheld_bodies import kept_back
+from sim.machines.caches import share
+from sim.machines.disk import MemoryStorage
+from sim.machines.founding import ROGUES, founding, key_of
+from sim.machines.links import SimulatedLinks
+from sim.machines.stage import MINUTE, MS, SECOND, Backup, Machine, Stage, Weather
 
 SIZE_EVERY: Final = 16  # steps between looks at how much an engine holds
 CRASH_IN_COMMIT_PERCENT: Final = 3  # of commits, where machines crash at all: the moment that matters most

@@ -7,15 +7,15 @@ from pathlib import Path
 from keys.signing import PublicKey, SigningKey
 from ledger.entries.checkpoint_store import full_is_due, latest, survey
 from ledger.entries.ledger import Ledger, create
-from ledger.search.projection import Projection
+from ledger.search.sqlite.projection import Projection
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_record
 from protocol.checkpoint import draft
 from protocol.entry import EntryId, Place
 from protocol.frame import Run, sign_run
 from protocol.message import Fork
-from sim.disk import MemoryStorage
-from sim.founding import AGENCIES, found, key_of
+from sim.machines.disk import MemoryStorage
+from sim.machines.founding import AGENCIES, found, key_of
 from tests.ledgers import ids_of
 
 NAME = "attesting"

@@ -19,7 +19,7 @@ from protocol.codec import decode, encode
 from protocol.entry import Entry, EntryId, NetworkId, Place, open_row, sign_row
 from protocol.frame import Run, encode_frame
 from protocol.message import Fork, Frame
-from sim.disk import MemoryStorage
+from sim.machines.disk import MemoryStorage
 
 
 def key(name: str) -> SigningKey:

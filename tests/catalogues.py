@@ -27,7 +27,7 @@ KEYWORDS = {  # which argument is a sentence that somebody sees
 }  # fmt: skip
 LANGUAGES = ("uz", "ru")
 SAID = [  # files whose functions return sentences that somebody sees
-    ROOT / path for path in ("ledger/entries/what_if.py", "node/requests/health.py", "node/daemon/indexer_process.py")
+    ROOT / path for path in ("ledger/entries/what_if.py", "node/home/health.py", "node/daemon/indexer/process.py")
 ]
 LOGGED = (ROOT / "protocol" / "message.py",)  # what a peer sent wrongly: only the log of a node says so, in English
 SOURCES = sorted(

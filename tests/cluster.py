@@ -16,9 +16,10 @@ from keys.keyfile import KdfCost, KeyOwner, create_key_file
 from keys.signing import SigningKey
 from ledger.entries.ledger import Ledger, create, load
 from ledger.storage.lmdb_store import open_lmdb
-from node.client import request
-from node.home import Home, Settings, create_home, peer_id
-from node.submit import run_request
+from node.api.submit import run_request
+from node.client.connection import request
+from node.home import Home
+from node.home.layout import Settings, create_home, peer_id
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_record
 from protocol.card import Card

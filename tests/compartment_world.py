@@ -11,8 +11,8 @@ from random import Random
 
 from keys.sealing import Secret, seal_secret
 from keys.signing import PublicKey, SigningKey
-from ledger.authority import Authority, evaluate
 from ledger.authority.council import ActEntry
+from ledger.authority.evaluate import Authority, evaluate
 from ledger.compartments.catalogue import Catalogue, hold
 from ledger.compartments.encryption import NoWriterError, prepare, read_sealed
 from ledger.compartments.key_repair import Draft, help_out, lacks
@@ -27,7 +27,7 @@ from protocol.entry import EntryId
 from protocol.limits import SEQ_MAX
 from protocol.sealed_body import Content, contents
 from protocol.sealed_keys import Keys, Known, encode_keys, epoch_name, proof_of
-from protocol.vectors.vector_cast import NETWORK, ROOTS, founded, seeded
+from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS, founded, seeded
 
 CHARTER = founded().charter
 

@@ -18,7 +18,8 @@ import pytest
 from hypothesis import HealthCheck, settings
 
 from keys import unlocked_key
-from node.i18n import use
+from node.cli.terminal.prompter import use_terminal
+from node.text.i18n import use
 
 os.environ["TZ"] = "UZT-5"  # where people are; elsewhere commands name the zone (tests/unit/test_times.py)
 time.tzset()
@@ -27,6 +28,7 @@ gc.set_threshold(50_000)  # each full collection walks over thousands of collect
 _ACCOUNT = TemporaryDirectory(prefix="hk-")  # whoever runs the tests may have a key open: that is for them alone
 os.environ["XDG_RUNTIME_DIR"] = _ACCOUNT.name
 unlocked_key.gettempdir = lambda: _ACCOUNT.name
+use_terminal()  # for tests that call an action without a command line
 os.environ.pop("HAMKOR_KEY", None)
 os.environ.pop("COLUMNS", None)  # xdist says 80 in its workers, though nothing here writes to a terminal
 settings.register_profile("random", deadline=None, suppress_health_check=[HealthCheck.too_slow], print_blob=True)

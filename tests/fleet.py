@@ -11,8 +11,8 @@ from node.engine.engine import Engine
 from node.engine.events import Disconnect, Event, Now, PeerDown, PeerUp, Received, Send, Surveyed, TimerFired
 from node.engine.link_choice import Census, LinkChoice, is_metered
 from node.engine.settings import EngineSettings
-from sim.disk import MemoryStorage
-from sim.founding import found, key_of
+from sim.machines.disk import MemoryStorage
+from sim.machines.founding import found, key_of
 
 
 class Fleet:

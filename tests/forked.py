@@ -12,7 +12,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 _CONTEXT = multiprocessing.get_context("forkserver")
-_CONTEXT.set_forkserver_preload(["node.daemon", "node.commands.running.run", "node.cli.dispatch"])
+_CONTEXT.set_forkserver_preload(["node.daemon.main", "node.cli.commands.admin.run", "node.cli.toplevel.dispatch"])
 
 
 class Forked:

@@ -10,9 +10,9 @@ from typing import Any
 from keys.keyfile import COSTS, KeyOwner, create_key_file
 from ledger.entries.ledger import create
 from ledger.storage.lmdb_store import open_lmdb
+from node.app.core.session import Session
 from node.cli import main
-from node.home import Settings, create_home, peer_id
-from node.session import Session
+from node.home.layout import Settings, create_home, peer_id
 from protocol.acts import Certify, encode_act
 from protocol.desk import DeskBody, encode_desk
 from tests.cluster import Cluster, Node, charter_file, free_ports, seeded, until

@@ -14,7 +14,7 @@ from protocol.compartment import Grantee
 from protocol.desk import DeskBody
 from protocol.entry import EntryId
 from protocol.hit import ONCE, HitBody, OrderBody, TargetBody, encode_hit, kind_of
-from protocol.vectors.vector_cast import ROOTS
+from sim.vectors.fixtures.vector_cast import ROOTS
 from tests.compartment_world import World, person
 
 DAY_MS = 86_400_000

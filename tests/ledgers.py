@@ -20,13 +20,13 @@ from protocol.compartment import Definition
 from protocol.entry import EntryId, Place, open_row, sign_row
 from protocol.frame import Run
 from protocol.sealed_body import Content
-from sim.disk import MemoryStorage
-from sim.founding import found, key_of
+from sim.machines.disk import MemoryStorage
+from sim.machines.founding import found, key_of
 
 
 @dataclass
 class World:
-    """A ledger of the six agencies of sim/founding.py, of which three decide, and a clock that ticks by the entry."""
+    """A ledger of the six agencies of the simulator, of which three decide, and a clock that ticks by the entry."""
 
     name: str = "worlds"
     ledger: Ledger = field(init=False)

@@ -20,14 +20,14 @@ from urllib.parse import urlencode, urlsplit
 from keys.keyfile import KeyOwner, create_key_file
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
-from node.children import python
-from node.cli.adapter import session_of
-from node.cli.dispatch import dispatch
-from node.cli.parser import parse
-from node.clock import wall_ms
-from node.session import Session
+from node.app.core.session import Session
+from node.cli.parsing.adapter import session_of
+from node.cli.toplevel.dispatch import dispatch
+from node.cli.toplevel.parser import parse
+from node.system.clock import wall_ms
+from node.system.subprocesses import python
+from node.web.core.shift import Workplace
 from node.web.server import PageServer
-from node.web.shift import Workplace
 from protocol.acts import Certify, encode_act
 from protocol.zone import written
 from tests.cluster import CHEAP, HANGS_S, Cluster, seeded, sign_run, until

@@ -15,11 +15,12 @@ from textwrap import fill
 from typing import Any, Final
 from unittest.mock import patch
 
-from node.cli.parser import build_parser
-from node.cli.table import COMMANDS
-from node.commands.records.types import _field_rows
-from node.home import Home, write_settings
-from node.i18n import language, use
+from node.cli.commands.read.types import _field_rows
+from node.cli.parsing.table import COMMANDS
+from node.cli.toplevel.parser import build_parser
+from node.home import Home
+from node.home.layout import write_settings
+from node.text.i18n import language, use
 from protocol.schema import step_schemas, type_names, type_schema
 
 DOCS: Final = Path(__file__).parents[1] / "docs"

@@ -13,8 +13,9 @@ from unittest.mock import patch
 import pytest
 
 from keys.keyfile import COSTS
+from node.app.core.interaction import prompting
 from node.cli import main
-from node.session.prompt import PROMPTER
+from node.cli.terminal.prompter import TerminalPrompter
 from tests.cluster import CHEAP
 
 HOMES = {"mia-hq": "mia", "scc-hq": "scc", "imt-4": "scc"}
@@ -111,7 +112,14 @@ def town(tmp_path: Path) -> Iterator[Town]:
         yield Town()
 
 
-class _Person:
+class Person(TerminalPrompter):
+    """Somebody who is present and gets the terminal's notices. Subclasses give the answers."""
+
+    def is_present(self) -> bool:
+        return True
+
+
+class _Person(Person):
     def __init__(self, answers: Sequence[bool]) -> None:
         self.answers, self.questions = list(answers), list[str]()
 
@@ -126,11 +134,8 @@ class _Person:
 @contextmanager
 def prompted(person: Any) -> Iterator[list[str]]:
     """Commands ask this person, who must use up their `answers`; gives their `questions`."""
-    token = PROMPTER.set(person)
-    try:
+    with prompting(person):
         yield person.questions
-    finally:
-        PROMPTER.reset(token)
     assert not person.answers
 
 

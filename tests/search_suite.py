@@ -15,7 +15,7 @@ from ledger.search.reviews import DAY_MS, MONTH_MS, Term
 from protocol.body import Consultation, encode_consultation, encode_record, encode_step
 from protocol.entry import EntryId
 from protocol.limits import SEQ_MAX
-from sim.founding import START_WALL_MS
+from sim.machines.founding import START_WALL_MS
 from tests.ledgers import World
 
 LATER_MS = START_WALL_MS + 7 * 12 * MONTH_MS

@@ -10,10 +10,10 @@ from typing import Any
 
 from keys.signing import SigningKey
 from ledger.entries.ledger import load
+from node.app.reading.store import open_reader
 from node.cli import main
 from node.client import open_node
-from node.files import FileStore
-from node.session.store import open_reader
+from node.files.store import FileStore
 from protocol.body import encode_step
 from protocol.entry import EntryId, Place
 from protocol.frame import Draft, decode_frame, sign_run

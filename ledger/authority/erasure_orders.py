@@ -9,8 +9,8 @@ from typing import Final, NamedTuple
 
 from keys.errors import FormatError
 from keys.signing import PublicKey, verify
-from ledger.authority import Authority
 from ledger.authority.council import ActEntry, Council
+from ledger.authority.evaluate import Authority
 from protocol.acts import Certify, parse_act
 from protocol.card import consent_bytes
 from protocol.erasure import Erasure

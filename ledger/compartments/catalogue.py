@@ -1,6 +1,6 @@
 """The catalogue of compartments, collected from entries of the kinds `readers`, `keys` and `sealed`.
 
-    readers = people(ledger.authority, ledger.acts)      # start again from here whenever authority changes
+    readers = people(ledger.authority.evaluate, ledger.acts)      # start again from here whenever authority changes
     catalogue = hold(network_id, readers)
     rows, cursor = ledger.kept(cursor, 1000)             # from 0 on, and then as entries arrive
     catalogue = catalogue.with_rows(rows)

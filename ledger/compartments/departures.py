@@ -8,8 +8,8 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import Final
 
 from keys.signing import PublicKey
-from ledger.authority import Authority
 from ledger.authority.council import ActEntry
+from ledger.authority.evaluate import Authority
 from protocol.acts import Act, Approve, Certify, Propose
 from protocol.entry import EntryId
 from protocol.sealed_keys import FORKED, Known

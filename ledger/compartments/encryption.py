@@ -1,6 +1,6 @@
 """Seals an entry for a compartment, and reads a sealed entry.
 
-    readers = people(ledger.authority, ledger.acts)                 # the members of all circles
+    readers = people(ledger.authority.evaluate, ledger.acts)                 # the members of all circles
     catalogue = hold(ledger.network_id, readers).with_rows(rows)    # the rows are from `ledger.kept`
     ring = Ring(officer_key)                                        # the secrets that this key can decrypt
 

@@ -10,8 +10,8 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 
 from keys.signing import PublicKey
-from ledger.authority import Authority, Standing
 from ledger.authority.council import ActEntry
+from ledger.authority.evaluate import Authority, Standing
 from ledger.compartments.departures import Leaving
 from ledger.entries.causal_past import read
 from protocol.compartment import Grantee

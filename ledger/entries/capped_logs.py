@@ -8,8 +8,8 @@ from typing import NamedTuple
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
-from ledger.authority import Standing
 from ledger.authority.council import ActEntry
+from ledger.authority.evaluate import Standing
 from ledger.entries.ledger import Ledger
 from ledger.entries.what_counts import end_of
 from protocol.acts import Admit, Propose, Rekey, parse_act

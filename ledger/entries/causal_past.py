@@ -9,8 +9,8 @@ from typing import Final
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
-from ledger.authority import Authority, evaluate
 from ledger.authority.council import ActEntry
+from ledger.authority.evaluate import Authority, evaluate
 from ledger.entries.ledger import Ledger
 from protocol.acts import Act, Certify, Propose, Rekey, Remove, Revoke, parse_act
 from protocol.entry import Entry, EntryId

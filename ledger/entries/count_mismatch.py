@@ -10,7 +10,7 @@ that they hold of these (6.2), so two nodes can count different parts and still 
 from collections.abc import Mapping
 
 from keys.signing import PublicKey
-from ledger.authority import Authority
+from ledger.authority.evaluate import Authority
 from ledger.entries.rows import held_id, seqs_of
 from ledger.entries.what_counts import end_of
 from ledger.storage import Reader

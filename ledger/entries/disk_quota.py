@@ -18,7 +18,7 @@ from collections.abc import Callable, Mapping
 from typing import Final, Protocol
 
 from keys.signing import PublicKey
-from ledger.authority import Authority
+from ledger.authority.evaluate import Authority
 
 RESERVE_BYTES: Final = 16 * 1024 * 1024  # about 50,000 certificates; on a small disk, an eighth of it is reserved
 ENOUGH_BYTES: Final = 1 << 30  # with this much free, everything is admitted: two million records

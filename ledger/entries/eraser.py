@@ -15,9 +15,9 @@ from typing import Final, NamedTuple, TypeAlias, cast
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
-from ledger.authority import Authority
 from ledger.authority.council import ActEntry
 from ledger.authority.erasure_orders import KEYS_MIN, ErasureOrder, agencies_of, agreed
+from ledger.authority.evaluate import Authority
 from ledger.entries.missing_bodies import is_bare, log_numbered
 from ledger.entries.rows import Kept, held_id
 from ledger.storage import Reader, Writer

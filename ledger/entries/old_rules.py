@@ -10,7 +10,8 @@ from dataclasses import replace
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
-from ledger.authority import (
+from ledger.authority.council import ActEntry, decide, lower
+from ledger.authority.evaluate import (
     Authority,
     Ended,
     Standing,
@@ -19,7 +20,6 @@ from ledger.authority import (
     _select_acts_by_rank,
     _verify_consent,
 )
-from ledger.authority.council import ActEntry, decide, lower
 from ledger.entries.ledger import Ledger, _is_announced
 from ledger.entries.rows import log_of
 from ledger.entries.what_counts import Measure, end_of

@@ -10,7 +10,7 @@ from contextlib import suppress
 
 from keys.errors import FormatError, StorageError
 from keys.signing import PublicKey
-from ledger.authority import Standing
+from ledger.authority.evaluate import Standing
 from ledger.entries.ledger import Ledger
 from ledger.entries.rows import log_of, seqs_back
 from ledger.storage import Reader

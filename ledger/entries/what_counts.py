@@ -16,7 +16,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from keys.signing import PublicKey, Signature, verify
-from ledger.authority import Authority
+from ledger.authority.evaluate import Authority
 from ledger.entries.rows import held_id
 from ledger.storage import Reader
 from ledger.storage.layout import PLACE, LogState

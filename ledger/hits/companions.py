@@ -5,7 +5,7 @@ from contextlib import suppress
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
-from ledger.authority import Authority
+from ledger.authority.evaluate import Authority
 from ledger.entries.ledger import Arrived
 from protocol.entry import EntryId
 from protocol.hit import HeardBody, HitBody, TargetBody, parse_hit

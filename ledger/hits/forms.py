@@ -17,9 +17,9 @@ from unicodedata import normalize
 
 from keys.errors import UsageError
 from ledger.records.lookalikes import compact_number
-from ledger.search.folding import fold, words_of
-from ledger.search.selectors import phone_written, phones, plain_gaps, plates
-from ledger.search.sounds import sounds
+from ledger.search.language.folding import fold, words_of
+from ledger.search.language.selectors import phone_written, phones, plain_gaps, plates
+from ledger.search.language.sounds import sounds
 from protocol.codec import Value
 from protocol.hit import Selector
 from protocol.limits import NAME_BYTES_MAX

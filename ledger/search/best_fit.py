@@ -20,12 +20,12 @@ from itertools import pairwise
 from typing import Final, NamedTuple
 
 from ledger.records.lookalikes import compact_number
-from ledger.search.folding import fold, other_keyboard, words_of
-from ledger.search.fragments import fragment_terms, name_tokens
-from ledger.search.gazetteer import concepts, is_kind
 from ledger.search.index import Hit
+from ledger.search.language.folding import fold, other_keyboard, words_of
+from ledger.search.language.fragments import fragment_terms, name_tokens
+from ledger.search.language.gazetteer import concepts, is_kind
+from ledger.search.language.selectors import phone_written, plates
 from ledger.search.query import Query, all_of, any_of, parse_query, split_query
-from ledger.search.selectors import phone_written, plates
 
 _NUMBER_WEIGHT, _INITIAL_WEIGHT, _WORD_WEIGHT, _CONTEXT_WEIGHT = 5, 3, 2, 1
 _CLUES_MAX: Final = 7  # counting those that occur in some record; their combinations cost at most 127 searches

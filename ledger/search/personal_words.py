@@ -4,8 +4,8 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Final
 
-from ledger.search.folding import coarse
-from ledger.search.selectors import phone_key, phones, plate_key, plates
+from ledger.search.language.folding import coarse
+from ledger.search.language.selectors import phone_key, phones, plate_key, plates
 from protocol.codec import Value
 
 _NAME_FIELDS: Final = frozenset({"aliases", "name", "names", "owner", "persons", "subscriber", "suspects"})  # fields

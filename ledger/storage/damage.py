@@ -9,7 +9,7 @@ from bisect import bisect_right
 from collections.abc import Iterator, Sequence
 
 from keys.errors import DamagedError
-from ledger.storage import Reader
+from ledger.storage.contract import Reader
 
 
 class Undamaged:

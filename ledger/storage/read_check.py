@@ -8,7 +8,7 @@ from contextlib import closing, suppress
 from pathlib import Path
 
 from keys.errors import HamkorError
-from ledger.storage import TABLES
+from ledger.storage.contract import TABLES
 from ledger.storage.damage import Undamaged
 from ledger.storage.lmdb_store import open_lmdb
 

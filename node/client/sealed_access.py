@@ -18,8 +18,8 @@ from typing import cast
 from keys.entropy import Entropy
 from keys.errors import FormatError
 from keys.signing import PublicKey, Signature, SigningKey, verify
-from ledger.authority import evaluate_held
 from ledger.authority.council import ActEntry
+from ledger.authority.evaluate import evaluate_held
 from ledger.compartments.catalogue import Catalogue, hold
 from ledger.compartments.key_repair import Draft, help_out, lacks_now
 from ledger.compartments.people import People, people
@@ -30,16 +30,16 @@ from ledger.compartments.teams import TeamEntry, words
 from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Arrived
 from ledger.entries.rows import Kept
-from node.client import Node
-from node.errors import not_understood
+from node.api.arguments import Request
+from node.api.errors import not_understood
+from node.client.connection import Node
 from node.home import Home
-from node.requests.arguments import Request
-from node.requests.desk import Desk
-from node.requests.handing_on import Courier
-from node.requests.join import joined
-from node.requests.one_event import Events
-from node.requests.reader_names import handed_to, spaces_for
-from node.requests.sealed_index import Opened
+from node.requests.handlers.router import Desk
+from node.requests.sealed.index import Opened
+from node.requests.sealed.key_sharing import Courier
+from node.requests.sealed.merge import joined
+from node.requests.views.reader_names import handed_to, spaces_for
+from node.requests.views.same_event import Events
 from protocol.acts import Cutoff
 from protocol.charter import Charter
 from protocol.codec import Value

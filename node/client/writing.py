@@ -15,11 +15,11 @@ from keys.entropy import system_entropy
 from keys.errors import BusyError, KeyFileError, MarkError
 from keys.mark import Mark, mark_path
 from keys.signing import PublicKey, SigningKey
-from node.client import Node
-from node.clock import wall_ms
-from node.errors import not_understood
-from node.requests.clock_doubts import hold
-from node.submit import BATCH_MAX, batch_size, naming, pending_runs, refuse_other_network, remember, salted
+from node.api.errors import not_understood
+from node.api.submit import BATCH_MAX, batch_size, naming, pending_runs, refuse_other_network, remember, salted
+from node.client.connection import Node
+from node.system.clock import wall_ms
+from node.text.clock_warnings import hold
 from protocol.acts import word_for
 from protocol.codec import Value
 from protocol.entry import EntryId, NetworkId, Place
@@ -145,7 +145,7 @@ class _Prepared:
     acts: tuple[EntryId, ...]
     whole: bool  # the node has caught up with another node, or there is no other
     now_ms: int  # by this machine's clock
-    doubt: Value  # what speaks against that clock: see `node.requests.clock_doubts.hold`
+    doubt: Value  # what speaks against that clock: see `node.text.clock_warnings.hold`
     awaited: str = ""  # why the node does not know yet how far logs went
 
 

@@ -6,13 +6,13 @@ from typing import Final
 import trio
 
 from keys.errors import HamkorError
-from node.clock import wall_ms
 from node.daemon.driver import Driver
 from node.engine.events import Submitted, TroublesChanged
-from node.requests.clock_doubts import is_off
-from node.requests.clocks import clock_view
-from node.requests.health import why_silent
-from node.requests.write_check import why_closed
+from node.home.health import why_silent
+from node.home.write_check import why_closed
+from node.requests.views.clocks import clock_view
+from node.system.clock import wall_ms
+from node.text.clock_warnings import is_off
 from protocol.codec import Value
 
 _LOOK_S: Final = 10.0  # between looks, or the interval of sync if that is shorter

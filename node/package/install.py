@@ -13,10 +13,10 @@ from shutil import copyfile, rmtree, which
 from tempfile import TemporaryDirectory
 from typing import Final
 
-from node.children import python
 from node.package.folder import PLAIN_SOURCES, RUN_LOCK, PackageError, copy_source
 from node.package.share import COMPLETIONS, DOCS, MAN_PAGE, write_share
 from node.package.version import build_version
+from node.system.subprocesses import python
 
 _ENVIRONMENT: Final = "lib/hamkor"
 _PREVIOUS: Final = "lib/hamkor.previous"

@@ -11,7 +11,7 @@ import trio
 
 from keys.errors import BusyError, LocalError, UsageError
 from keys.signing import PublicKey
-from node.transport.fixes import parse_listen, parse_target, peer_name
+from node.transport.libp2p_patches import parse_listen, parse_target, peer_name
 
 _WILDCARDS = ("/ip4/0.0.0.0", "/ip6/::")
 

@@ -2,11 +2,11 @@
 
 from pathlib import Path
 
-from node.cli.arguments import Commands, add_parser, runs
-from node.cli.table import COMMANDS
-from node.i18n import _
-from node.render import say
-from node.session import Session
+from node.app.core.session import Session
+from node.cli.parsing.arguments import Commands, add_parser, runs
+from node.cli.parsing.table import COMMANDS
+from node.cli.terminal.output import say
+from node.text.i18n import _
 
 
 def add(commands: Commands) -> None:

@@ -14,11 +14,11 @@ from typing import Final
 
 from keys.errors import LocalError
 from keys.files import replace_file
-from node.children import python_line
-from node.i18n import language
-from node.machine import account_folder
-from node.session import Session
-from node.web.shift import Workplace, named_key
+from node.app.core.session import Session
+from node.system.accounts import account_folder
+from node.system.subprocesses import python_line
+from node.text.i18n import language
+from node.web.core.shift import Workplace, named_key
 
 _BROWSERS: Final = ("chromium", "chromium-browser", "google-chrome", "microsoft-edge", "firefox", "firefox-esr")
 _SNAPS: Final = Path("/snap/bin")

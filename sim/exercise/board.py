@@ -15,10 +15,10 @@ from ledger.records.field_values import names
 from ledger.records.view import author_view, summary
 from ledger.search.operations import step_operations
 from ledger.search.query import parse_query, wanted_authors
-from ledger.search.sqlite_index import Search
-from node.client.direct import up_to_date
+from ledger.search.sqlite.sqlite_index import Search
+from node.app.reading.store import open_reader
+from node.client.offline import up_to_date
 from node.home import Home
-from node.session.store import open_reader
 from protocol.acts import Certify, Revoke, parse_act
 from protocol.codec import Value
 

@@ -18,9 +18,11 @@ from shlex import quote
 from typing import TYPE_CHECKING, Final
 
 from keys.errors import LocalError, UsageError
-from node.cli.arguments import Commands, add_parser, at_terminal, command, subcommands
-from node.i18n import _, language, use
-from node.render import bold, note, print_json, room, say, span, table, when, wrapped
+from node.app.core.interaction import can_ask
+from node.cli.parsing.arguments import Commands, add_parser, command, subcommands
+from node.cli.terminal.output import bold, note, print_json, room, say, table, wrapped
+from node.text.formatting import span, when
+from node.text.i18n import _, language, use
 
 if TYPE_CHECKING:
     from sim.exercise.case import Case
@@ -35,7 +37,7 @@ def add(commands: Commands) -> None:
     """Add `hamkor exercise` to the command line."""
     whole = add_parser(commands, "exercise", _("a case that teams work over a network of its own, and a debrief"))
     named = subcommands(whole)
-    named.required = not at_terminal()
+    named.required = not can_ask()
     whole.set_defaults(run=offer_cases)
     listed = command(named, "cases", "", _("the cases that come with the program"), "hamkor exercise cases")
     listed.set_defaults(run=cases)
@@ -69,7 +71,7 @@ def add(commands: Commands) -> None:
     start.add_argument(
         "case",
         metavar="CASE",
-        nargs="?" if at_terminal() else None,
+        nargs="?" if can_ask() else None,
         help=_("as for play; or the folder of an exercise, to go on with it"),
     )
     start.add_argument("--keep", type=Path, metavar="DIR", help=_("the folder to make it in"))
@@ -154,7 +156,7 @@ def offer_cases(args: argparse.Namespace) -> int:
 
 def _ask_case() -> str:
     """The name of a case, or the folder of an exercise that was begun here."""
-    from node.session.prompt import line
+    from node.cli.terminal.prompt import line
     from sim.exercise.network import CASE_FILE
 
     found = {name: case_of(name)[0] for name in shipped()}
@@ -172,12 +174,12 @@ def _ask_case() -> str:
         while (typed := line("  [1] > ") or "1") not in known:
             note("  " + _("type a number from 1 to {count}").format(count=len(offered)))
     except EOFError:
-        raise UsageError(_("no text was given; nothing was done")) from None
+        raise UsageError("no text was given; nothing was done") from None
     return known[typed]
 
 
 def _free_folder() -> Path:
-    from node.session.files import numbered_paths
+    from node.app.core.files import numbered_paths
 
     return next(path for path in numbered_paths(Path(_LED)) if not path.exists())
 
@@ -185,7 +187,7 @@ def _free_folder() -> Path:
 def _seat_lines(network: "Network", case: "Case") -> list[str]:
     """What each player types. At a terminal: in whichever folder, and with whom that makes them."""
     seats = network.seats(case)
-    if not at_terminal():
+    if not can_ask():
         return [_("each team opens a terminal, and types:"), *(f"  . {path}" for path in seats)]
     typed = [_seat_line(path) for path in seats]
     first = {team.unit: team.officers[0] for team in case.teams if len(team.officers) > 1}
@@ -294,7 +296,7 @@ def start_case(args: argparse.Namespace) -> int:
     _check_free(args.html)
     if begun:
         case, network = read_case(Path(args.case) / CASE_FILE), opened(Path(args.case))
-    elif args.keep is None and not at_terminal():
+    elif args.keep is None and not can_ask():
         raise UsageError("say where the exercise is to be kept, with --keep DIR")
     else:
         case, raw = case_of(args.case)

@@ -12,7 +12,7 @@ from typing import Any, Final
 
 from keys.errors import BusyError
 from node.home import open_home
-from node.i18n import _
+from node.text.i18n import _
 from protocol.charter import CONTROL
 from sim.exercise.board import board_of
 from sim.exercise.case import Case, Inject, Move, Text, When, spoken_in, with_ids

@@ -3,10 +3,10 @@
 from html import escape
 from typing import Final
 
-from node.i18n import _, noted
-from node.pages.page import escaped, section, table, when_of, whole_page, zone_of
-from node.render import span
-from node.values import in_words
+from node.reports.html import escaped, section, table, when_of, whole_page, zone_of
+from node.text.formatting import span
+from node.text.i18n import _, noted
+from node.text.labels import in_words
 from protocol.zone import local
 from sim.exercise.case import Text
 from sim.exercise.debrief import Debrief, FactSpread, Happened, Knew

@@ -13,8 +13,9 @@ from time import perf_counter
 from typing import Final
 
 from keys.errors import BusyError
-from node.i18n import _, language, spoken, use
-from node.render import print_json, when
+from node.cli.terminal.output import print_json
+from node.text.formatting import when
+from node.text.i18n import _, language, spoken, use
 from protocol.charter import CONTROL
 from sim.demo_data import is_on_disk, scenario_text, seizures
 from sim.exercise.case import Case, Inject, Move, spoken_in

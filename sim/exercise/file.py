@@ -18,7 +18,7 @@ from keys.keyfile import KeyOwner
 from keys.signing import PublicKey
 from keys.translatable import told
 from ledger.search.query import parse_query
-from node.commands.records.fit_to_type import fill_record, fill_step
+from node.app.forms.normalize import fill_record, fill_step
 from protocol.charter import CONTROL
 from protocol.schema import record_problems, step_problems
 from sim.exercise.case import ACTS, MOVES, Case, ExerciseTeam, Expected, Fact, Inject, Move, When, spoken_in, with_ids

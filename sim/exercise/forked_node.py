@@ -30,7 +30,7 @@ class ForkedNode:
     """
 
     def __init__(self, home: Path) -> None:
-        import_module("node.daemon")
+        import_module("node.daemon.main")
         sys.stdout.flush()
         sys.stderr.flush()
         self.returncode: int | None = None

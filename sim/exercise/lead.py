@@ -5,8 +5,8 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from keys.errors import HamkorError, UsageError
-from node.i18n import _, noted, spoken
-from node.render import fit, span
+from node.text.formatting import fit, span
+from node.text.i18n import _, noted, spoken
 from protocol.charter import CONTROL
 from protocol.zone import local
 from sim.exercise.case import Inject, Move

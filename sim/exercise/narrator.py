@@ -8,7 +8,7 @@ from pathlib import Path
 from textwrap import wrap
 from typing import Final
 
-from node.render import bold, room, say_lines
+from node.cli.terminal.output import bold, room, say_lines
 
 _COLUMNS_MAX: Final = 79
 _INDENT: Final = "   "

@@ -24,12 +24,12 @@ from typing import Final
 from keys.entropy import system_entropy
 from keys.errors import FormatError, HamkorError, LocalError
 from keys.keyfile import read_owner
-from node.addresses import listening_host
-from node.client.visits import hosting
-from node.clock import CLOCK_FILE, Pace, set_clock
-from node.commands.membership.visit import Visit
-from node.i18n import _
-from node.meeting import Meeting
+from node.cli.commands.enrol.visit import Visit
+from node.client.enrolment import hosting
+from node.daemon.links.enrolment_host import Meeting
+from node.home.addresses import listening_host
+from node.system.clock import CLOCK_FILE, Pace, set_clock
+from node.text.i18n import _
 from protocol.charter import CONTROL
 from protocol.spoken_words import to_words
 from protocol.visit import SECRET_BYTES

@@ -5,7 +5,7 @@ from functools import partial
 from protocol.body import encode_record
 from sim.exercise.case import Case, Inject, Move, spoken_in
 from sim.exercise.command import case_of
-from sim.stage import MS, Machine
+from sim.machines.stage import MS, Machine
 from sim.world import World
 
 

@@ -11,8 +11,8 @@ from contextlib import contextmanager
 from shutil import get_terminal_size
 from typing import Final
 
-from node.i18n import _
-from node.render import fit
+from node.text.formatting import fit
+from node.text.i18n import _
 from sim.exercise.lead import Lead
 
 _TICK_S: Final = 0.5

@@ -11,8 +11,8 @@ from protocol.acts import Certify
 from protocol.compartment import Grantee
 from protocol.entry import EntryId
 from protocol.hit import HitBody
-from sim.founding import key_of
-from sim.stage import Stage
+from sim.machines.founding import key_of
+from sim.machines.stage import Stage
 
 CODES: Final = ("mia", "scc", "sss")
 

@@ -11,8 +11,8 @@ from functools import cache, partial
 from random import Random
 from typing import Final, NamedTuple
 
-from ledger.authority import evaluate
 from ledger.authority.council import ActEntry
+from ledger.authority.evaluate import evaluate
 from ledger.compartments.people import People, people
 from ledger.hits.clerk import Clerk
 from ledger.hits.desks import AgencyDesk, desk_at
@@ -23,11 +23,11 @@ from protocol.compartment import Grantee
 from protocol.desk import DeskBody
 from protocol.entry import EntryId
 from protocol.hit import HitBody, encode_hit, kind_of
-from sim.founding import START_WALL_MS, founding, key_of
 from sim.hits.cast import CODES, DUTY, NODES, OFFICERS, Actor
 from sim.hits.judge import DAY_MS, Measures
 from sim.hits.story import HitStory
-from sim.stage import MINUTE, MS, SECOND, Stage, Weather
+from sim.machines.founding import START_WALL_MS, founding, key_of
+from sim.machines.stage import MINUTE, MS, SECOND, Stage, Weather
 
 _HOUR: Final = 60 * MINUTE
 _DAY: Final = DAY_MS * MS

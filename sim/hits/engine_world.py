@@ -25,7 +25,7 @@ from ledger.hits.desks import DESK, AgencyDesk, desks_of
 from ledger.hits.letters import Letter
 from ledger.hits.papers import Paper, Papers, papers_of
 from ledger.hits.turns import DeskTurn
-from ledger.search.index_rows import SEALING
+from ledger.search.sqlite.index_rows import SEALING
 from protocol.acts import Revoke, encode_act
 from protocol.compartment import hit_definition
 from protocol.desk import DeskBody, encode_desk
@@ -33,15 +33,15 @@ from protocol.entry import Entry, EntryId
 from protocol.erasure import Erasure, encode_erasure
 from protocol.hit import HitBody, encode_hit, kind_of
 from protocol.sealed_body import contents
-from sim.founding import key_of
+from sim.actors.writers import ALL, Spaced
 from sim.hits.cast import CODES, DUTY, NODES, OFFICERS, Actor
 from sim.hits.judge import Measures
 from sim.hits.story import HitStory
 from sim.invariants import check
+from sim.machines.founding import key_of
+from sim.machines.stage import MINUTE, MS, SECOND, Machine, Stage
 from sim.scenario import SETTLE_NS, draw_weather
-from sim.stage import MINUTE, MS, SECOND, Machine, Stage
 from sim.world import World
-from sim.writers import ALL, Spaced
 
 _MACHINES: Final = 2 * len(CODES)
 _ROUND_MS: Final = 180_000

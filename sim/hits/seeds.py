@@ -50,7 +50,7 @@ def play_hits(seed: int, *, engine: bool = False) -> HitRun:
 
 @contextmanager
 def _as_in_a_world(measures: Measures) -> Iterator[None]:
-    """Set the desks' measures, and let the nodes share the results of pure functions, as `sim/caches.py` does."""
+    """Set the desks' measures, and let the nodes share the results of pure functions."""
     real = [(module, name, getattr(module, name)) for module, name in _PURE]
     cached = {function: lru_cache(None)(function) for _, _, function in real}
     try:

@@ -20,10 +20,11 @@ from typing import TypeAlias
 
 from nacl.bindings import crypto_sign_open
 
-from ledger.audit import Options, audit_bundle, audit_storage
+from ledger.audit import audit_bundle, audit_storage
 from ledger.audit.finding import Report
+from ledger.audit.run import Options
 from ledger.storage.lmdb_store import open_lmdb
-from node.commands.checking.worker_processes import on_all_cores
+from node.cli.commands.audit.worker_processes import on_all_cores
 from protocol.bundle import read_bundle
 from protocol.charter import Charter
 from protocol.entry import read_row, signed_bytes

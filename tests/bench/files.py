@@ -5,7 +5,7 @@ from functools import partial
 from pathlib import Path
 from random import Random
 
-from node.files import FileStore
+from node.files.store import FileStore
 from protocol.limits import CHUNK_BYTES_MAX, FILE_BYTES_MAX
 from tests.bench.local import Bench
 from tests.bench.pair import WAIT_S, number

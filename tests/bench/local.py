@@ -15,9 +15,9 @@ from keys.signing import SigningKey
 from ledger.entries import ingest
 from ledger.entries.ledger import Ledger, create, load
 from ledger.storage.lmdb_store import open_lmdb
+from node.api.submit import sign_batch
 from node.client import open_node
 from node.client.writing import write
-from node.submit import sign_batch
 from protocol.entry import Place, open_row
 from protocol.frame import Draft, Run, encode_frame
 from tests.bench import peers

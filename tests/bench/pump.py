@@ -68,7 +68,7 @@ class _Keeper:
 
 
 async def _take(path: str | None = None) -> None:
-    from node.transport import Down, Got, Up, open_transport
+    from node.transport.host import Down, Got, Up, open_transport
 
     keeper = None if path is None else _Keeper(path)
     async with open_transport(
@@ -94,7 +94,7 @@ async def _take(path: str | None = None) -> None:
 
 
 async def _give(address: str, size_bytes: int, message_bytes: int) -> None:
-    from node.transport import Up, open_transport
+    from node.transport.host import Up, open_transport
 
     message = bytes(message_bytes)
     async with open_transport(seed=seeded("giver").seed, listen=[], allowed=lambda _: True) as transport:

@@ -17,11 +17,11 @@ from ledger.compartments.encryption import Pen, prepare
 from ledger.compartments.people import people
 from ledger.compartments.ring import Ring
 from ledger.entries.ledger import Ledger, load
-from ledger.search.projection import Projection
+from ledger.search.sqlite.projection import Projection
 from ledger.storage.lmdb_store import open_lmdb
 from node.client import open_node
 from node.client.writing import write
-from node.requests.sealed_reader import SealedReader
+from node.requests.sealed.reader import SealedReader
 from protocol.compartment import definition
 from protocol.frame import Draft, sign_run
 from protocol.sealed_body import contents

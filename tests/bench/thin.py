@@ -16,14 +16,14 @@ import pytest
 
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
-from node.daemon.census import checkpoint_interval_s
+from node.daemon.links.fleet_size import checkpoint_interval_s
 from node.engine.events import Send, Surveyed
 from node.engine.link_choice import LINKS, Census
 from node.engine.settings import EngineSettings
 from protocol.body import encode_record
 from protocol.frame import encode_frame
 from protocol.version import CHECKPOINT_S
-from sim.stage import MINUTE, SECOND, Machine, Weather
+from sim.machines.stage import MINUTE, SECOND, Machine, Weather
 from sim.world import World
 from tests.bench.local import Bench
 from tests.bench.pair import growing

@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from node.clock import machine_ms
+from node.system.clock import machine_ms
 from tests.cluster import until
 from tests.page_world import PASSPHRASE, Units, page_process, running_units
 

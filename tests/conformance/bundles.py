@@ -2,21 +2,21 @@
 
 import json
 from io import BytesIO
-from pathlib import Path
 from tempfile import NamedTemporaryFile
 from typing import Any
 
 import pytest
 
 from ledger.entries.ledger import Ledger, create
-from node.bundle_import import Import
+from node.home.bundle_import import Import
 from protocol.bundle import read_bundle
 from protocol.charter import encode_charter_file
 from protocol.entry import Entry, open_row
 from protocol.frame import Run, decode_frame
 from protocol.message import Frame
-from protocol.vectors import vector_cast
-from sim.disk import MemoryStorage
+from sim.machines.disk import MemoryStorage
+from sim.vectors import make_vectors
+from sim.vectors.fixtures import vector_cast
 
 CHARTER = vector_cast.founded().charter
 CHARTER_FILE = encode_charter_file(vector_cast.founded())
@@ -24,7 +24,7 @@ Case = dict[str, Any]
 
 
 def valid(family: str) -> list[Case]:
-    return json.loads(Path(vector_cast.__file__).with_name(f"{family}.json").read_text())["valid"]
+    return json.loads((make_vectors.FOLDER / f"{family}.json").read_text())["valid"]
 
 
 def first_by_default(family: str, count: int) -> list[Any]:

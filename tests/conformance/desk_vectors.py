@@ -7,7 +7,6 @@ import re
 from collections.abc import Callable, Collection, Iterator
 from contextlib import suppress
 from functools import partial
-from pathlib import Path
 from random import Random
 from typing import cast
 
@@ -18,8 +17,8 @@ from ledger.hits.forms import read_selector
 from ledger.hits.letters import round_bytes
 from ledger.hits.papers import Circles, Paper
 from ledger.hits.turns import DeskTurn
-from ledger.search.folding import fold
-from ledger.search.sounds import sounds
+from ledger.search.language.folding import fold
+from ledger.search.language.sounds import sounds
 from protocol.desk import DeskBody
 from protocol.entry import EntryId
 from protocol.hit import (
@@ -39,11 +38,11 @@ from protocol.hit import (
     parse_hit,
 )
 from protocol.question import proof_of_hit
-from protocol.vectors import make_vectors
-from protocol.vectors.vector_cast import Case
+from sim.vectors import make_vectors
+from sim.vectors.fixtures.vector_cast import Case
 from tests.hit_world import AGENCIES, DAY_MS, Desks, key
 
-FILE = Path(make_vectors.__file__).with_name("desk.json")
+FILE = make_vectors.FOLDER / "desk.json"
 ABOUT = (
     "SPEC.md 20.3, 20.4. A case that `is` a phone, number or person has the `forms` of what was `typed`; none if "
     "refused. In a scene, `desks` and `people` hold from their step on. An entry is `given` or `erased`. At a `turn` "

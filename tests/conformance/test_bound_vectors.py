@@ -22,13 +22,13 @@ from ledger.entries.capped_logs import capped_logs
 from ledger.entries.ledger import create
 from ledger.proof.verdict import verify_file
 from ledger.records.document import fold
-from node.client.visits import hosting, visit
-from node.commands.import_export.export import export
+from node.app.core.session import Session
+from node.app.reading.store import write_bundle
+from node.cli.commands.import_export.export import export
+from node.client.enrolment import hosting, visit
 from node.engine import events
 from node.engine.engine import Engine
 from node.engine.peer import Peer
-from node.session import Session
-from node.session.store import write_bundle
 from protocol.bundle import BundleWriter, read_bundle
 from protocol.checkpoint import Attested, CheckpointChain, draft
 from protocol.codec import encode
@@ -39,10 +39,10 @@ from protocol.message import Frame
 from protocol.reconcile import Head, HeadIndex
 from protocol.stick import box_pad, largest_file, open_stick
 from protocol.stick_word import unpack_words
-from protocol.vectors.vector_cast import NETWORK, T0, seeded
 from protocol.verify_proof import check
 from protocol.visit import open_answer
-from sim.disk import MemoryStorage
+from sim.machines.disk import MemoryStorage
+from sim.vectors.fixtures.vector_cast import NETWORK, T0, seeded
 from tests.conformance.bundles import CHARTER, CHARTER_FILE, Case, entries_in, imported
 from tests.conformance.test_document_vectors import operation
 from tests.conformance.test_home_vectors import new_home, take_in

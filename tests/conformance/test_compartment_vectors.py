@@ -1,7 +1,6 @@
 """The vectors of SPEC.md 13: names, boxes and bodies come out as they say, and no bit of them can be changed."""
 
 import json
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -23,10 +22,10 @@ from protocol.grant import encode_grant, handed_keys, parse_grant
 from protocol.sealed_body import Content, body_key, context_of, epoch_of, open_content
 from protocol.sealed_keys import circle_pair, encode_keys, epoch_name, parse_keys, proof_of
 from protocol.team import encode_team, parse_team
-from protocol.vectors import make_vectors
+from sim.vectors import make_vectors
 
 Case = dict[str, Any]
-FILE = json.loads((Path(make_vectors.__file__).parent / "compartment.json").read_text())
+FILE = json.loads((make_vectors.FOLDER / "compartment.json").read_text())
 
 
 def cases(title: str, *kinds: str) -> list[Any]:

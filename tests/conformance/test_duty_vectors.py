@@ -16,19 +16,20 @@ from keys.errors import UsageError
 from keys.mark import Mark
 from ledger.entries.checkpoint_store import stated
 from ledger.entries.ledger import Ledger, create
-from ledger.search.projection import Projection
-from node import clock
+from ledger.search.sqlite.projection import Projection
+from node.api.signed_reading import sign_reading
+from node.daemon.control.handlers import LiveRequests
 from node.daemon.driver import Driver
-from node.daemon.live_requests import LiveRequests
-from node.daemon.own_log import submitted
-from node.home import Home, Settings, create_home
-from node.requests.signed_reading import sign_reading
+from node.daemon.signing.node_writer import submitted
+from node.home import Home
+from node.home.layout import Settings, create_home
+from node.system import clock
 from protocol import version
 from protocol.codec import decode
 from protocol.frame import Run
-from protocol.vectors.ledger_vectors import signer
-from protocol.vectors.vector_cast import T0
-from sim.disk import MemoryStorage
+from sim.machines.disk import MemoryStorage
+from sim.vectors.fixtures.ledger import signer
+from sim.vectors.fixtures.vector_cast import T0
 from tests.conformance.bundles import CHARTER_FILE, Case, runs_in, valid
 
 NODE = signer("N")

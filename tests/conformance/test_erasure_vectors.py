@@ -8,7 +8,7 @@ from ledger.audit import audit_bundle, audit_storage
 from ledger.entries.eraser import without_body
 from protocol.frame import Run, encode_frame
 from protocol.message import Frame
-from protocol.vectors.make_vectors import bundle_bytes
+from sim.vectors.make_vectors import bundle_bytes
 from tests.conformance.bundles import CHARTER, Case, entries_in, imported, name_of, synced, valid
 
 CASES = valid("erasure")

@@ -10,13 +10,13 @@ from keys.errors import FormatError, KeyFileError, MarkError, NetworkMismatchErr
 from keys.keyfile import load_key_file
 from keys.mark import Mark
 from keys.signing import PublicKey
-from node.commands.running.heads import read_heads
+from node.cli.commands.admin.heads import read_heads
 from protocol.sealed_file import open_piece
-from protocol.vectors import make_vectors
-from protocol.vectors.vector_cast import NETWORK, OFFICER
+from sim.vectors import make_vectors
+from sim.vectors.fixtures.vector_cast import NETWORK, OFFICER
 
 Case = dict[str, Any]
-FOLDER = Path(make_vectors.__file__).parent
+FOLDER = make_vectors.FOLDER
 
 
 def cases(family: str, title: str) -> list[Any]:

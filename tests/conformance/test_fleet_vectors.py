@@ -12,14 +12,14 @@ import trio
 from trio.testing import MockClock
 
 from keys.signing import PublicKey
-from node.daemon import calls
-from node.daemon.census import checkpoint_interval_s, stated_interval_s
-from node.daemon.dialler import Dialler
+from node.daemon.links import remote_requests as calls
+from node.daemon.links.dialer import Dialler
+from node.daemon.links.fleet_size import checkpoint_interval_s, stated_interval_s
 from node.engine import events
 from node.engine.engine import Engine
 from node.engine.link_choice import Census, LinkChoice
-from node.files import FileStore
-from node.home import whole_address
+from node.files.store import FileStore
+from node.home.layout import whole_address
 from protocol.message import FULL, Bye, Hello, Message, NodeCall, Routes, encode_message, read_message
 from protocol.version import FLEETS, Version
 from tests.conformance.bundles import CHARTER, Case, imported, name_of, valid

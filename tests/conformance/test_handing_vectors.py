@@ -10,7 +10,7 @@ from keys.signing import SigningKey
 from ledger.compartments.key_repair import lacks, mend
 from ledger.compartments.ring import Ring
 from ledger.compartments.scope import compartment
-from ledger.search.projection import Projection
+from ledger.search.sqlite.projection import Projection
 from tests.conformance.bundles import Case, imported, name_of, valid
 from tests.conformance.test_readers_vectors import at_node
 

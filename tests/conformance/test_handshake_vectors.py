@@ -13,15 +13,16 @@ import trio
 
 from keys.signing import PublicKey, SigningKey
 from ledger.entries.ledger import create
-from ledger.search.projection import Projection
+from ledger.search.sqlite.projection import Projection
 from node.daemon.driver import Driver
-from node.daemon.own_log import submitted
+from node.daemon.signing.node_writer import submitted
 from node.engine.events import PeerUp
-from node.home import Settings, create_home, whole_address
-from node.transport import DialError, Transport, TransportLimits, Up, fixes, open_transport
-from node.transport.fixes import BoundedYamux, GatedNoise, LostError, RawStream, Secured, Stream, parse_target
-from protocol.vectors.ledger_vectors import signer
-from sim.disk import MemoryStorage
+from node.home.layout import Settings, create_home, whole_address
+from node.transport import libp2p_patches as fixes
+from node.transport.host import DialError, Transport, TransportLimits, Up, open_transport
+from node.transport.libp2p_patches import BoundedYamux, GatedNoise, LostError, RawStream, Secured, Stream, parse_target
+from sim.machines.disk import MemoryStorage
+from sim.vectors.fixtures.ledger import signer
 from tests.conformance.bundles import CHARTER_FILE, Case, name_of, runs_in, valid
 
 NODE = signer("N")

@@ -14,16 +14,17 @@ from keys.keyfile import COSTS, KeyOwner, create_key_file
 from keys.signing import PublicKey, SigningKey
 from ledger.compartments.shared_node import unshown_spaces
 from ledger.entries.ledger import create
+from node.app.core.session import Session
+from node.app.reading.store import open_reader, write_bundle
+from node.app.sealing.parse_readers import directory_of
+from node.app.sealing.seal import write_sealed
 from node.client import open_node
 from node.client.sealed_access import fetch
-from node.commands.access.seal import write_sealed
-from node.commands.access.typed_readers import directory_of
-from node.files import FileStore
-from node.home import Home, Settings, create_home
-from node.session import Session
-from node.session.store import open_reader, write_bundle
+from node.files.store import FileStore
+from node.home import Home
+from node.home.layout import Settings, create_home
 from protocol.body import encode_record
-from protocol.vectors.vector_cast import NODE
+from sim.vectors.fixtures.vector_cast import NODE
 from tests.conformance.bundles import CHARTER_FILE, Case, entries_in, first_by_default, name_of, valid
 
 

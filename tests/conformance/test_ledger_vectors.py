@@ -11,7 +11,7 @@ from ledger.audit.finding import Report
 from ledger.audit.source import BundleSource
 from ledger.audit.state import Options
 from ledger.compartments.teams import voices
-from protocol.vectors.vector_cast import ROOTS, founded
+from sim.vectors.fixtures.vector_cast import ROOTS, founded
 from tests.conformance.bundles import CHARTER, Case, imported, name_of, synced, valid
 
 

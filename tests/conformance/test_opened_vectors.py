@@ -11,18 +11,19 @@ import pytest
 
 from keys.keyfile import KeyOwner
 from keys.signing import SigningKey
-from ledger.audit import Options, audit_bundle
+from ledger.audit import audit_bundle
+from ledger.audit.run import Options
 from ledger.entries.ledger import Ledger
-from ledger.search.projection import MemoryIndex
+from ledger.search.sqlite.projection import MemoryIndex
+from node.app.core.session import Session
+from node.app.reading.sealed import note_reading, seal
+from node.app.reading.store import open_reader
+from node.app.records.erase import _orders
+from node.app.sealing.share import tell
 from node.client.sealed_access import fetch
-from node.commands.access.erase import _orders
-from node.commands.access.tell import tell
-from node.requests.hit_desk import HitDesk
-from node.requests.reading_journal import Noted, ReadingJournal
-from node.requests.sealed_reader import SealedReader
-from node.session import Session
-from node.session.sealed import note_reading, seal
-from node.session.store import open_reader
+from node.requests.audit_log.journal import Noted, ReadingJournal
+from node.requests.sealed.hit_desk import HitDesk
+from node.requests.sealed.reader import SealedReader
 from protocol.body import Consultation, encode_step, parse_step
 from protocol.entry import EntryId
 from protocol.grant import parse_grant

@@ -12,18 +12,18 @@ from keys.mark import Mark, mark_path
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.entries.versions import versions
-from ledger.search.projection import Projection
+from ledger.search.sqlite.projection import Projection
+from node.cli.commands.trust.council import deciding_acts, why_not
 from node.client import writing
-from node.commands.membership.council import deciding_acts, why_not
-from node.requests.checkpoints import CheckpointRequests
-from node.requests.desk import Desk
+from node.requests.handlers.router import Desk
+from node.requests.views.checkpoints import CheckpointRequests
 from protocol import version
 from protocol.acts import Propose, parse_act, word_for
 from protocol.body import encode_record, encode_step
 from protocol.codec import decode
 from protocol.entry import open_row
 from protocol.frame import Run
-from protocol.vectors.ledger_vectors import signer
+from sim.vectors.fixtures.ledger import signer
 from tests.conformance.bundles import Case, imported, name_of, valid
 
 NODE = signer("N").public

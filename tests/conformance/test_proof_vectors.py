@@ -1,7 +1,6 @@
 """The vectors of proofs and of checkpoints: each comes to what its file says, and is refused for the reason it says."""
 
 import json
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -13,11 +12,11 @@ from protocol.charter import decode_charter_file, verify_charter
 from protocol.checkpoint import CheckpointChain, check_note, note_key, parse_checkpoint, read_note, render_note
 from protocol.entry import NetworkId
 from protocol.proof import END
-from protocol.vectors import make_vectors
 from protocol.verify_proof import check
+from sim.vectors import make_vectors
 
 Case = dict[str, Any]
-FOLDER = Path(make_vectors.__file__).parent
+FOLDER = make_vectors.FOLDER
 CHARTER_FILE = bytes.fromhex(json.loads((FOLDER / "charter.json").read_text())["valid"][0]["hex"])
 CHARTER = verify_charter(decode_charter_file(CHARTER_FILE))
 

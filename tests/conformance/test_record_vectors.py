@@ -7,10 +7,10 @@ import pytest
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.records.handling import document_mark
-from ledger.search.projection import MemoryIndex
 from ledger.search.reviews import review_ms
-from ledger.search.sqlite_index import Search
-from node.requests.workflows import Boards, receipts_due
+from ledger.search.sqlite.projection import MemoryIndex
+from ledger.search.sqlite.sqlite_index import Search
+from node.requests.views.boards import Boards, receipts_due
 from tests.conformance.bundles import Case, imported, name_of, valid
 
 

@@ -11,7 +11,7 @@ from keys.errors import FormatError
 from keys.signing import SigningKey
 from protocol.stick import box_pad, open_stick
 from protocol.stick_word import unpack_words
-from protocol.vectors.vector_cast import NETWORK
+from sim.vectors.fixtures.vector_cast import NETWORK
 from tests.conformance.test_file_vectors import Case, cases
 
 

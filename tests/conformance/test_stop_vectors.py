@@ -13,15 +13,15 @@ from unittest.mock import patch
 import pytest
 
 from keys.signing import SigningKey
-from node.files import FileStore
+from node.app.reading.store import open_reader
+from node.app.stick.statements import KnownWords
+from node.app.stick.sync import Stop
+from node.files.store import FileStore
 from node.home import Home
-from node.session.store import open_reader
-from node.stick.stop import Stop
-from node.stick.words import KnownWords
 from protocol.frame import decode_frame
 from protocol.stick import UNFINISHED, OpenedStick, PartKind, box_pad, open_stick
 from protocol.stick_word import Word, hashes_in, unpack_words
-from protocol.vectors.vector_cast import NETWORK
+from sim.vectors.fixtures.vector_cast import NETWORK
 from tests.conformance.bundles import Case, first_by_default, name_of
 from tests.conformance.test_home_vectors import new_home, take_in
 
@@ -109,7 +109,7 @@ def test_what_a_stop_takes_and_leaves(case: Case, tmp_path: Path) -> None:
     key, stick = SigningKey(unhex(case["seed"])), Stick(tmp_path / "stick", case)
     home, before = new_home(tmp_path, key), stick.files()
     prepare(home, key, case)
-    with patch.multiple(os, fsync=stick.fsync, statvfs=stick.statvfs), patch("node.stick.stop.wall_ms") as clock:
+    with patch.multiple(os, fsync=stick.fsync, statvfs=stick.statvfs), patch("node.app.stick.sync.wall_ms") as clock:
         clock.return_value = case["now_ms"]
         report = Stop(home, stick.folder, key).run()
     new = {path: raw for path, raw in stick.files().items() if path not in before}

@@ -7,11 +7,11 @@ import pytest
 from ledger.compartments.audiences import audiences_of, hand_over
 from ledger.compartments.encryption import prepare_any
 from ledger.entries.ledger import Arrived
-from node.requests.open_records import OpenRecords
+from node.requests.sealed.open_records import OpenRecords
 from protocol.body import encode_record, encode_step
 from protocol.compartment import Definition, Grantee, definition
 from protocol.entry import EntryId
-from protocol.vectors.vector_cast import NETWORK, ROOTS
+from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS
 from tests import ledgers
 from tests.compartment_world import World, person
 from tests.conformance.test_compartment_vectors import Case, cases

@@ -11,11 +11,11 @@ import trio
 from trio.testing import MockClock, wait_all_tasks_blocked, wait_all_threads_completed
 
 from keys.signing import PublicKey
-from node.daemon.file_traffic import FileTraffic
-from node.daemon.sealed_copies import SealedCopies, keeping
+from node.daemon.files.sealed_replication import SealedCopies, keeping
+from node.daemon.files.transfer import FileTraffic
 from node.engine.events import ChunkAsked, ChunkBrought, KeepAsked
 from node.engine.flow import Room
-from node.files import FileStore
+from node.files.store import FileStore
 from protocol.message import Keep, Piece, read_message
 from protocol.version import Version
 from tests.conformance.bundles import Case, imported, name_of, valid

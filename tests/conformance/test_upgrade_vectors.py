@@ -8,17 +8,17 @@ from typing import Any, NoReturn
 import pytest
 
 from keys.errors import FormatError
-from ledger import authority
+from ledger.authority import evaluate as authority
 from ledger.entries.ledger import create
-from ledger.search.projection import Projection
-from node.commands.running.status import troubles
-from node.home import Settings, create_home
-from node.i18n import use
-from node.lost_store import load_or_renew
-from node.requests.desk import Desk
-from protocol.vectors.ledger_vectors import signer
+from ledger.search.sqlite.projection import Projection
+from node.app.reading.status import troubles
+from node.home.layout import Settings, create_home
+from node.home.lost_store import load_or_renew
+from node.requests.handlers.router import Desk
+from node.text.i18n import use
 from protocol.version import Version, encode_version
-from sim.disk import MemoryStorage
+from sim.machines.disk import MemoryStorage
+from sim.vectors.fixtures.ledger import signer
 from tests.conformance.bundles import CHARTER_FILE, Case, name_of, runs_in, valid
 
 ALI = signer("ali").public

@@ -5,7 +5,6 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from hashlib import sha256
 from io import BytesIO
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -30,14 +29,14 @@ from protocol.message import Message, decode_message, encode_message
 from protocol.message import read_message as read_later_message
 from protocol.reading_signature import is_signed, parse_reading
 from protocol.reconcile import Head, HeadIndex, cut, reply
-from protocol.vectors import make_vectors
-from protocol.vectors.vector_cast import NETWORK, OFFICER, ROOTS, T0, founded
 from protocol.version import parse_version
-from sim.disk import MemoryStorage
+from sim.machines.disk import MemoryStorage
+from sim.vectors import make_vectors
+from sim.vectors.fixtures.vector_cast import NETWORK, OFFICER, ROOTS, T0, founded
 
 Case = dict[str, Any]
 ERRORS = {"format": FormatError, "admission": AdmissionError, "network": NetworkMismatchError}
-FOLDER = Path(make_vectors.__file__).parent
+FOLDER = make_vectors.FOLDER
 PARTLY_READ = {  # a newer program wrote them, and part of what they say is ignored, by SPEC.md 9.1 and 6
     "record with a name this version does not know", "version with a name this version does not know",
     "reading with a name this version does not know", "hello of a newer program",

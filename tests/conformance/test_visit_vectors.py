@@ -18,17 +18,17 @@ from trio.testing import MockClock
 from keys.errors import FormatError, LocalError
 from keys.keyfile import COSTS, KeyOwner, create_key_file
 from keys.signing import PublicKey, SigningKey
-from node.client.visits import _serve
-from node.commands.membership import found
-from node.daemon.visitors import Visitors
-from node.meeting import Meeting
-from node.session import Session
+from node.app.core.session import Session
+from node.cli.commands.enrol import found
+from node.client.enrolment import _serve
+from node.daemon.links.enrolment import Visitors
+from node.daemon.links.enrolment_host import Meeting
 from protocol.card import encode_card_file
 from protocol.charter import decode_charter_file
 from protocol.invitation import decode_invitation
 from protocol.spoken_words import from_words
-from protocol.vectors.vector_cast import CARDS, ROOTS, T0, filler
 from protocol.visit import Answer, GuestQuestion, open_answer, open_question, seal_question
+from sim.vectors.fixtures.vector_cast import CARDS, ROOTS, T0, filler
 from tests.conformance.bundles import Case, entries_in
 from tests.conformance.test_vectors import cases
 

@@ -9,15 +9,15 @@ from typing import Any, Final
 from keys.keyfile import KdfCost, KeyOwner, create_key_file
 from keys.mark import Mark
 from ledger.audit.resume_file import Journal
-from node.submit import run_request
+from node.api.submit import run_request
 from protocol.codec import encode
 from protocol.container import pack_file
 from protocol.entry import NetworkId, Place
 from protocol.frame import Run, sign_run
 from protocol.limits import DEPTH_MAX
 from protocol.message import Fork, encode_message
-from protocol.vectors import make_vectors
-from sim.founding import key_of
+from sim.machines.founding import key_of
+from sim.vectors import make_vectors
 from tests.fuzz.targets import ID, KEY, PASSPHRASE
 from tests.fuzz.typed import EXAMPLES
 
@@ -88,7 +88,7 @@ def file_name(raw: bytes) -> str:
 
 
 def _cases(family: str) -> list[dict[str, Any]]:
-    file = json.loads((Path(make_vectors.__file__).parent / f"{family}.json").read_text())
+    file = json.loads((make_vectors.FOLDER / f"{family}.json").read_text())
     return [*file["valid"], *file.get("refused", ())]
 
 

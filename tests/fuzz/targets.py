@@ -30,13 +30,13 @@ from keys.sealing import NONCE_BYTES, Secret, derived, encrypt
 from keys.signing import PublicKey
 from ledger.audit.resume_file import read_journal
 from ledger.entries.ledger import Ledger, create
-from ledger.search.projection import Projection
-from node.commands.import_export.sheet import is_workbook, sheet_of
-from node.commands.running.heads import HEADS_BYTES_MAX, read_heads
-from node.daemon.control import REQUEST_BYTES_MAX, Request, _read
-from node.requests.desk import Desk
-from node.requests.framing import framed
-from node.submit import pending_runs, read_run
+from ledger.search.sqlite.projection import Projection
+from node.api.framing import framed
+from node.api.submit import pending_runs, read_run
+from node.app.tables.sheet import is_workbook, sheet_of
+from node.cli.commands.admin.heads import HEADS_BYTES_MAX, read_heads
+from node.daemon.control.server import REQUEST_BYTES_MAX, Request, _read
+from node.requests.handlers.router import Desk
 from protocol.acts import Certify, encode_act, parse_act
 from protocol.body import encode_address, encode_record, encode_step, parse_address, parse_record, parse_step
 from protocol.bundle import BundleWriter, read_bundle
@@ -73,10 +73,10 @@ from protocol.sealed_keys import encode_keys, parse_keys
 from protocol.stick import OpenedStick, box_pad, open_stick
 from protocol.stick_word import pack_words, unpack_words
 from protocol.text_form import TEXT_KINDS, from_text, is_over, to_text
-from protocol.vectors.vector_cast import NETWORK, NODE
 from protocol.version import encode_version, parse_version
-from sim.disk import MemoryStorage
-from sim.founding import found, key_of, sign_run
+from sim.machines.disk import MemoryStorage
+from sim.machines.founding import found, key_of, sign_run
+from sim.vectors.fixtures.vector_cast import NETWORK, NODE
 from tests.fuzz.typed import check_typed
 
 KEY: Final = key_of("fuzz", "officer").public

@@ -7,12 +7,12 @@ from decimal import Decimal
 from typing import Final
 
 from keys.errors import UsageError
-from ledger.search.gazetteer import region_codes
-from ledger.search.periods import period
+from ledger.search.language.gazetteer import region_codes
+from ledger.search.language.periods import period
 from ledger.search.query import parse_query, with_period
-from node.commands.records.amounts import amount_written
-from node.commands.records.parse_words import checked_item, date_written, place_of, plate_of, time_written
-from node.commands.records.several import items_in, people_in, plate_and_words, plates_in
+from node.app.forms.amounts import amount_written
+from node.app.forms.parse_values import checked_item, date_written, place_of, plate_of, time_written
+from node.app.forms.split_answers import items_in, people_in, plate_and_words, plates_in
 
 NOW_MS: Final = 1_797_580_800_000  # 18 December 2026, 13:00 in Tashkent
 EXAMPLES: Final = (

@@ -30,8 +30,8 @@ from protocol.entry import EntryId, NetworkId, Place, open_row, sign_row
 from protocol.erasure import Erasure, encode_erasure
 from protocol.frame import Run, encode_frame
 from protocol.message import Fork, Frame
-from protocol.vectors import make_vectors
 from protocol.verify_proof import check as check_proof
+from sim.vectors import make_vectors
 from tests.conformance import bundles as vectors
 from tests.conformance.bundles import imported, valid
 from tests.conformance.test_erasure_vectors import without_texts
@@ -90,7 +90,7 @@ def put(runs: Iterable[Run], forks: Iterable[Fork], network: bytes) -> bytes:
 
 
 def test_vectors_are_read_and_refused_as_they_say() -> None:
-    folder = Path(make_vectors.__file__).parent
+    folder = make_vectors.FOLDER
     command = ["node", str(PROGRAM), "--vectors", str(folder), "--slow"]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr

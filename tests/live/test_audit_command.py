@@ -22,7 +22,7 @@ from ledger.audit.stretch import Checker, Result, Stretch, Task
 from ledger.storage import TABLES
 from ledger.storage.lmdb_store import open_lmdb
 from node.cli import main
-from node.commands.checking.worker_processes import on_all_cores
+from node.cli.commands.audit.worker_processes import on_all_cores
 from protocol.acts import Certify, encode_act
 from protocol.frame import sign_run
 from tests.audit_world import (
@@ -236,7 +236,7 @@ def test_interrupted_audit_says_how_to_go_on_and_goes_on(folder: Path, capsys: p
 
 STOPPED = f"""
 import os, signal, sys
-import node.commands.checking.audit as auditor
+import node.cli.commands.audit.audit as auditor
 from node.cli import main
 told = auditor._Work._tell
 def tell(work, entries, part):

@@ -18,8 +18,8 @@ from keys.keyfile import COSTS, load_key_file
 from keys.mark import Mark, birth_ns_of, mark_path
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
+from node.api.submit import sign_batch
 from node.home import open_home
-from node.submit import sign_batch
 from protocol.body import encode_record
 from protocol.entry import EntryId, Place
 from tests.cluster import CHEAP

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from node.home import peer_id, write_settings
+from node.home.layout import peer_id, write_settings
 from tests.cluster import until
 from tests.live.test_officer import Office
 

@@ -16,8 +16,8 @@ from nacl.signing import VerifyKey
 from ledger.entries.checkpoint_store import survey
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
-from node.client import request
-from node.submit import run_request
+from node.api.submit import run_request
+from node.client.connection import request
 from protocol.checkpoint import Attested, draft, read_note
 from protocol.entry import EntryId
 from tests.cluster import Cluster, Node, seizure, sign_run, until

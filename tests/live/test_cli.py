@@ -21,8 +21,8 @@ from keys.keyfile import read_owner
 from keys.mark import Mark
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
+from node.api.submit import commit_bundle
 from node.cli import main
-from node.submit import commit_bundle
 
 pytestmark = pytest.mark.live
 SECRET = "correct horse"
@@ -539,7 +539,8 @@ def test_lost_card_is_made_again_from_its_key_and_no_key_is_written_over(founded
 
 
 def test_help_of_every_command_shows_an_example() -> None:
-    from node.cli import EXTRAS, build_parser
+    from node.cli.parsing.table import EXTRAS
+    from node.cli.toplevel.parser import build_parser
 
     parser = build_parser()
     commands = next(action for action in parser._actions if isinstance(getattr(action, "choices", None), dict))

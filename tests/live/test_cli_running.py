@@ -21,7 +21,7 @@ from keys.mark import mark_path
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import LmdbStorage, open_lmdb
 from node.client import open_node
-from node.daemon import _own_store
+from node.daemon.main import _own_store
 from protocol.codec import encode
 from tests.cluster import CHEAP, Cluster, Node, until
 

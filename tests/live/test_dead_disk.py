@@ -7,7 +7,7 @@ from random import Random
 
 import pytest
 
-from node.files import FileStore
+from node.files.store import FileStore
 from protocol.limits import CHUNK_BYTES_MAX
 from tests.cluster import Node, until
 from tests.live.test_erased_texts import certify_chiefs, chunks

@@ -13,10 +13,10 @@ from pathlib import Path
 import pytest
 
 from keys.errors import StorageError
-from ledger.search.projection import Projection
-from node.children import python
+from ledger.search.sqlite.projection import Projection
 from node.cli import main
-from node.home import write_settings
+from node.home.layout import write_settings
+from node.system.subprocesses import python
 from protocol.body import encode_record
 from tests.cluster import Cluster, until
 
@@ -65,7 +65,7 @@ def test_index_that_cannot_follow_is_told_of_until_it_has(cluster: Cluster, caps
 def test_own_processes_start_in_a_folder_with_files_named_as_ours(cluster: Cluster, tmp_path: Path) -> None:
     for name in ("keys", "node", "ledger", "json", "sqlite3", "runpy"):
         (tmp_path / f"{name}.py").write_text("raise SystemExit('not ours')")
-    command, environment = python("node.index.indexer", str(cluster.nodes[0].home.path))
+    command, environment = python("node.daemon.indexer.main", str(cluster.nodes[0].home.path))
     done = subprocess.run(command, cwd=tmp_path, env=environment, input=b".", capture_output=True, check=False)
     assert (done.returncode, done.stderr) == (0, b"")
     assert set(done.stdout) <= set(b".\n")

@@ -15,14 +15,15 @@ import pytest
 from keys.errors import BusyError, HamkorError, HomeError, IndexBehindError, LocalError
 from keys.mark import Mark
 from ledger.entries.ledger import load
-from ledger.search.projection import Projection
+from ledger.search.sqlite.projection import Projection
 from ledger.storage.damage import Undamaged
 from ledger.storage.lmdb_store import open_lmdb
 from node.cli import main
-from node.home import Home, write_settings
-from node.lost_store import renew
-from node.restart import mark_unreadable
-from node.store_repair import mend
+from node.home import Home
+from node.home.layout import write_settings
+from node.home.lost_store import renew
+from node.home.restart import mark_unreadable
+from node.home.store_repair import mend
 from tests.cluster import Cluster, Node, seizure, until
 
 pytestmark = pytest.mark.live

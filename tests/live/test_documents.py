@@ -18,8 +18,8 @@ from ledger.entries.ledger import Ledger, create
 from ledger.records.document import TAG, Document, changes, fold
 from ledger.records.view import document_view, entry_view, history_view
 from ledger.search.operations import operation, step_operations
-from ledger.search.projection import Projection
 from ledger.search.query import Query
+from ledger.search.sqlite.projection import Projection
 from ledger.storage import Storage
 from ledger.storage.lmdb_store import open_lmdb
 from protocol.acts import Certify, Revoke, encode_act
@@ -30,8 +30,8 @@ from protocol.frame import Run
 from protocol.frame import sign_run as sign_drafts
 from protocol.limits import BODY_BYTES_MAX, DEPTH_MAX
 from protocol.message import Fork
-from sim.disk import MemoryStorage
-from sim.founding import found, key_of
+from sim.machines.disk import MemoryStorage
+from sim.machines.founding import found, key_of
 
 pytestmark = pytest.mark.live
 NAME = "document tests"

@@ -1,6 +1,6 @@
 """Every way out of a node, tried with records that are marked: none tells what they say, nor whether a word is in them.
 
-The ways are those of the code: the requests in `node/requests/table.py` and the commands that the parser knows. One
+The ways are those of the code: the requests in `node/api/table.py` and the commands that the parser knows. One
 that is not tried here fails.
 """
 
@@ -14,12 +14,12 @@ import pytest
 
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
-from node.cli import build_parser
+from node.api.table import BESIDE, REQUESTS, TABLE
+from node.cli.toplevel.parser import build_parser
 from node.client import open_node
-from node.client.direct import Direct
-from node.daemon.live_requests import LiveRequests
-from node.render import short_ids
-from node.requests.table import BESIDE, REQUESTS, TABLE
+from node.client.offline import Direct
+from node.daemon.control.handlers import LiveRequests
+from node.text.formatting import short_ids
 from protocol.body import encode_record, encode_step
 from protocol.codec import Value
 from protocol.entry import Place

@@ -12,10 +12,10 @@ import zstandard
 from keys.keyfile import KeyOwner, create_key_file
 from keys.mark import mark_path
 from keys.signing import SigningKey
-from ledger.search.folding import coarse
+from ledger.search.language.folding import coarse
 from ledger.storage import TABLES
 from ledger.storage.lmdb_store import open_lmdb
-from node.submit import run_request
+from node.api.submit import run_request
 from protocol.acts import Certify, encode_act
 from protocol.entry import NetworkId, Place
 from protocol.frame import sign_run

@@ -12,8 +12,8 @@ from typing import TextIO
 import pytest
 
 from node.cli import main
-from node.cli.arguments import Parser
-from node.clock import go_by
+from node.cli.parsing.arguments import Parser
+from node.system.clock import go_by
 from sim.exercise.command import add, shipped
 from sim.exercise.network import opened, until
 from tests.cluster import Cluster

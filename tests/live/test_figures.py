@@ -4,16 +4,16 @@ import csv
 import io
 from collections.abc import Iterator
 from contextlib import contextmanager
-from types import SimpleNamespace
 
 import pytest
 from python_calamine import CalamineWorkbook
 
-from node.commands.import_export.own_exports import exported_rows
-from node.commands.import_export.sheet import sheet_of
-from node.commands.import_export.write_workbook import write_excel, write_i2, write_i2_xlsx, write_xlsx
-from node.session.prompt import PROMPTER
+from node.app.core.interaction import prompting
+from node.app.tables.own_exports import exported_rows
+from node.app.tables.sheet import sheet_of
+from node.app.tables.write_workbook import write_excel, write_i2, write_i2_xlsx, write_xlsx
 from tests.live.test_officer import Office
+from tests.sealed_town import Person
 
 pytestmark = pytest.mark.live
 
@@ -35,11 +35,10 @@ def answering(*answers: str) -> Iterator[None]:
         answer = left.pop(0)
         return next(at for at, option in enumerate(options) if option.startswith(answer))
 
-    token = PROMPTER.set(SimpleNamespace(choose=choose, agree=lambda *_, **__: True))
-    try:
+    person = Person()
+    person.choose, person.agree = choose, lambda *_, **__: True
+    with prompting(person):
         yield
-    finally:
-        PROMPTER.reset(token)
     assert not left
 
 

@@ -7,7 +7,7 @@ from random import Random
 import pytest
 
 from keys.errors import UsageError
-from node.files import FileStore
+from node.files.store import FileStore
 from protocol.limits import CHUNK_BYTES_MAX
 from tests.bench.pair import number
 from tests.cluster import Cluster, Node, until
@@ -55,7 +55,7 @@ def test_an_account_that_only_uses_a_node_attaches_and_fetches_by_way_of_it(
     """Officer 0 is at a node that is no reader of the sealed record."""
     office, photo = Office(tmp_path), tmp_path / "photo.jpg"
     photo.write_bytes(Random(17).randbytes(3 * CHUNK_BYTES_MAX))
-    monkeypatch.setattr("node.commands.records.attachments.is_closed", lambda _home: True)
+    monkeypatch.setattr("node.app.records.attachments.is_closed", lambda _home: True)
     monkeypatch.setattr("node.home.Home.files_path", tmp_path / "closed")  # of this process, not of the nodes
     office.cluster.start()
     try:

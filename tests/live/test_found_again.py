@@ -7,11 +7,11 @@ from pathlib import Path
 import pytest
 
 from keys.errors import StorageError
+from node.app.reading.store import open_reader
 from node.cli import main
-from node.commands.membership.invite import invitation_of
-from node.commands.membership.new_node import own_key
+from node.cli.commands.enrol.invite import invitation_of
+from node.cli.commands.enrol.new_node import own_key
 from node.home import open_home
-from node.session.store import open_reader
 
 pytestmark = pytest.mark.live
 NODE = "--name hq --unit hq --no-passphrase --kdf interactive --yes"
@@ -48,7 +48,7 @@ def test_a_failed_founding_can_be_repeated_and_a_finished_one_names_its_key(
         raise StorageError("the disk is full")
 
     with monkeypatch.context() as patch:
-        patch.setattr("node.client._Direct.submit", full)
+        patch.setattr("node.client.connection._Direct.submit", full)
         assert hamkor(FOUND) == StorageError.exit_code
     assert not Path("hq").exists()
     assert hamkor(FOUND) == 0
@@ -61,8 +61,8 @@ def test_a_failed_founding_can_be_repeated_and_a_finished_one_names_its_key(
 def test_a_new_node_says_where_it_listens_and_invites_to_where_it_is_now(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.setattr("node.commands.membership.new_node.machine_hosts", lambda: ["2001:db8::1"])
-    monkeypatch.setattr("node.commands.membership.invite.machine_hosts", lambda: ["2001:db8::7"])
+    monkeypatch.setattr("node.cli.commands.enrol.new_node.machine_hosts", lambda: ["2001:db8::1"])
+    monkeypatch.setattr("node.cli.commands.enrol.invite.machine_hosts", lambda: ["2001:db8::7"])
     assert hamkor(FOUND) == 0
     assert "port 4090 on every network of this machine (IPv4, IPv6)" in capsys.readouterr().out
     [address] = invitation_of(open_home(Path("hq")))[0].addresses

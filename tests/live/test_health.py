@@ -16,11 +16,12 @@ import pytest
 from keys.errors import BusyError, HomeInUseError
 from keys.mark import Mark
 from ledger.entries.ledger import load
-from ledger.search.projection import Projection
+from ledger.search.sqlite.projection import Projection
 from node.cli import main
-from node.commands.running import status as status_command
-from node.home import Home, socket_address
-from node.requests.silent_nodes import cut_off_ms, load_heard, save_heard
+from node.cli.commands.admin import status as status_command
+from node.home import Home
+from node.home.last_seen import cut_off_ms, load_heard, save_heard
+from node.home.layout import socket_address
 from protocol.version import RELEASED, THIS, UNKNOWN
 from tests.cluster import Cluster, Node, seizure, until
 from tests.live.test_disks import small  # noqa: F401
@@ -73,8 +74,8 @@ def test_check_fails_for_a_node_that_is_stopped_cut_off_or_hangs(
     assert "is stopped" in typed(node, "status", "--check")[1]
     with monkeypatch.context() as patch:
         patch.delenv("HAMKOR_HOME", raising=False)
-        patch.setattr("node.home.machine_home", lambda: node.home.path)
-        patch.setattr("node.home.has_own_home", lambda: False)
+        patch.setattr("node.home.layout.machine_home", lambda: node.home.path)
+        patch.setattr("node.home.layout.has_own_home", lambda: False)
         assert main(["status"]) == 1, "no release found the machine's node"
         assert "is stopped" in typed(node, "status")[1]
 
@@ -112,7 +113,7 @@ def test_check_fails_for_a_node_that_is_stopped_cut_off_or_hangs(
 def test_check_of_a_stopped_node_builds_no_index(three: Cluster, typed: Typed, monkeypatch: pytest.MonkeyPatch) -> None:
     node = three.nodes[0]
     three.fill(node, 20)
-    monkeypatch.setattr("node.client.direct._BRIEF_LAG_MAX", 10)
+    monkeypatch.setattr("node.client.offline._BRIEF_LAG_MAX", 10)
     assert typed(node, "status", "--check", "-v")[0] == 1
     assert Projection(node.home.search_path).cursor() == 0
     assert json.loads(typed(node, "status", "--json")[1])["records"] == 20

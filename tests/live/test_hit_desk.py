@@ -8,10 +8,10 @@ import pytest
 
 from keys.entropy import system_entropy
 from ledger.entries.ledger import Ledger, load
-from ledger.search.projection import Projection
-from node.clock import wall_ms
-from node.requests.hit_desk import HitDesk
-from node.requests.sealed_reader import SealedReader
+from ledger.search.sqlite.projection import Projection
+from node.requests.sealed.hit_desk import HitDesk
+from node.requests.sealed.reader import SealedReader
+from node.system.clock import wall_ms
 from protocol.frame import sign_run
 from tests.cluster import Cluster, seeded
 from tests.hit_network import HitNetwork

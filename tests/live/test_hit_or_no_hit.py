@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
+from node.app.hits.queries import is_answered
 from node.client import open_node
 from node.client.sealed_access import fetch
-from node.commands.hits.asking import is_answered
 from tests.cluster import seeded, until
 from tests.hit_network import HitNetwork
 from tests.live.test_sealed_records import files_with
@@ -89,7 +89,7 @@ def test_a_script_that_seals_sends_what_it_always_sent(net: HitNetwork) -> None:
 
 
 def test_a_terminal_asks_by_itself_unless_told_not_to(net: HitNetwork, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("node.commands.hits.keep_named.at_terminal", lambda: True)
+    monkeypatch.setattr("node.app.hits.auto_watch.can_ask", lambda: True)
     for plate, more in (("30C111BB", ()), ("30C222BB", ("--no-hit",)), ("30C333BB", ("handling.tlp=RED",))):
         assert net.run("scc-hq", "Karimov", "add", "vehicle", f"plate={plate}", *more, "--to=scc-post", "--yes")[0] == 0
     assert [len(rows(net, "scc-hq", "Karimov", f"30C{n}BB")) for n in (111, 222, 333)] == [1, 0, 0]

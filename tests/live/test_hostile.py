@@ -7,8 +7,8 @@ import pytest
 import trio
 
 from keys.signing import PublicKey
-from node.home import peer_id
-from node.transport import Down, Got, Transport, Up, open_transport
+from node.home.layout import peer_id
+from node.transport.host import Down, Got, Transport, Up, open_transport
 from protocol.entry import NetworkId, Place, open_row, sign_row
 from protocol.frame import Run, encode_frame
 from protocol.limits import FRAME_BYTES_MAX

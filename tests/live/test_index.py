@@ -9,13 +9,13 @@ import pytest
 
 from ledger.entries.ledger import create
 from ledger.search.index import Total
-from ledger.search.projection import Projection
 from ledger.search.query import Query, parse_query
-from node.children import python
+from ledger.search.sqlite.projection import Projection
+from node.system.subprocesses import python
 from protocol.acts import Revoke, encode_act
 from protocol.entry import EntryId
 from protocol.frame import Run
-from sim.disk import MemoryStorage
+from sim.machines.disk import MemoryStorage
 from tests.cluster import Cluster
 from tests.live.test_documents import (
     CHARTER,
@@ -212,7 +212,7 @@ def test_index_of_a_store_that_was_put_back_is_built_anew(tmp_path: Path) -> Non
 
 def test_an_indexer_whose_daemon_was_killed_ends_in_silence(tmp_path: Path) -> None:
     node = Cluster.found(tmp_path, nodes=1).nodes[0]
-    command = [sys.executable, "-m", "node.index.indexer", str(node.home.path)]
+    command = [sys.executable, "-m", "node.daemon.indexer.main", str(node.home.path)]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as indexer:
         assert indexer.stdin is not None
         assert indexer.stdout is not None
@@ -227,7 +227,7 @@ def test_an_indexer_whose_daemon_was_killed_ends_in_silence(tmp_path: Path) -> N
 def test_an_indexer_that_is_told_to_end_leaves_that_to_its_daemon(tmp_path: Path) -> None:
     """A service manager tells every process of a service; what then ended first would be taken for killed."""
     node = Cluster.found(tmp_path, nodes=1).nodes[0]
-    command, environment = python("node.index.indexer", str(node.home.path))
+    command, environment = python("node.daemon.indexer.main", str(node.home.path))
     with subprocess.Popen(command, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as indexer:
         assert indexer.stdin is not None
         assert indexer.stdout is not None

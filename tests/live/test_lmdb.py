@@ -19,8 +19,8 @@ import ledger.storage.lmdb_store as module
 import ledger.storage.tiers as tiers
 from keys.errors import HomeError, StorageError
 from ledger.storage.lmdb_store import LmdbStorage, open_lmdb
-from node.restart import mark_unreadable
-from node.store_repair import mend
+from node.home.restart import mark_unreadable
+from node.home.store_repair import mend
 from tests.storage_suite import StorageMachine, StorageSuite, enter, fill, keys
 
 pytestmark = pytest.mark.live

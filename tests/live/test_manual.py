@@ -20,7 +20,7 @@ from pathlib import Path
 import pytest
 
 from keys.errors import BusyError
-from node.client import request
+from node.client.connection import request
 from tests.cluster import HANGS_S, free_ports, until
 
 ROOT = Path(__file__).parents[2]

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from node.home import write_settings
+from node.home.layout import write_settings
 from tests.cluster import until
 from tests.live.test_officer import Office
 

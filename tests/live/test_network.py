@@ -18,8 +18,8 @@ from protocol.acts import Certify, encode_act
 from protocol.body import encode_address
 from protocol.codec import Value
 from protocol.entry import Place
-from sim.disk import MemoryStorage
-from sim.founding import found, key_of, sign_run
+from sim.machines.disk import MemoryStorage
+from sim.machines.founding import found, key_of, sign_run
 from tests.cluster import Cluster, Node, seizure, until
 
 pytestmark = pytest.mark.live
@@ -138,8 +138,8 @@ def test_garbage_on_the_port_leaves_the_node_serving(four: Cluster) -> None:
 
 async def test_a_published_address_without_a_peer_id_is_dialled() -> None:
     """As another program may write it: the entry says whose it is."""
-    from node.daemon.dialler import Dialler
-    from node.transport import Up, open_transport
+    from node.daemon.links.dialer import Dialler
+    from node.transport.host import Up, open_transport
 
     network = "addresses"
     one, other = sorted((key_of(network, "node", number) for number in range(2)), key=lambda key: key.public)
@@ -169,7 +169,7 @@ def test_the_greater_key_dials_when_the_smaller_has_not() -> None:
     """It may be the only one that reaches the other."""
     from types import SimpleNamespace
 
-    from node.daemon.dialler import Dialler
+    from node.daemon.links.dialer import Dialler
 
     network = "turns"
     keys = sorted((key_of(network, "node", number) for number in range(2)), key=lambda key: key.public)
@@ -189,8 +189,8 @@ def test_the_greater_key_dials_when_the_smaller_has_not() -> None:
 
 
 async def test_a_node_that_does_not_answer_keeps_no_other_waiting(autojump_clock: MockClock) -> None:
-    from node.daemon.bell import Bell
-    from node.daemon.dialler import Dialler
+    from node.daemon.links.dialer import Dialler
+    from node.daemon.support.signal import Bell
 
     dialled: list[tuple[str, float]] = []
 

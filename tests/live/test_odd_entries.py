@@ -8,10 +8,10 @@ import pytest
 
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
+from node.app.core.session import Session
+from node.app.teamwork import exhibits
 from node.cli import main
-from node.clock import wall_ms
-from node.commands.teamwork import exhibit_questions
-from node.session import Session
+from node.system.clock import wall_ms
 from protocol.body import encode_record, encode_step
 from protocol.frame import sign_run
 from protocol.schema import step_schemas, type_names, type_schema
@@ -111,6 +111,6 @@ def test_a_move_of_an_exhibit_cannot_name_another_author_or_time(units):
 def test_exhibit_that_is_given_to_no_name_is_offered_for_taking(units, monkeypatch, fields):
     exhibit = units.write("tosheva", "add", "evidence", "exhibit_no=1", "object=bag")
     sign(units, "step", [encode_step(bytes.fromhex(exhibit), "give", fields)])
-    monkeypatch.setattr(exhibit_questions, "choose", lambda _question, _options: 0)
+    monkeypatch.setattr(exhibits, "choose", lambda _question, _options: 0)
     session = Session(home_option=units.nodes["tosheva"].home.path, key_option=units.key("tosheva"))
-    assert exhibit_questions.chosen_exhibit(session, None, giving=False) == exhibit
+    assert exhibits.chosen_exhibit(session, None, giving=False) == exhibit

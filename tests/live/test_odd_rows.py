@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from ledger.entries.ledger import load
-from ledger.search.projection import Projection
+from ledger.search.sqlite.projection import Projection
 from protocol.body import encode_record, encode_step
 from protocol.frame import Draft, sign_run
 from protocol.schema import resolve, step_schemas, type_names, type_schema

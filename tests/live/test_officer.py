@@ -18,9 +18,9 @@ import pytest
 
 from keys.errors import BusyError
 from keys.keyfile import KeyOwner, create_key_file
+from node.api.submit import BATCH_MAX
 from node.cli import main
-from node.client import _Daemon
-from node.submit import BATCH_MAX
+from node.client.connection import _Daemon
 from protocol.codec import Value
 from protocol.frame import Run
 from protocol.schema import type_names

@@ -9,16 +9,16 @@ from typing import Any
 
 import pytest
 
-from ledger.search.gazetteer import region_codes, region_name
-from node import client as node_client
-from node.clock import wall_ms
-from node.commands.records import questionnaire
-from node.commands.records.fit_to_type import fill_record
-from node.commands.records.forms import Answers, questions_of
-from node.session import Session
-from node.web.dialogue import Dialogue, UnansweredError, without_commands
-from node.web.links import POINTS_MAX, Entity, LinkGraph
-from node.web.rendering import static_files
+from ledger.search.language.gazetteer import region_codes, region_name
+from node.app.core.session import Session
+from node.app.forms.normalize import fill_record
+from node.app.forms.questions import Answers, questions_of
+from node.cli.views import questionnaire
+from node.client import writing as node_client
+from node.system.clock import wall_ms
+from node.web.core.dialogue import Dialogue, UnansweredError, without_commands
+from node.web.core.links import POINTS_MAX, Entity, LinkGraph
+from node.web.core.rendering import static_files
 from protocol.body import encode_record
 from protocol.schema import type_names, type_schema
 from tests.cluster import seeded, until
@@ -67,7 +67,7 @@ def test_screens_keep_to_their_requests_and_bytes(
         "/new/seizure": 2, "/new/alert": 3, window.send("/find", {"words": "type:seizure"}): 3,
         window.send("/links", {"entity": f"Vehicle:{PLATE}"}): 3,
     }  # fmt: skip
-    monkeypatch.setattr("node.web.call.STATUS_S", 1e-9)  # as when something has just arrived
+    monkeypatch.setattr("node.web.core.request.STATUS_S", 1e-9)  # as when something has just arrived
     asked, request = [], node_client.request
     monkeypatch.setattr(
         node_client, "request", lambda path, fields, *wait: asked.append(fields["op"]) or request(path, fields, *wait)

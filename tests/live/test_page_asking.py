@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from node import client as node_client
+from node.client import connection as node_client
 from tests.cluster import seeded, until
 from tests.hit_network import HitNetwork
 from tests.page_world import Window, serving
@@ -46,7 +46,7 @@ def line(window: Window, address: str, section: str = "asking") -> str:
 def requests(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     """What the node is asked from now on; its status is never fresh, as when something has just arrived."""
     asked, request = [], node_client.request
-    monkeypatch.setattr("node.web.call.STATUS_S", 1e-9)
+    monkeypatch.setattr("node.web.core.request.STATUS_S", 1e-9)
     monkeypatch.setattr(
         node_client, "request", lambda path, fields, *wait: asked.append(fields["op"]) or request(path, fields, *wait)
     )

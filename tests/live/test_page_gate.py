@@ -1,4 +1,4 @@
-"""Who may come into the page: a test for each row of the table in `node/web/gate.py`. The node is stopped."""
+"""Who may come into the page: a test for each row of the table in `node/web/core/gate.py`. The node is stopped."""
 
 import os
 import re
@@ -16,8 +16,9 @@ import pytest
 from keys import keyfile
 from keys.unlocked_key import opened
 from node.cli import main
-from node.web import gate, server, window
+from node.web import server, window
 from node.web.app import ADDRESSES
+from node.web.core import gate
 from tests.cluster import HANGS_S, seeded
 from tests.page_world import OFFICERS, PASSPHRASE, PLATE, Served, Units, page_process, serving
 

@@ -9,14 +9,14 @@ import pytest
 
 from ledger.entries.ledger import Ledger, create
 from ledger.search.index import Hit
-from ledger.search.projection import Projection
 from ledger.search.query import parse_query
+from ledger.search.sqlite.projection import Projection
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_record
 from protocol.entry import EntryId, Place
-from sim.disk import MemoryStorage
-from sim.founding import found, key_of, sign_run
-from sim.hostile import without_body
+from sim.actors.hostile import without_body
+from sim.machines.disk import MemoryStorage
+from sim.machines.founding import found, key_of, sign_run
 from tests.ledgers import World
 
 pytestmark = pytest.mark.live
@@ -93,7 +93,7 @@ def test_interrupted_step_is_taken_again(tmp_path: Path, ledger: Ledger, monkeyp
         raise KeyboardInterrupt
 
     with monkeypatch.context() as patch:
-        patch.setattr("ledger.search.index_rows._index", fail)
+        patch.setattr("ledger.search.sqlite.index_rows._index", fail)
         with pytest.raises(KeyboardInterrupt):
             projection.catch_up(ledger, 10)
     assert projection.cursor() == 10

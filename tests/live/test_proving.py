@@ -11,10 +11,10 @@ import pytest
 
 from keys.keyfile import load_key_file
 from ledger.entries.checkpoint_store import latest, survey
+from node.app.reading.store import open_reader
 from node.client import open_node
 from node.client.writing import write
 from node.home import open_home
-from node.session.store import open_reader
 from protocol import verify_proof
 from protocol.checkpoint import draft
 from protocol.limits import PROOF_BYTES_MAX

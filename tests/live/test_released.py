@@ -10,7 +10,8 @@ import pytest
 from keys.signing import SigningKey
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
-from node.home import Home, write_settings
+from node.home import Home
+from node.home.layout import write_settings
 from protocol.acts import Act, Certify, Revoke, encode_act
 from protocol.body import with_salt
 from protocol.bundle import BundleWriter
@@ -19,7 +20,7 @@ from protocol.entry import NetworkId, Place, sign_row
 from protocol.frame import Run, encode_frame
 from protocol.message import Frame
 from protocol.version import RELEASED, THIS
-from sim.hostile import without_body
+from sim.actors.hostile import without_body
 from tests.cluster import Cluster, Node, seeded, seizure, sign_run, until
 from tests.ledgers import ids_of
 from tests.live.test_checkpoints import typed

@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from node.pages.report import render_report
-from node.pages.report_map import _FILLS, MAP_REGIONS
+from node.reports.map import _FILLS, MAP_REGIONS
+from node.reports.seizures import render_report
 from tests.unit.test_report import REPORT
 
 BROWSER = shutil.which("chromium") or shutil.which("google-chrome")

@@ -10,10 +10,10 @@ from types import SimpleNamespace
 import pytest
 
 from keys.keyfile import load_key_file
+from node.app.reading import delivery as sending
 from node.cli import main
 from node.client import open_node
 from node.client.delivery import delivery
-from node.session import sending
 from tests.cluster import HANGS_S, until
 from tests.live.test_officer import Office
 from tests.live.test_screens import Terminal
@@ -45,9 +45,9 @@ def sit(office, monkeypatch):
             for name, stream in (("stdin", keyboard), ("stdout", screen), ("stderr", screen)):
                 patch.setattr(sys, name, stream)
             patch.setenv("HAMKOR_KEY", str(office.keys[at]))
-            for module in ("session.typed_text", "session.prompt", "commands.records.questionnaire"):
+            for module in ("terminal.prompt", "terminal.prompter", "views.questionnaire"):
                 if typed is not None:
-                    patch.setattr(f"node.{module}.line", lambda _prompt, there="": next(lines, "") or there)
+                    patch.setattr(f"node.cli.{module}.line", lambda _prompt, there="": next(lines, "") or there)
             patch.setattr(getpass, "getpass", lambda _prompt: next(passphrases))
             assert main(["--home", str(office.nodes[at].home.path), *words]) == status, screen.getvalue()
         text = re.sub("\x1b\\[[0-9]*m", "", screen.getvalue())
@@ -77,7 +77,7 @@ def test_answer_is_asked_for_outlives_wrong_passphrases_and_arrives_whole(sit, o
 def test_correction_outlives_wrong_passphrases(sit, office):
     record = office.write(0, "add", "case", "title=Termez", by=0)
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("node.session.goes_on", lambda: False)
+        patch.setattr("node.app.core.session.goes_on", lambda: False)
         assert "is kept" in sit(0, "fix", record, typed=["1", "Termiz"], secrets="abc", status=4)
     assert "Termez → Termiz" in sit(0, "fix", record)
     assert office.json(0, "show", record)["fields"]["title"] == "Termiz"
@@ -193,7 +193,7 @@ def test_watch_alone_rings_once_for_what_comes_and_leaves_it_news(sit, office, m
         raise KeyboardInterrupt
 
     turns = iter([ask, lambda: office.write(0, "add", "case", "title=Denov", by=0), lambda: None, stop])
-    monkeypatch.setattr("node.commands.records.watch.time", SimpleNamespace(sleep=lambda _s: next(turns)()))
+    monkeypatch.setattr("node.cli.commands.read.watch.time", SimpleNamespace(sleep=lambda _s: next(turns)()))
     screen = sit(0, "watch", status=130)
     assert (screen.count("30K111KK"), "\a" in screen.partition("30K111KK")[2], "Denov" in screen) == (1, True, False)
     assert "30K111KK" in sit(0, "news")
@@ -202,7 +202,7 @@ def test_watch_alone_rings_once_for_what_comes_and_leaves_it_news(sit, office, m
 @pytest.mark.parametrize("words", [("ask", "unit-1"), ("alert", "send", "--to=unit-1")])
 def test_who_does_not_want_all_to_read_it_seals_the_same_text(sit, office, monkeypatch, words):
     opened = load_key_file(office.keys[0], b"secret")
-    monkeypatch.setattr("node.session.unprotected_key", lambda _path: opened)  # no passphrase is asked for
+    monkeypatch.setattr("node.app.core.session.unprotected_key", lambda _path: opened)  # no passphrase is asked for
     text = f"Informer of {words[0]}"
     assert "nothing was written" in sit(0, *words, text, typed=["n"], secrets=(), status=1)
     screen = sit(0, *words, text, typed=["n", "y", "y"], secrets=())

@@ -10,10 +10,10 @@ import pytest
 from keys.keyfile import KeyOwner, create_key_file
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
+from node.app.core.session import Session
+from node.app.reading.prior_records import known
 from node.cli import main
-from node.commands.records.already_known import known
-from node.i18n import LANGUAGES, _, use
-from node.session import Session
+from node.text.i18n import LANGUAGES, _, use
 from protocol.body import encode_record, encode_step
 from tests.cluster import CHEAP, Cluster, sign_run
 from tests.ledgers import ids_of

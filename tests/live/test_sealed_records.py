@@ -16,11 +16,11 @@ import pytest
 
 from keys.keyfile import KeyOwner, create_key_file, read_owner
 from keys.signing import PublicKey
+from node.api.submit import run_request
+from node.app.core.session import Session
+from node.app.reading.reader import open_reading
 from node.client import Node as AnyNode
 from node.client import open_node
-from node.session import Session
-from node.session.answers import open_reading
-from node.submit import run_request
 from protocol.acts import Act, Certify, Revoke, encode_act
 from protocol.codec import Value
 from protocol.entry import Place

@@ -16,10 +16,10 @@ from keys.errors import HomeError, HomeInUseError, KeyFileError, UsageError
 from keys.files import owned_file
 from keys.keyfile import COSTS, create_key_file, read_owner
 from node.cli import main
-from node.client import request
-from node.daemon import _own_store
-from node.daemon.bell import Bell
-from node.daemon.indexer_process import Indexing
+from node.client.connection import request
+from node.daemon.indexer.process import Indexing
+from node.daemon.main import _own_store
+from node.daemon.support.signal import Bell
 from node.home import open_home
 from protocol.codec import Value
 from tests.cluster import HANGS_S, Cluster, charter_file
@@ -151,8 +151,8 @@ async def test_stop_signal_that_meets_an_indexer_still_starting_is_no_failure(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     starting = ["sh", "-c", f"echo >>{tmp_path}/starts; kill -{int(signal.SIGTERM)} $$"]
-    monkeypatch.setattr("node.daemon.indexer_process.python", lambda *_: (starting, os.environ))
-    monkeypatch.setattr("node.daemon.indexer_process._GAP_S", 0.01)
+    monkeypatch.setattr("node.daemon.indexer.process.python", lambda *_: (starting, os.environ))
+    monkeypatch.setattr("node.daemon.indexer.process._GAP_S", 0.01)
     indexing = Indexing(tmp_path, None, None, Bell())
     (tmp_path / "starts").touch()
     async with trio.open_nursery() as nursery:
@@ -172,14 +172,14 @@ def test_machines_node_reads_a_bundle_from_its_own_home(
     home.incoming_path.mkdir()  # left by a command that was killed
     cluster.start()
     assert not home.incoming_path.exists()
-    monkeypatch.setattr("node.machine.HOME", home.path)
+    monkeypatch.setattr("node.system.accounts.HOME", home.path)
     paths = []
 
-    def noting(to: Path, asked: dict[str, Value], wait_s: float) -> Value:
+    def noting(to: Path, asked: dict[str, Value], *more) -> Value:
         paths.append(asked.get("path"))
-        return request(to, asked, wait_s)
+        return request(to, asked, *more)
 
-    monkeypatch.setattr("node.client.request", noting)
+    monkeypatch.setattr("node.client.connection.request", noting)
     assert main(["--home", str(home.path), "import", str(bundle)]) == 0
     assert "0 entries are new, 2 were here already" in capsys.readouterr().out
     assert str(home.incoming_path / "all.bundle") in paths

@@ -18,7 +18,7 @@ from typing import ClassVar
 import pytest
 
 from node.home import open_home
-from node.machine import machine_home
+from node.system.accounts import machine_home
 from protocol.card import Card, encode_card_file
 from tests.cluster import HANGS_S, free_ports, until
 from tests.live.test_officer import Office
@@ -118,7 +118,7 @@ def founder(folder: Path, command: str, agency: str, port: int, network: tuple[s
 
 
 def linked(folder: Path, count: int) -> bool:
-    from node.client import request
+    from node.client.connection import request
 
     status = request(open_home(folder / ".hamkor").socket_path, {"op": "status"})
     assert isinstance(status, dict)

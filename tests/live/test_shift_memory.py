@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 
 from keys.unlocked_key import SOCKET, opened, own_folder
-from node.requests.framing import framed
+from node.api.framing import framed
 from tests.cluster import until
 from tests.live.test_erased_texts import certify_chiefs
 from tests.live.test_officer import SEIZURE, Office
@@ -39,9 +39,9 @@ def office(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Office]:
 @pytest.fixture(autouse=True)
 def unlocked(office: Office, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     monkeypatch.setenv("XDG_RUNTIME_DIR", str(tmp_path))
-    monkeypatch.setattr("node.commands.membership.unlock.other_officer", lambda *_: None)  # the keys share a folder
-    monkeypatch.setattr("node.commands.membership.unlock.is_swapped", lambda: False)
-    for module in ("node.commands.membership.unlock", "node.session.sealed", "keys.locked_memory"):
+    monkeypatch.setattr("node.app.core.officer_keys.other_officer", lambda *_: None)  # the keys share a folder
+    monkeypatch.setattr("node.cli.commands.trust.unlock.is_swapped", lambda: False)
+    for module in ("node.cli.commands.trust.unlock", "node.app.reading.sealed", "keys.locked_memory"):
         monkeypatch.setattr(f"{module}.close_to_others", lambda: "")  # it would hold for all other tests
     office.ok(1, "unlock", by=2)
     yield
@@ -52,7 +52,7 @@ def unlocked(office: Office, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) ->
 def kept(office: Office, *words: str) -> tuple[int, str, str]:
     """What a command says that may open nothing itself."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.delattr("node.session.sealed.with_mine")
+        patch.delattr("node.app.reading.sealed.with_mine")
         return office.run(1, *words)
 
 
@@ -165,7 +165,7 @@ def test_killed_reader_and_garbage_cost_no_answer(office: Office) -> None:
 
 
 def test_nothing_is_kept_where_swap_would_write_it_to_a_disk(office: Office, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("node.commands.membership.unlock.is_swapped", lambda: True)
+    monkeypatch.setattr("node.cli.commands.trust.unlock.is_swapped", lambda: True)
     assert "swap is not encrypted" in office.run(1, "unlock", by=2)[2]
     assert WORD in office.ok(1, "find", WORD)
     assert readers() == []

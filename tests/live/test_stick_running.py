@@ -14,9 +14,10 @@ from typing import Any
 import pytest
 
 from keys.keyfile import KeyOwner, create_key_file, load_key_file
-from node.client import incoming
-from node.home import open_home, write_settings
-from node.session.store import open_reader
+from node.app.reading.store import open_reader
+from node.client import bundle_upload as incoming
+from node.home import open_home
+from node.home.layout import write_settings
 from tests.cluster import CHEAP, Cluster, Node, until
 from tests.released import RELEASES, released_program
 from tests.sealed_town import Town, town  # noqa: F401

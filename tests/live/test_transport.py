@@ -12,9 +12,9 @@ from libp2p.stream_muxer.exceptions import MuxedStreamError
 
 from keys.errors import BusyError, LocalError, UsageError
 from keys.signing import PublicKey, SigningKey
-from node.client.visits import visit
-from node.transport import DialError, Down, Event, Got, Refused, Transport, TransportLimits, Up, open_transport
-from node.transport.fixes import Identity, LostError, RawStream, Stream, parse_target, peer_name
+from node.client.enrolment import visit
+from node.transport.host import DialError, Down, Event, Got, Refused, Transport, TransportLimits, Up, open_transport
+from node.transport.libp2p_patches import Identity, LostError, RawStream, Stream, parse_target, peer_name
 from node.transport.wire import Wire
 from protocol.visit import QUESTION_BYTES_MAX
 
@@ -338,7 +338,7 @@ async def test_a_peer_that_opens_streams_without_end_is_dropped() -> None:
 
 _CHILD = """
 import sys, trio
-from node.transport import open_transport
+from node.transport.host import open_transport
 async def main():
     seed, listen = bytes.fromhex(sys.argv[1]), ["/ip4/127.0.0.1/tcp/0"]
     async with open_transport(seed=seed, listen=listen, allowed=lambda _: True) as t:
@@ -609,7 +609,7 @@ async def test_a_silent_address_does_not_hold_up_another_of_the_same_peer(monkey
             await a.dial(f"/ip4/127.0.0.1/tcp/1/p2p/{peer_name(b.public)}")
 
     monkeypatch.setattr(trio, "open_tcp_stream", connect_or_hang)
-    monkeypatch.setattr("node.transport._OVERTAKE_S", 0.01)
+    monkeypatch.setattr("node.transport.host._OVERTAKE_S", 0.01)
     async with node(SMALL, limits=TransportLimits(dial_timeout_s=3600)) as a, node(LARGE) as b:
         with trio.fail_after(60):
             async with trio.open_nursery() as nursery:
@@ -626,7 +626,7 @@ def test_nodes_link_where_the_unused_dependencies_of_libp2p_are_not_installed() 
     script = f"""
 import sys, trio
 sys.modules.update(fastecdsa=None, coincurve=None, miniupnpc=None)
-from node.transport import open_transport
+from node.transport.host import open_transport
 async def main():
     ends = [open_transport(seed=bytes([n]) * 32, listen=["{HERE}"], allowed=bool) for n in (1, 2)]
     async with ends[0] as a, ends[1] as b:

@@ -1,4 +1,4 @@
-"""One test for each workaround in node/transport/fixes.py, and that a node is an ordinary libp2p peer all the same."""
+"""One test for each workaround for libp2p, and one that a node is still an ordinary libp2p peer."""
 
 import logging
 import struct
@@ -27,8 +27,8 @@ from multiaddr import Multiaddr
 
 from keys.errors import LocalError
 from keys.signing import PublicKey
-from node.transport import Got, Transport, Up, open_transport
-from node.transport.fixes import (
+from node.transport.host import Got, Transport, Up, open_transport
+from node.transport.libp2p_patches import (
     BoundedYamux,
     Identity,
     LostError,

@@ -19,9 +19,9 @@ from protocol.codec import pack, unpack_row
 from protocol.entry import open_row, sign_row
 from protocol.frame import Run, encode_frame
 from protocol.message import Frame
-from protocol.vectors.ledger_vectors import Script, signer
-from protocol.vectors.vector_cast import NETWORK, founded
-from sim.disk import MemoryStorage
+from sim.machines.disk import MemoryStorage
+from sim.vectors.fixtures.ledger import Script, signer
+from sim.vectors.fixtures.vector_cast import NETWORK, founded
 
 SPACE = sha256(b"a compartment").digest()
 

@@ -15,15 +15,15 @@ from ledger.entries.as_of import checkpoint_at, lacking, replay
 from ledger.entries.checkpoint_store import full_is_due, latest, stated, survey
 from ledger.entries.ledger import Ledger, create, load
 from ledger.records.view import document_view
-from ledger.search.projection import Projection
+from ledger.search.sqlite.projection import Projection
 from protocol.acts import Act, Approve, Certify, Propose, Rekey, Revoke, encode_act
 from protocol.body import encode_record, encode_step
 from protocol.checkpoint import State, draft
 from protocol.entry import Entry, EntryId, Place
 from protocol.frame import Draft, Run, sign_run
 from protocol.message import Fork
-from sim.disk import MemoryStorage
-from sim.founding import AGENCIES, found, key_of
+from sim.machines.disk import MemoryStorage
+from sim.machines.founding import AGENCIES, found, key_of
 
 NAME = "as of"
 START_MS = 1_767_225_600_000

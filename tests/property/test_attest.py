@@ -11,8 +11,8 @@ from protocol.body import encode_record
 from protocol.checkpoint import Attested, CheckpointChain, State, draft
 from protocol.entry import EntryId, Place
 from protocol.limits import CHECKPOINT_HEADS_MAX
-from sim.disk import MemoryStorage
-from sim.founding import found, key_of, sign_run
+from sim.machines.disk import MemoryStorage
+from sim.machines.founding import found, key_of, sign_run
 
 NAME = "attest tests"
 CHARTER = found(NAME)

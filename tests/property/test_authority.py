@@ -1,4 +1,4 @@
-"""Authority, read twice: `ledger.authority` and the auditor's own reading of SPEC.md 4.4 agree on any set of acts."""
+"""Authority, read twice: the ledger and the auditor's own reading of SPEC.md 4.4 agree on any set of acts."""
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -13,8 +13,8 @@ from hypothesis import strategies as st
 
 from keys.signing import PublicKey, Signature, SigningKey
 from ledger.audit.authority import HeldAct, judge, judge_held
-from ledger.authority import Authority, Ended, Standing, evaluate, evaluate_held, evaluate_more
 from ledger.authority.council import ActEntry
+from ledger.authority.evaluate import Authority, Ended, Standing, evaluate, evaluate_held, evaluate_more
 from protocol.acts import (
     Act,
     Admit,
@@ -619,7 +619,7 @@ def test_branch_that_a_cutoff_names_on_the_way_is_sought(monkeypatch: pytest.Mon
         return Authority({key("d"): standing}, {}, council, frozenset(endorsed))
 
     council = evaluate(founded(4, 2), []).council
-    monkeypatch.setattr("ledger.authority._evaluate_with_branches", read)
+    monkeypatch.setattr("ledger.authority.evaluate._evaluate_with_branches", read)
     found = evaluate_held(founded(4, 2), [], {key("d"): 1}, lambda cutoff: whole or cutoff == lower)
     assert found.endorsed == ({key("d")} if whole else set())
     assert (found.cutoff(key("d")), found.branch(key("d"))) == ((higher if whole else lower), higher)

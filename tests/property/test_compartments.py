@@ -3,12 +3,12 @@
 import pytest
 
 from keys.signing import PublicKey
-from ledger.authority import Standing
+from ledger.authority.evaluate import Standing
 from ledger.compartments.catalogue import hold
 from ledger.compartments.scope import compartment, readers_of
 from ledger.compartments.usable_keys import good
 from protocol.compartment import Addition, Definition, Grantee, Removal, definition, parse_readers
-from protocol.vectors.vector_cast import NETWORK, ROOTS
+from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS
 from tests.compartment_world import World, counts, person
 
 MIA, SCC = ROOTS["mia"].public, ROOTS["scc"].public

@@ -6,13 +6,13 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from ledger.search import folding, gazetteer
-from ledger.search.folding import Remembered, coarse, fold, words_of
-from ledger.search.fragments import fragment_tokens, initial_tokens
-from ledger.search.gazetteer import concept_token, concepts, region_codes, region_of
 from ledger.search.index_terms import SearchText, hyphened, index_words
-from ledger.search.selectors import numbers, phone_key, phones, plate_key, plates
-from ledger.search.sounds import respellings, sounds
+from ledger.search.language import folding, gazetteer
+from ledger.search.language.folding import Remembered, coarse, fold, words_of
+from ledger.search.language.fragments import fragment_tokens, initial_tokens
+from ledger.search.language.gazetteer import concept_token, concepts, region_codes, region_of
+from ledger.search.language.selectors import numbers, phone_key, phones, plate_key, plates
+from ledger.search.language.sounds import respellings, sounds
 
 LATIN = {
     "a": "а", "b": "б", "d": "д", "f": "ф", "g": "г", "h": "ҳ", "i": "и", "j": "ж", "k": "к", "l": "л", "m": "м",

@@ -19,8 +19,8 @@ from protocol.entry import Entry, EntryId, Place, open_row
 from protocol.frame import Run, encode_frame
 from protocol.merkle import tree_root
 from protocol.message import Fork
-from sim.disk import MemoryStorage
-from sim.founding import found, key_of, sign_run
+from sim.machines.disk import MemoryStorage
+from sim.machines.founding import found, key_of, sign_run
 from tests.ledgers import ids_of
 
 NAME = "ingest tests"

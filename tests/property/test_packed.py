@@ -12,7 +12,7 @@ from keys.errors import DamagedError
 from ledger.storage import Writer
 from ledger.storage.packed_table import ROWS, PackedReader, PackedWriter, Shape, Zstd
 from protocol.codec import unpack_row
-from sim.disk import MemoryStorage
+from sim.machines.disk import MemoryStorage
 
 ZSTD = Zstd()
 SMALL = Shape(group_bytes=1, open_bytes=50, block_bytes=30, full_bytes=45)

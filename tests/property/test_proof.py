@@ -9,7 +9,7 @@ import pytest
 
 from keys.signing import PublicKey, SigningKey
 from ledger.entries.checkpoint_store import Stated, latest, stated
-from ledger.proof import build_proof
+from ledger.proof.build import build_proof
 from ledger.proof.verdict import PROVEN, REFUSED, UNPROVEN, verify_file
 from protocol import verify_proof
 from protocol.acts import Admit, Approve, Change, Cutoff, Propose, Rekey, Remove, Threshold

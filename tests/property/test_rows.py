@@ -11,7 +11,7 @@ from protocol import entry
 from protocol.codec import TOGETHER_MAX, pack
 from protocol.entry import ALWAYS_WHOLE, EntryId, Facts, Place, read_row, read_rows
 from protocol.limits import BODY_BYTES_MAX, SEQ_MAX, TIME_MS_MAX
-from sim.founding import key_of
+from sim.machines.founding import key_of
 
 KEY = key_of("rows", "officer").public
 ID = EntryId(bytes(range(32)))

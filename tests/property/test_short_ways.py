@@ -5,8 +5,8 @@ from random import Random
 
 import pytest
 
-from ledger.search import moments
-from node.commands.records import parse_words
+from ledger.search.language import moments
+from node.app.forms import parse_values as parse_words
 
 NOTHING = re.compile("(?!)")
 

@@ -19,8 +19,8 @@ from protocol.codec import encode, unpack_row
 from protocol.entry import Entry, EntryId, Place, open_row
 from protocol.frame import Run
 from protocol.merkle import tree_root
-from sim.disk import MemoryStorage
-from sim.founding import AGENCIES, found, key_of, sign_run
+from sim.machines.disk import MemoryStorage
+from sim.machines.founding import AGENCIES, found, key_of, sign_run
 
 NAME = "standing tests"
 CHARTER = found(NAME)

@@ -18,10 +18,10 @@ from node.engine.settings import EngineSettings
 from node.engine.sync import Sync
 from sim import parallel, scenario
 from sim.command import summary
+from sim.machines.stage import FAULTS, MINUTE, Stage, Weather
 from sim.parallel import Done, many
 from sim.scenario import BIG_ENTRIES, WEATHER, RunResult, Scenario, draw, kind, run_case, settings_for, with_set
 from sim.shrink import shrink
-from sim.stage import FAULTS, MINUTE, Stage, Weather
 from sim.world import World
 
 pytestmark = pytest.mark.sim

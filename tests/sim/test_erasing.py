@@ -7,8 +7,8 @@ import pytest
 
 from ledger.entries.eraser import Eraser
 from protocol.entry import EntryId
+from sim.machines.stage import Weather
 from sim.scenario import play
-from sim.stage import Weather
 
 pytestmark = pytest.mark.sim
 

@@ -18,16 +18,16 @@ import pytest
 from keys.errors import HamkorError
 from keys.mark import Mark
 from keys.signing import PublicKey
-from ledger import authority
 from ledger.audit.authority import HeldAct, Judgement
 from ledger.authority import council
+from ledger.authority import evaluate as authority
 from ledger.authority.council import ActEntry
 from ledger.entries import checkpoint_store as attest
 from ledger.entries import what_counts as measure
 from ledger.entries.checkpoint_store import Survey
 from ledger.entries.ingest import Admission, Diverged, Outcome
 from ledger.entries.ledger import CommitResult, Ledger
-from ledger.search.projection import Projection, _StepApplier
+from ledger.search.sqlite.projection import Projection, _StepApplier
 from ledger.storage import Reader
 from ledger.storage.layout import decode_log
 from node.engine.engine import Engine
@@ -41,11 +41,11 @@ from protocol.limits import SEQ_MAX
 from protocol.merkle import log_leaf, root, tree_root
 from protocol.message import Frame
 from protocol.reconcile import Head, HeadIndex
-from sim import model
+from sim.actors.random_acts import act_in
+from sim.checks import model
 from sim.invariants import look
-from sim.random_acts import act_in
+from sim.machines.stage import MINUTE, Weather
 from sim.scenario import play
-from sim.stage import MINUTE, Weather
 from sim.world import World
 
 pytestmark = pytest.mark.sim

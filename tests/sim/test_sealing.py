@@ -9,18 +9,18 @@ import pytest
 import ledger.compartments.usable_keys as goods
 from keys.sealing import Secret
 from keys.signing import PublicKey
-from ledger.authority import Standing
+from ledger.authority.evaluate import Standing
 from ledger.compartments import key_repair, people
 from ledger.compartments.catalogue import Catalogue
 from ledger.compartments.ring import Ring, seal_to
 from ledger.compartments.scope import Scope
 from ledger.entries.rows import Kept
 from protocol.compartment import Grantee
-from protocol.vectors.vector_cast import ROOTS
-from sim.founding import AGENCIES, key_of
+from sim.actors.sealed_writers import Heard
+from sim.machines.founding import AGENCIES, key_of
+from sim.machines.stage import Weather
 from sim.scenario import draw, play, run_case, with_set
-from sim.sealed_writers import Heard
-from sim.stage import Weather
+from sim.vectors.fixtures.vector_cast import ROOTS
 from tests.compartment_world import World, person
 
 pytestmark = pytest.mark.sim

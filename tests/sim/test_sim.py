@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
+from sim.checks.model import judge_world
 from sim.invariants import check
-from sim.model import judge_world
+from sim.machines.stage import MINUTE, Weather
 from sim.scenario import play
-from sim.stage import MINUTE, Weather
 from sim.world import World
 
 pytestmark = pytest.mark.sim

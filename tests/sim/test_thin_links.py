@@ -5,7 +5,7 @@ from collections.abc import Callable
 import pytest
 
 from node.engine.backlog import StillToCome
-from sim.stage import MINUTE, SECOND, Machine, Weather
+from sim.machines.stage import MINUTE, SECOND, Machine, Weather
 from sim.world import World
 
 pytestmark = pytest.mark.sim

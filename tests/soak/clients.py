@@ -2,7 +2,7 @@
 
 import socket
 
-from node.home import socket_address
+from node.home.layout import socket_address
 from protocol.codec import encode
 from tests.cluster import Node
 

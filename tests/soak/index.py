@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from pathlib import Path
 from random import Random
 
-from ledger.search.projection import Projection
+from ledger.search.sqlite.projection import Projection
 from tests.cluster import Node
 from tests.soak.plan import Acknowledged
 
@@ -19,7 +19,7 @@ def kill_indexer(node: Node) -> None:
     assert node.process is not None
     for child in Path(f"/proc/{node.process.pid}/task").glob("*/children"):
         for pid in map(int, child.read_text().split()):
-            if b"node.index.indexer" in Path(f"/proc/{pid}/cmdline").read_bytes():
+            if b"node.daemon.indexer.main" in Path(f"/proc/{pid}/cmdline").read_bytes():
                 os.kill(pid, signal.SIGKILL)
 
 

@@ -17,7 +17,7 @@ from keys.errors import AdmissionError, BusyError, HamkorError, HomeError, Local
 from keys.keyfile import KeyOwner, create_key_file
 from keys.mark import Mark, mark_path
 from keys.signing import SigningKey
-from node.client import _Daemon
+from node.client.connection import _Daemon
 from node.client.writing import resubmit, write
 from node.home import Home
 from protocol.body import encode_step

@@ -10,7 +10,7 @@ from contextlib import suppress
 from pathlib import Path
 from unittest.mock import patch
 
-from node.stick import load
+from node.app.stick import fill as load
 from tests.soak.stick_guest import mount, power_off, put_in
 from tests.stick_round import Round
 

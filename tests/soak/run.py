@@ -15,12 +15,13 @@ from pathlib import Path
 from keys.errors import AdmissionError, BusyError, HamkorError
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
-from node.client import _Daemon
+from node.client.connection import _Daemon
 from node.client.writing import write
-from node.clock import RETRY_WAIT_S, wall_ms
 from node.engine.settings import EngineSettings
-from node.home import Home, write_settings
-from node.transport import TransportLimits
+from node.home import Home
+from node.home.layout import write_settings
+from node.system.clock import RETRY_WAIT_S, wall_ms
+from node.transport.host import TransportLimits
 from protocol.acts import Revoke, encode_act
 from protocol.entry import EntryId
 from tests.cluster import Cluster, Node, seeded

@@ -10,8 +10,8 @@ from types import SimpleNamespace
 from keys.files import replace_file
 from keys.keyfile import COSTS, KeyOwner, create_key_file, load_key_file
 from keys.signing import SigningKey
+from node.api.submit import run_request
 from node.client.writing import write
-from node.submit import run_request
 from protocol.body import encode_record
 from protocol.codec import decode, encode
 

@@ -12,7 +12,7 @@ from pathlib import Path
 from shlex import join
 
 from keys.signing import SigningKey
-from node.client import request
+from node.client.connection import request
 from protocol.codec import decode, encode
 from tests.cluster import Node
 

@@ -3,7 +3,7 @@
 import os
 from pathlib import Path
 
-from node.session.store import open_reader, write_bundle_file
+from node.app.reading.store import open_reader, write_bundle_file
 from tests.cluster import Node
 
 

@@ -9,7 +9,7 @@ from pathlib import Path
 from random import Random
 
 from keys.errors import HamkorError
-from node.files import FileStore
+from node.files.store import FileStore
 from tests.cluster import Node
 from tests.soak.plan import Upload
 

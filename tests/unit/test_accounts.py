@@ -15,13 +15,14 @@ import pytest
 import trio
 
 from keys.errors import BusyError, HomeError, LocalError, UsageError
+from node.app.core.session import Session
+from node.app.forms.questions import photo_of
 from node.cli import main
-from node.commands.records.forms import photo_of
-from node.daemon.accounts import open_home_to
-from node.daemon.control import Request, SendItems, serve_control
-from node.home import Settings, create_home, open_home
-from node.machine import account_name
-from node.session import Session
+from node.daemon.control.access import open_home_to
+from node.daemon.control.server import Request, SendItems, serve_control
+from node.home import open_home
+from node.home.layout import Settings, create_home
+from node.system.accounts import account_name
 from protocol.codec import Value, decode, encode
 
 OTHER, GROUP = 1234, 4321  # an account that is no other's, and a group that it is in
@@ -126,7 +127,7 @@ def test_an_account_that_may_not_use_a_node_is_told_whom_to_ask(
     def refuse(*_: object) -> bytes:
         raise PermissionError(13, "Permission denied")
 
-    monkeypatch.setattr("node.home.read_bounded", refuse)
+    monkeypatch.setattr("node.home.layout.read_bounded", refuse)
     assert main(["--home", str(home.path), "--lang", "en", "status"]) == HomeError.exit_code
     assert told.format(me=account_name(os.getuid()), group=group) in " ".join(capsys.readouterr().err.split())
 
@@ -137,7 +138,7 @@ def test_an_account_finds_its_own_node_or_else_the_machines(
 ) -> None:
     monkeypatch.setenv("HOME", str(folder))
     monkeypatch.delenv("HAMKOR_HOME", raising=False)
-    monkeypatch.setattr("node.machine.HOME", folder / "var")
+    monkeypatch.setattr("node.system.accounts.HOME", folder / "var")
     for name, there in ((".hamkor", own), ("var", machines)):
         if there:
             (folder / name).mkdir()
@@ -156,7 +157,7 @@ def test_an_own_home_on_a_disk_that_is_away_is_not_replaced_by_the_machines(
 ) -> None:
     monkeypatch.setenv("HOME", str(folder))
     monkeypatch.delenv("HAMKOR_HOME", raising=False)
-    monkeypatch.setattr("node.machine.HOME", folder)
+    monkeypatch.setattr("node.system.accounts.HOME", folder)
     (folder / ".hamkor").symlink_to(folder / "not mounted")
     assert Session().home_path == folder / ".hamkor"
 
@@ -185,7 +186,7 @@ def test_an_account_without_a_home_directory_is_told_what_to_do(
 ) -> None:
     for name in ("HOME", "HAMKOR_HOME"):
         monkeypatch.delenv(name, raising=False)
-    monkeypatch.setattr("node.machine.HOME", Path("/nowhere"))
+    monkeypatch.setattr("node.system.accounts.HOME", Path("/nowhere"))
     monkeypatch.setattr(os, "getuid", lambda: 54_321)  # nobody's: so `~` means nothing
     assert main(["--lang", "en", "status"]) == LocalError.exit_code
     assert "no home directory: name the node's home with --home" in " ".join(capsys.readouterr().err.split())

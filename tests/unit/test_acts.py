@@ -7,7 +7,7 @@ from hypothesis import strategies as st
 from keys.entropy import system_entropy
 from keys.errors import FormatError
 from keys.signing import PublicKey
-from node.submit import salted
+from node.api.submit import salted
 from protocol.acts import Act, Certify, Cutoff, Propose, Rekey, Remove, Revoke, Threshold, Unit, encode_act, parse_act
 from protocol.body import (
     encode_address,

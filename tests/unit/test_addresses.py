@@ -11,10 +11,11 @@ from trio.testing import MockClock
 
 from keys.errors import UsageError
 from keys.signing import SigningKey
-from node.addresses import announced, as_typed, host_and_port, listening_host, note_first_address, reachable_at
-from node.client.visits import split_address
-from node.daemon import roaming
-from node.home import Home, Settings, dialable
+from node.client.enrolment import split_address
+from node.daemon.signing import address_watch as roaming
+from node.home import Home
+from node.home.addresses import announced, as_typed, host_and_port, listening_host, note_first_address, reachable_at
+from node.home.layout import Settings, dialable
 from protocol.card import Card, encode_card_file
 
 KEY = SigningKey.from_seed(bytes(32))
@@ -57,7 +58,7 @@ def test_only_the_first_address_of_the_machine_is_left_behind(
 
 
 def test_only_the_address_of_a_router_opens_every_interface(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("node.addresses.machine_hosts", lambda: ["10.0.0.1"])
+    monkeypatch.setattr("node.home.addresses.machine_hosts", lambda: ["10.0.0.1"])
     assert [*map(listening_host, ("127.0.0.1", "10.0.0.1", "192.0.2.1"))] == ["127.0.0.1", "10.0.0.1", "0.0.0.0"]
 
 
@@ -96,7 +97,7 @@ def test_a_machine_is_found_where_its_default_route_is() -> None:
         ip addr add 10.2.0.1/24 dev main; ip addr add 10.2.0.2/24 dev main; ip route add default dev main
         ip addr add fd09::1/64 dev main nodad; ip addr add fd09::2/64 dev main nodad preferred_lft 0
         for name in side main; do until ip link show $name | grep -q 'state UP'; do sleep 0.1; done; done
-        "$0" -c 'from node.interfaces import machine_hosts; print(*machine_hosts())'
+        "$0" -c 'from node.system.interfaces import machine_hosts; print(*machine_hosts())'
     """
     listed = subprocess.check_output(["unshare", "-rn", "sh", "-ec", script, sys.executable], text=True)
     assert listed.split() == ["10.2.0.1", "10.2.0.2", "fd09::1", "10.1.0.1"]

@@ -24,7 +24,7 @@ from protocol.entry import EntryId, Place, make_header, open_row, read_row, sign
 from protocol.erasure import Erasure, encode_erasure
 from protocol.frame import Run, encode_frame
 from protocol.message import Fork, Frame
-from sim.disk import MemoryStorage
+from sim.machines.disk import MemoryStorage
 from tests.audit_world import (
     CHARTER,
     CHARTER_FILE,

@@ -17,8 +17,8 @@ from protocol.codec import decode, encode
 from protocol.entry import EntryId
 from protocol.frame import encode_frame
 from protocol.message import Frame
-from sim.disk import MemoryStorage
-from sim.founding import AGENCIES, key_of
+from sim.machines.disk import MemoryStorage
+from sim.machines.founding import AGENCIES, key_of
 from tests.property.test_standing import (
     ADMIN,
     ADMINS,

@@ -17,8 +17,8 @@ from ledger.hits.clerk import Clerk
 from ledger.hits.desks import desk_at
 from ledger.hits.forms import read_selector
 from ledger.hits.papers import Circles, Paper, Papers
+from node.app.reading.store import write_bundle
 from node.cli import main
-from node.session.store import write_bundle
 from protocol.acts import Certify
 from protocol.compartment import Grantee, definition
 from protocol.desk import DeskBody, encode_desk
@@ -37,7 +37,7 @@ from protocol.hit import (
     kind_of,
 )
 from protocol.sealed_body import contents
-from sim.founding import found
+from sim.machines.founding import found
 from tests.ledgers import World
 
 CODES = ("mia", "scc", "sss")

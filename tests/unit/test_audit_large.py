@@ -10,7 +10,7 @@ import pytest
 from ledger.audit import audit_bundle, audit_storage
 from ledger.audit.state import Options
 from ledger.storage.layout import U64
-from node.commands.checking.worker_processes import on_all_cores
+from node.cli.commands.audit.worker_processes import on_all_cores
 from protocol.acts import Revoke, encode_act
 from protocol.checkpoint import Attested, State, draft
 from protocol.entry import Place, sign_rows

@@ -10,15 +10,15 @@ import pytest
 from keys.errors import UsageError
 from keys.keyfile import KeyOwner
 from keys.signing import SigningKey
-from node.commands.import_export import column_formats as columns
-from node.commands.import_export import import_rows as importing
-from node.commands.import_export.column_maps import parse_map, written_map
-from node.commands.import_export.import_ import _header
-from node.commands.import_export.own_exports import exported_objects, exported_rows, with_records
-from node.commands.import_export.propose_map import likeliest
-from node.commands.import_export.sheet import sheet_of
-from node.commands.import_export.table_rows import FROM, WHY, Table
-from node.commands.records.fit_to_type import fill_record
+from node.app.forms.normalize import fill_record
+from node.app.tables import column_formats as columns
+from node.app.tables import import_rows as importing
+from node.app.tables.column_maps import parse_map, written_map
+from node.app.tables.own_exports import exported_objects, exported_rows, with_records
+from node.app.tables.propose_map import likeliest
+from node.app.tables.sheet import sheet_of
+from node.app.tables.table_rows import FROM, WHY, Table
+from node.cli.commands.import_export.import_ import _header
 from protocol.schema import record_problems, type_names
 
 NOW = 1_797_600_000_000

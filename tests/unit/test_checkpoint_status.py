@@ -12,19 +12,19 @@ from keys.signing import PublicKey
 from ledger.entries.checkpoint_store import latest, survey
 from ledger.entries.count_mismatch import counted_otherwise
 from ledger.storage.layout import decode_log
-from node.clock import wall_ms
-from node.i18n import use
-from node.requests.checkpoint_lines import BEHIND_MS, HELD_BACK_MS, status_rows
-from node.requests.checkpoint_writer import draft_alarms, draft_checkpoint, is_due, last_ms
-from node.requests.checkpoints import CheckpointRequests
-from node.requests.status_facts import lines
+from node.requests.status.checkpoint_lines import BEHIND_MS, HELD_BACK_MS, status_rows
+from node.requests.status.facts import lines
+from node.requests.views.checkpoint_writer import draft_alarms, draft_checkpoint, is_due, last_ms
+from node.requests.views.checkpoints import CheckpointRequests
+from node.system.clock import wall_ms
+from node.text.i18n import use
 from protocol.acts import Certify, Revoke, encode_act
 from protocol.body import encode_address, encode_step, parse_alarm
 from protocol.checkpoint import draft, parse_checkpoint
 from protocol.entry import Place
 from protocol.frame import Run, sign_run
 from protocol.version import encode_version, own_version
-from sim.founding import AGENCIES, key_of
+from sim.machines.founding import AGENCIES, key_of
 from tests.attesting import NAME, NODES, OFFICERS, START_MS, Witness, part, record
 
 
@@ -342,7 +342,9 @@ def test_node_is_behind_after_two_of_its_own_intervals(
     one.admit(two.write(two.key, stated), two.attest())
     one.write(OFFICERS[0], [("record", record("new"))])
     row = seen(one)["node-1"]
-    monkeypatch.setattr("node.requests.checkpoint_lines.wall_ms", lambda: row["behind"]["since_ms"] + minutes * 60_000)
+    monkeypatch.setattr(
+        "node.requests.status.checkpoint_lines.wall_ms", lambda: row["behind"]["since_ms"] + minutes * 60_000
+    )
     answer = {"checkpoints": {"nodes": [row], "alarms": []}}
     assert [label for label, _ in lines(answer, "lag")] == ["behind"] * late
     assert not list(lines(answer, "trouble"))

@@ -12,8 +12,9 @@ from hypothesis import strategies as st
 from keys.errors import FormatError, HamkorError, UsageError
 from keys.keyfile import KdfCost, KeyOwner, create_key_file
 from keys.signing import SigningKey
-from node.cli import build_parser, main
-from node.commands.records.fields import given_fields, parse_fields
+from node.app.forms.fields import given_fields, parse_fields
+from node.cli import main
+from node.cli.toplevel.parser import build_parser
 from protocol.body import encode_record, parse_record
 from protocol.codec import Value
 
@@ -173,7 +174,7 @@ def test_type_that_is_no_lower_case_word_is_misuse(capsys: pytest.CaptureFixture
 
 
 def test_options_may_stand_among_the_fields() -> None:
-    from node.cli.parser import parse
+    from node.cli.toplevel.parser import parse
 
     args = parse(["add", "seizure", "--key", "k", "a=1", "--json", "b=2"])
     assert (args.fields, args.key, args.json) == (["a=1", "b=2"], Path("k"), True)

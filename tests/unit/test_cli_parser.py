@@ -12,11 +12,12 @@ from pathlib import Path
 
 import pytest
 
-from node.cli import main, table
-from node.cli.front import near
-from node.cli.parser import build_parser, command_in, names_of, parse
-from node.cli.table import EXTRAS
-from node.i18n import LANGUAGES
+from node.cli import main
+from node.cli.parsing import table
+from node.cli.parsing.table import EXTRAS
+from node.cli.toplevel.errors import near
+from node.cli.toplevel.parser import build_parser, command_in, names_of, parse
+from node.text.i18n import LANGUAGES
 
 ROOT = Path(__file__).parents[2]
 HEAVY = ("libp2p", "trio", "nacl", "lmdb", "sqlite3", "msgpack", "zstandard", "node.engine", "importlib.metadata")
@@ -80,7 +81,7 @@ def test_each_command_declares_the_options_that_its_function_takes(name: str) ->
 
 def test_each_command_is_the_file_of_its_name() -> None:
     for name, row in table.COMMANDS.items():
-        assert name in EXTRAS or row.module.partition(".")[2].removesuffix("_") == name.replace("-", "_")
+        assert name in EXTRAS or row.module.rpartition(".")[2].removesuffix("_") == name.replace("-", "_")
 
 
 def test_no_command_handles_parsed_arguments_or_decides_by_a_translated_word() -> None:
@@ -171,7 +172,7 @@ def test_help_of_a_command_is_its_parsers(capsys: pytest.CaptureFixture[str]) ->
 
 def test_only_the_parser_that_is_needed_is_built() -> None:
     parser = build_parser(["find", "x"], whole=False)
-    assert parser.parse_args(["find", "x"]).run.function.__module__ == "node.commands.records.find"
+    assert parser.parse_args(["find", "x"]).run.function.__module__ == "node.cli.commands.read.find"
     assert set(names_of(parser)) == set(names_of(build_parser()))
     assert all(names_of(build_parser()).values())
 
@@ -197,7 +198,7 @@ def test_extra_command_is_loaded_only_when_it_is_the_command(words: list[str], c
 def test_fault_of_the_program_is_one_sentence_without_a_traceback(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    from node.commands.running import status as steward
+    from node.cli.commands.admin import status as steward
 
     def broken() -> int:
         raise ZeroDivisionError("one\x1b[31m\ntwo")
@@ -215,7 +216,7 @@ def test_fault_of_the_program_is_one_sentence_without_a_traceback(
 
 
 def test_interrupt_is_exit_130(monkeypatch: pytest.MonkeyPatch) -> None:
-    from node.commands.running import status as steward
+    from node.cli.commands.admin import status as steward
 
     def interrupted() -> int:
         raise KeyboardInterrupt
@@ -235,9 +236,16 @@ def test_help_loads_nothing_heavy() -> None:
 
 
 def test_find_loads_neither_the_ledger_nor_its_index() -> None:
-    heavy = {"ledger.entries.ledger", "sqlite3", "ledger.authority", "protocol.acts", "protocol.body", "zstandard"}
+    heavy = {
+        "ledger.entries.ledger",
+        "sqlite3",
+        "ledger.authority.evaluate",
+        "protocol.acts",
+        "protocol.body",
+        "zstandard",
+    }
     heavy |= {"protocol.charter", "protocol.entry"}
-    code = f"import sys, node.commands.records.find; print({heavy} & set(sys.modules))"
+    code = f"import sys, node.cli.commands.read.find; print({heavy} & set(sys.modules))"
     assert subprocess.check_output([sys.executable, "-c", code], cwd=ROOT, text=True) == "set()\n"
 
 

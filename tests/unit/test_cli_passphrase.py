@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from keys.errors import KeyFileError, UsageError
+from node.app.core.session import Session
 from node.cli import main
-from node.session import Session
 from tests.cluster import Cluster
 
 

@@ -7,9 +7,11 @@ import sys
 
 import pytest
 
-from node.i18n import use
-from node.render import entry_line, entry_page, flowing, print_json, safe, say, table
-from node.values import in_words
+from node.cli.terminal.output import flowing, print_json, say, table
+from node.cli.views.entry_page import entry_line, entry_page
+from node.text.formatting import safe
+from node.text.i18n import use
+from node.text.labels import in_words
 from protocol.codec import Value
 
 NASTY = "\x1b[2J\x1b]0;title\x07\x9b31m\u202egnorw\u200b\ttab"

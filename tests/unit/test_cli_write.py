@@ -8,8 +8,8 @@ import pytest
 from keys.errors import AdmissionError, BusyError, KeyFileError, MarkError
 from keys.mark import Mark, mark_path
 from keys.signing import SigningKey
+from node.api.submit import BATCH_MAX, Draft, batch_size
 from node.client.writing import write
-from node.submit import BATCH_MAX, Draft, batch_size
 from protocol.codec import Value
 from protocol.entry import Place, open_row
 from protocol.frame import Run

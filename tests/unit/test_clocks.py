@@ -10,19 +10,19 @@ from keys.signing import SigningKey
 from ledger.entries.clock_check import Doubt, doubt
 from ledger.entries.ledger import Ledger, create, load
 from ledger.records.workflow import HOUR_MS
-from ledger.search.projection import Projection
+from ledger.search.sqlite.projection import Projection
 from ledger.storage.lmdb_store import open_lmdb
-from node.requests.clock_doubts import clock_rows, hold, hold_founding
-from node.requests.clocks import clock_view
-from node.requests.desk import Desk
+from node.requests.handlers.router import Desk
+from node.requests.views.clocks import clock_view
+from node.text.clock_warnings import clock_rows, hold, hold_founding
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_record, encode_step, parse_record, parse_step, time_of, with_time, written_ms
 from protocol.codec import decode, encode
 from protocol.entry import EntryId, Place
 from protocol.frame import Draft, dated, sign_run
 from protocol.limits import BODY_BYTES_MAX, CLOCK_FIRST_MS
-from sim.disk import MemoryStorage
-from sim.founding import START_WALL_MS, found, key_of
+from sim.machines.disk import MemoryStorage
+from sim.machines.founding import START_WALL_MS, found, key_of
 from tests.cluster import Cluster
 
 NAME = "clock tests"

@@ -7,11 +7,11 @@ from random import Random
 import pytest
 
 from ledger.entries.checkpoint_store import PastRoots
-from ledger.search.comparison import _PASS
+from ledger.search.sqlite.comparison import _PASS
 from protocol.acts import Revoke, encode_act
 from protocol.checkpoint import Attested, Checkpoint, encode_checkpoint, parse_checkpoint
-from sim.founding import key_of
-from sim.model import naive_root
+from sim.checks.model import naive_root
+from sim.machines.founding import key_of
 from tests.attesting import NAME, NODES, OFFICERS, START_MS, Witness, part, record
 from tests.ledgers import ids_of
 

@@ -10,8 +10,8 @@ import ledger.compartments.usable_keys as goods
 from keys.entropy import system_entropy
 from keys.sealing import Secret, seal_secret
 from keys.signing import PublicKey
-from ledger.authority import Standing, evaluate
 from ledger.authority.council import ActEntry
+from ledger.authority.evaluate import Standing, evaluate
 from ledger.compartments import key_repair, people, ring, scope
 from ledger.compartments.catalogue import Catalogue, hold
 from ledger.compartments.encryption import NoWriterError, Unread, prepare, read_sealed
@@ -26,7 +26,7 @@ from protocol.entry import EntryId, open_row, sign_row
 from protocol.frame import Run
 from protocol.sealed_body import contents, epoch_of
 from protocol.sealed_keys import Keys, Known, circle_pair, encode_keys, parse_keys, proof_of
-from protocol.vectors.vector_cast import NETWORK, ROOTS
+from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS
 from tests.compartment_world import CHARTER, Note, World, person
 from tests.ledgers import World as Ledgers
 

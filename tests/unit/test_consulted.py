@@ -10,17 +10,17 @@ from keys.errors import LocalError
 from keys.signing import SigningKey
 from ledger.entries.ledger import Ledger, create
 from ledger.records.handling import handling_level
-from node.requests import reading_journal as consulted
-from node.requests.masking import content_rows, hide, record_id_of
-from node.requests.reading_copy import copied
-from node.requests.reading_journal import Noted, ReadingJournal
+from node.api.masking import content_rows, hide, record_id_of
+from node.requests.audit_log import journal as consulted
+from node.requests.audit_log.journal import Noted, ReadingJournal
+from node.requests.audit_log.journal_copy import copied
 from protocol.acts import Certify, encode_act
 from protocol.body import Consultation, encode_consultation, parse_consultation
 from protocol.codec import Value
 from protocol.entry import EntryId, Place
 from protocol.frame import Run, sign_run
-from sim.disk import MemoryStorage
-from sim.founding import found, key_of
+from sim.machines.disk import MemoryStorage
+from sim.machines.founding import found, key_of
 
 NAME = "consulted"
 CHARTER = found(NAME)

@@ -8,11 +8,11 @@ import pytest
 import trio
 
 from keys.errors import AdmissionError, BusyError, FormatError, HamkorError, MarkError
-from node.client import request as ask_node
-from node.daemon.control import Request, SendItems, error_value, serve_control
-from node.errors import raised
-from node.home import socket_address
-from node.requests.framing import message
+from node.api.errors import raised
+from node.api.framing import message
+from node.client.connection import request as ask_node
+from node.daemon.control.server import Request, SendItems, error_value, serve_control
+from node.home.layout import socket_address
 from protocol.codec import Value, decode, encode
 
 

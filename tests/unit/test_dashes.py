@@ -3,8 +3,8 @@
 import pytest
 
 from keys.errors import UsageError
-from node.cli.parser import parse
-from node.commands.running.command_words import commands_called
+from node.cli.toplevel.command_words import commands_called
+from node.cli.toplevel.parser import parse
 
 
 @pytest.mark.parametrize(

@@ -8,18 +8,18 @@ from hypothesis import strategies as st
 
 from keys.errors import AdmissionError, FormatError, UsageError
 from ledger.entries.ledger import Ledger, create
-from ledger.search.folding import fold
-from ledger.search.projection import Projection
+from ledger.search.language.folding import fold
 from ledger.search.query import NAMES, Query, parse_query
-from node.requests.desk import Desk
-from node.requests.join import Join
-from node.requests.table import REQUESTS, load
+from ledger.search.sqlite.projection import Projection
+from node.api.table import REQUESTS, load
+from node.requests.handlers.router import Desk
+from node.requests.sealed.merge import Join
 from protocol.acts import Certify, Unit, encode_act
 from protocol.body import encode_record, encode_step
 from protocol.codec import Value, encode
 from protocol.entry import EntryId, Place
-from sim.disk import MemoryStorage
-from sim.founding import found, key_of, sign_run
+from sim.machines.disk import MemoryStorage
+from sim.machines.founding import found, key_of, sign_run
 from tests.ledgers import ids_of
 
 NAME = "desk tests"

@@ -9,15 +9,15 @@ from ledger.entries.causal_past import NAMED_MAX, acts_to_name, causal_past, kno
 from ledger.entries.ledger import Ledger, create
 from ledger.entries.what_if import moved, why_not_change, why_not_revoke, with_acts, without_effect, would_pass
 from ledger.search.operations import operation
-from node.submit import naming
+from node.api.submit import naming
 from protocol.acts import Act, Admit, Approve, Certify, Propose, Remove, Revoke, Threshold, encode_act
 from protocol.body import encode_record, encode_step, parse_step
 from protocol.charter import Agency
 from protocol.entry import EntryId, Place
 from protocol.frame import Draft, sign_run
 from protocol.limits import REFS_MAX
-from sim.disk import MemoryStorage
-from sim.founding import AGENCIES, found, key_of
+from sim.machines.disk import MemoryStorage
+from sim.machines.founding import AGENCIES, found, key_of
 
 NAME = "effect tests"
 ROOTS = {agency: key_of(NAME, agency) for agency in AGENCIES}

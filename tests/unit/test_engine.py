@@ -56,9 +56,9 @@ from protocol.message import (
     encode_message,
 )  # fmt: skip
 from protocol.reconcile import Head
-from sim.disk import MemoryStorage
-from sim.founding import found, key_of, sign_run
-from sim.hostile import without_body
+from sim.actors.hostile import without_body
+from sim.machines.disk import MemoryStorage
+from sim.machines.founding import found, key_of, sign_run
 
 NETWORK = "engine tests"
 NODES = [key_of(NETWORK, "node", number) for number in range(3)]

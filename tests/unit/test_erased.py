@@ -11,16 +11,16 @@ from keys.signing import SigningKey
 from ledger.entries.eraser import is_erased, void_texts
 from ledger.entries.late_bodies import wanted
 from ledger.entries.ledger import Ledger, create, load
-from ledger.proof import build_erased
+from ledger.proof.build import build_erased
 from ledger.proof.verdict import verify_proof
-from ledger.search.comparison import CheckpointComparison
-from ledger.search.projection import Projection
+from ledger.search.sqlite.comparison import CheckpointComparison
+from ledger.search.sqlite.projection import Projection
 from ledger.storage.layout import FORMAT, FORMAT_ERASED
-from node.files import FileStore
+from node.files.store import FileStore
 from node.home import Home
-from node.requests.desk import Desk
-from node.requests.erasures import erasure_view
-from node.scrub import drop_sealed_files, scrub
+from node.home.scrub import drop_sealed_files, scrub
+from node.requests.handlers.router import Desk
+from node.requests.views.erasures import erasure_view
 from protocol.acts import Certify
 from protocol.body import encode_address
 from protocol.entry import Entry, EntryId
@@ -28,7 +28,7 @@ from protocol.erasure import Erasure, encode_erasure
 from protocol.frame import Run
 from protocol.proof import encode_payload, parse_payload
 from protocol.version import THIS, encode_version
-from sim.disk import MemoryStorage
+from sim.machines.disk import MemoryStorage
 from tests.ledgers import World
 
 MARK = "marker-word-77"

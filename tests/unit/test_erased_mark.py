@@ -6,13 +6,13 @@ from pathlib import Path
 import pytest
 
 from keys.mark import Mark, birth_ns_of, mark_path
+from node.api.submit import pending_runs, sign_batch
 from node.client.marks import forget_erased
-from node.submit import pending_runs, sign_batch
 from protocol.body import encode_record
 from protocol.codec import Value
 from protocol.entry import EntryId, NetworkId, Place, read_rows
 from protocol.frame import Run
-from sim.founding import key_of
+from sim.machines.founding import key_of
 
 KEY = key_of("marks", "officer")
 

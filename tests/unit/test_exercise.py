@@ -10,8 +10,8 @@ from types import SimpleNamespace
 import pytest
 
 from keys.errors import FormatError
-from node import clock
-from node.clock import Pace, set_clock
+from node.system import clock
+from node.system.clock import Pace, set_clock
 from protocol.charter import exercise_name
 from sim.exercise.board import Deed
 from sim.exercise.case import LANGUAGES, Case, Text, spoken_in
@@ -24,7 +24,7 @@ from sim.exercise.network import ExerciseNode, Network
 from sim.exercise.remote_teams import unpack
 from sim.exercise.schedule import planned
 from sim.exercise.score import Came, came_of
-from sim.exercise.simulation import scenario
+from sim.exercise_scenario import scenario
 from sim.scenario import draw, run_case
 
 SMALL = """\

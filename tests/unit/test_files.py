@@ -10,7 +10,7 @@ import pytest
 
 from keys.errors import FormatError, LocalError
 from keys.signing import PublicKey
-from node.files import ANSWER_WAIT_S, DISK_WAIT_S, LACK_WAIT_S, UNDER_WAY_MAX, Exchange, FileStore, is_file
+from node.files.store import ANSWER_WAIT_S, DISK_WAIT_S, LACK_WAIT_S, UNDER_WAY_MAX, Exchange, FileStore, is_file
 from protocol.limits import CHUNK_BYTES_MAX
 
 PEERS = [PublicKey(bytes([number]) * 32) for number in range(3)]

@@ -5,7 +5,7 @@ import pytest
 from keys.errors import FormatError, UsageError
 from keys.keyfile import KeyOwner
 from keys.signing import SigningKey
-from node.commands.records.fit_to_type import fill_record, keep_words, record_filler
+from node.app.forms.normalize import fill_record, keep_words, record_filler
 from protocol.body import encode_record, parse_record
 from protocol.limits import ITEMS_MAX
 from protocol.schema import record_problems, resolve, type_names, type_schema

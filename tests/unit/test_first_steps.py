@@ -8,8 +8,9 @@ from pathlib import Path
 import pytest
 
 from node.cli import main
-from node.commands.membership.setup import _ask_agency
-from node.i18n import LANGUAGES
+from node.cli.commands.enrol.setup import _ask_agency
+from node.cli.terminal.prompter import TerminalPrompter
+from node.text.i18n import LANGUAGES
 from sim.exercise.command import case_of, tell_scores
 from sim.exercise.debrief import Debrief, FactSpread, Knew
 from sim.exercise.score import Came
@@ -95,8 +96,8 @@ def test_an_officers_key_is_made_by_questions_and_found_again(town: Town, typing
 
 def test_enter_takes_the_inviters_agency_or_none(monkeypatch: pytest.MonkeyPatch) -> None:
     answers = ["", "", "sss", "1", "", "2", "3", "y"]
-    monkeypatch.setattr("node.session.prompt.can_ask", lambda: True)
-    monkeypatch.setattr("node.session.prompt.line", lambda _: answers.pop(0))
+    monkeypatch.setattr(TerminalPrompter, "is_present", lambda _self: True)
+    monkeypatch.setattr("node.cli.terminal.prompter.line", lambda _: answers.pop(0))
     assert [_ask_agency(["mia", "scc", "sss"], inviting) for inviting in ("scc", "")] == ["scc", "sss"]
     assert [_ask_agency(["mia", "scc", "sss"], "scc") for _ in range(2)] == ["scc", "sss"], "another is asked about"
     assert not answers

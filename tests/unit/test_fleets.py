@@ -6,12 +6,12 @@ from itertools import pairwise
 import pytest
 
 from keys.errors import StorageError
-from node.daemon.census import checkpoint_interval_s, checkpoint_wait_s, stated_interval_s, take_census
+from node.daemon.links.fleet_size import checkpoint_interval_s, checkpoint_wait_s, stated_interval_s, take_census
 from node.engine.link_choice import LINKS, Census, LinkChoice
 from protocol.body import encode_address
 from protocol.entry import Place
 from protocol.version import Version, encode_version, own_version
-from sim.founding import key_of, sign_run
+from sim.machines.founding import key_of, sign_run
 from tests.fleet import Fleet
 from tests.unit.test_engine import NODES, new_ledger
 
@@ -185,7 +185,7 @@ def test_a_damaged_store_does_not_stop_the_count(monkeypatch: pytest.MonkeyPatch
     def damaged(_ledger: object) -> None:
         raise StorageError("a page is damaged")
 
-    monkeypatch.setattr("node.daemon.census.versions", damaged)
+    monkeypatch.setattr("node.daemon.links.fleet_size.versions", damaged)
     assert len(take_census(new_ledger(), NODES[0].public, 0).nodes) == len(NODES)
 
 

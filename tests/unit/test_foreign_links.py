@@ -6,8 +6,9 @@ from pathlib import Path
 import pytest
 
 from keys.errors import HomeError
-from node.foreign_links import refuse_foreign_links
-from node.home import SETTINGS, open_home
+from node.home import open_home
+from node.home.layout import SETTINGS
+from node.system.symlink_guard import refuse_foreign_links
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="only root can make files of another account")
 OTHER = 54321

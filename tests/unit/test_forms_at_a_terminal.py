@@ -33,7 +33,12 @@ def sit(town, monkeypatch, capsys):
         with monkeypatch.context() as patch:
             for stream in (sys.stdin, sys.stderr):
                 patch.setattr(stream, "isatty", lambda: True, raising=False)
-            for module in ("session.prompt", "commands.records.questionnaire", "commands.teamwork.exhibit_questions"):
+            for module in (
+                "cli.terminal.prompt",
+                "cli.terminal.prompter",
+                "cli.views.questionnaire",
+                "app.teamwork.exhibits",
+            ):
                 patch.setattr(f"node.{module}.line", line)
             patch.setattr("getpass.getpass", lambda _prompt: "a long pass phrase 1")
             patch.setenv("HAMKOR_KEY", f"{by}.key")
@@ -121,7 +126,7 @@ def test_lines_with_several_answers_are_taken_apart(town, sit):
 
 
 def test_the_seizure_that_happened_last_comes_first_and_a_taker_hears_that_all_agrees(town, sit, monkeypatch):
-    monkeypatch.setattr("node.commands.records.offers._SEARCHED_MAX", 2)
+    monkeypatch.setattr("node.app.forms.defaults._SEARCHED_MAX", 2)
     last = town.json(SEIZURE.replace("2.35", "11").replace("Buxoro", "Jizzax"), "Karimov")["ids"][0]
     for day in ("2024-01-05", "2024-02-05"):
         town.json(SEIZURE.replace("now", day), "Karimov")

@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from node.commands.import_export.export_table import _WRITERS
-from node.commands.import_export.write_workbook import cell_text
-from node.render import say_row
+from node.app.tables.export_table import _WRITERS
+from node.app.tables.write_workbook import cell_text
+from node.cli.terminal.output import say_row
 
 FORMULAS = ["=1+1", "@SUM(1)", "+cmd", "-1+1", "\t=1", "Post 5;=1+1;", 'Post 5;"=1+1";', "a\n=1+1", "x;-1+1", "+", "-"]
 PLAIN = ["Post 5; 3-bino", "-20", "+998901112233", "-.5", "a;-5;b", "", "2026-03-14", "a=b", "x;+5"]

@@ -2,9 +2,9 @@
 
 import pytest
 
-from ledger.search import gazetteer
-from ledger.search.folding import coarse, fold, words_of
-from ledger.search.gazetteer import (
+from ledger.search.language import gazetteer
+from ledger.search.language.folding import coarse, fold, words_of
+from ledger.search.language.gazetteer import (
     centroid,
     concept_token,
     concepts,

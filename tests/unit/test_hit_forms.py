@@ -7,7 +7,7 @@ import pytest
 
 from keys.errors import UsageError
 from ledger.hits.forms import named_in, read_selector
-from node.commands.hits.selector_file import selectors_in
+from node.cli.commands.hits.selector_file import selectors_in
 
 
 @pytest.mark.parametrize(

@@ -6,13 +6,13 @@ from pathlib import Path
 
 import pytest
 
-from node.commands.records.regions import regions_named
-from tests.sealed_town import Town, prompted, town  # noqa: F401
+from node.app.forms.regions import regions_named
+from tests.sealed_town import Person, Town, prompted, town  # noqa: F401
 
 HEAD = "No;Date;Place;Substance;Weight, g;Whose\n"
 
 
-class Person:
+class Clerk(Person):
     """Gives its answers in order: the start of an option, or yes and no."""
 
     def __init__(self, answers: Sequence[str]) -> None:
@@ -29,7 +29,7 @@ class Person:
 
 
 def saying(*answers: str) -> AbstractContextManager[list[str]]:
-    return prompted(Person(answers))
+    return prompted(Clerk(answers))
 
 
 def write(*places: str) -> None:

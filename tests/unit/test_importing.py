@@ -7,16 +7,16 @@ import pytest
 
 from keys.errors import BusyError, FormatError, LocalError, RemoteError
 from ledger.entries.ledger import create
-from node import bundle_import
-from node.bundle_import import Import, MadeWayError, open_file
+from node.api.submit import import_answer
 from node.engine.events import Now
-from node.submit import import_answer
+from node.home import bundle_import
+from node.home.bundle_import import Import, MadeWayError, open_file
 from protocol.body import encode_record
 from protocol.bundle import BundleWriter
 from protocol.codec import pack
 from protocol.frame import Run, encode_frame
 from protocol.message import Frame
-from sim.disk import MemoryStorage
+from sim.machines.disk import MemoryStorage
 from tests.ledgers import World
 
 

@@ -6,14 +6,14 @@ import pytest
 
 from ledger.entries.ledger import Ledger, create
 from ledger.search import marked_records
-from ledger.search.projection import Projection
-from node.requests.desk import Desk
+from ledger.search.sqlite.projection import Projection
+from node.requests.handlers.router import Desk
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_record, encode_step
 from protocol.entry import EntryId, Place
 from protocol.frame import sign_run
-from sim.disk import MemoryStorage
-from sim.founding import found, key_of
+from sim.machines.disk import MemoryStorage
+from sim.machines.founding import found, key_of
 from tests.ledgers import ids_of
 
 NAME = "late marks"

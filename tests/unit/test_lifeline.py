@@ -5,7 +5,7 @@ import subprocess
 import sys
 from contextlib import closing
 
-from node.daemon.lifeline import Lifeline
+from node.daemon.support.parent_death import Lifeline
 
 
 def test_child_that_reads_nothing_ends_when_the_line_closes() -> None:

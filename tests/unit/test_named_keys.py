@@ -7,8 +7,8 @@ import pytest
 
 from keys.errors import UsageError
 from keys.signing import PublicKey
-from ledger.authority import Standing
-from node.requests.named_keys import meant, one_standing
+from ledger.authority.evaluate import Standing
+from node.requests.views.key_lookup import meant, one_standing
 
 NAMES = ("imt-1", "imt-10", "A. Karimov", "B. Karimova", "Ada", "Karimov")
 PEOPLE = [

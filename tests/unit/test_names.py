@@ -8,10 +8,10 @@ from weakref import finalize
 import pytest
 
 from keys.errors import UsageError
-from ledger.search.folding import fold
 from ledger.search.index_terms import SearchText, hyphened, index_words, selector_tokens
+from ledger.search.language.folding import fold
+from ledger.search.language.sounds import sounds
 from ledger.search.query import Query, parse_query
-from ledger.search.sounds import sounds
 
 NOW = 1_797_600_000_000
 

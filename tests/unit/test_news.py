@@ -3,13 +3,13 @@
 import pytest
 
 from ledger.entries.ledger import create
-from ledger.search.projection import Projection
-from node.requests.desk import Desk
+from ledger.search.sqlite.projection import Projection
+from node.requests.handlers.router import Desk
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_record, encode_step
 from protocol.entry import Place
-from sim.disk import MemoryStorage
-from sim.founding import found, key_of, sign_run
+from sim.machines.disk import MemoryStorage
+from sim.machines.founding import found, key_of, sign_run
 from tests.ledgers import ids_of
 
 NAME = "news tests"

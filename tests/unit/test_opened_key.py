@@ -20,7 +20,7 @@ from keys.sealing import SealingPair, Secret, seal_secret, sealing_public
 from keys.signing import PublicKey, SigningKey
 from keys.unlocked_key import SOCKET, OpenedKey, opened, own_folder
 from node.cli import main
-from node.commands.membership.unlock import opened_rows, opened_view
+from node.cli.commands.trust.unlock import opened_rows, opened_view
 from tests.cluster import CHEAP
 
 WORDS = b"sir"
@@ -34,7 +34,7 @@ def account(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
         monkeypatch.setenv(name, str(tmp_path / folder))
     monkeypatch.setattr("tempfile.gettempdir", lambda: str(tmp_path))
     monkeypatch.setattr(
-        "node.commands.membership.unlock.close_to_others", lambda: ""
+        "node.cli.commands.trust.unlock.close_to_others", lambda: ""
     )  # it would hold for all other tests
     monkeypatch.delenv("HAMKOR_KEY", raising=False)
     yield tmp_path
@@ -106,7 +106,7 @@ def test_it_is_open_until_lock(account: Path, capsys: pytest.CaptureFixture[str]
 
 
 def test_it_ends_after_its_time(account: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("node.commands.membership.unlock._seconds", lambda _: 0.3)
+    monkeypatch.setattr("node.cli.commands.trust.unlock._seconds", lambda _: 0.3)
     held = unlocked(key_file(account, "tosheva")[0])
     until(lambda: opened() is None)
     with pytest.raises(KeyFileError, match="hamkor unlock"):

@@ -8,7 +8,7 @@ import pytest
 from keys.errors import LocalError
 from keys.signing import Signature, SigningKey
 from ledger.entries.checkpoint_store import survey
-from ledger.proof import build_proof
+from ledger.proof.build import build_proof
 from ledger.proof.summary import proof_view
 from ledger.proof.verdict import PROVEN, REFUSED, UNPROVEN, Verdict, verify_file, verify_proof
 from protocol.acts import Admit, Cutoff, Rekey, Remove, Threshold

@@ -10,14 +10,17 @@ import pytest
 from keys.errors import BusyError
 from keys.keyfile import KeyOwner, create_key_file
 from keys.signing import SigningKey
-from node import i18n
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
+from node.app.forms.questions import questions_of
 from node.cli import main
-from node.commands.records import add, new
-from node.commands.records import questionnaire as questions
-from node.commands.records.forms import questions_of
-from node.session import Session
-from node.session import prompt as asking
-from node.session.editor import Typed
+from node.cli.commands.write import add, new
+from node.cli.terminal import prompt as asking
+from node.cli.terminal import prompter
+from node.cli.terminal.editor import Typed
+from node.cli.terminal.prompter import TerminalPrompter
+from node.cli.views import questionnaire as questions
+from node.text import i18n
 from protocol.schema import type_names
 from tests.cluster import CHEAP
 
@@ -40,10 +43,9 @@ class Desk:
         self.prompts: list[tuple[str, str]] = []
         self.sent: list[dict] = []
         self.refuse = False
-        for module in (questions, asking):
+        for module in (questions, asking, prompter):
             monkeypatch.setattr(module, "line", self.line)
-        for module in (new, asking):
-            monkeypatch.setattr(module, "can_ask", lambda: True)
+        monkeypatch.setattr(TerminalPrompter, "is_present", lambda _self: True)
         monkeypatch.setattr(questions, "known", lambda *_: "")
         monkeypatch.setattr(questions, "offered", lambda *_: {})
         monkeypatch.setattr(new, "whole_ids", lambda _args, _type, fields: fields)
@@ -60,11 +62,12 @@ class Desk:
         if self.refuse:
             raise BusyError("the node does not answer")
         self.sent += [fields for fields, _draft in records]
-        return [bytes(32)]
+        return WriteResult((bytes(32),))
 
     def run(self, *typed: str, kind: str = "seizure", fields: tuple[str, ...] = ()) -> int:
         self.typed = list(typed)
-        return new.new(Session(command=kind, key_option=self.key), type_=kind, fields=list(fields), photo=[])
+        outcome = new.new(Session(command=kind, key_option=self.key), type_=kind, fields=list(fields), photo=[])
+        return 0 if isinstance(outcome, WriteResult) and outcome.ids else outcome
 
     @property
     def drafts(self) -> Path:
@@ -148,7 +151,7 @@ def test_answer_that_is_no_choice_is_told_what_is(desk, capsys):
 
 
 def test_draft_of_what_is_to_be_sealed_is_not_left_in_plain(desk, monkeypatch):
-    monkeypatch.setattr("node.commands.access.seal.readers_sentence", lambda *_: "Tosheva")
+    monkeypatch.setattr("node.app.sealing.seal.readers_sentence", lambda *_: "Tosheva")
     assert desk.run(*SEIZURE[:8], fields=("handling.tlp=RED",)) == 130
     assert not desk.drafts.exists()
 

@@ -3,14 +3,14 @@
 import pytest
 
 from keys.errors import UsageError
-from ledger.authority import evaluate
 from ledger.authority.council import ActEntry
+from ledger.authority.evaluate import evaluate
 from ledger.compartments.people import People, people
-from node.commands.access.typed_readers import readers_named
+from node.app.sealing.parse_readers import readers_named
 from protocol.acts import Certify, encode_act
 from protocol.compartment import Grantee
 from protocol.entry import Place, open_row, sign_row
-from protocol.vectors.vector_cast import NETWORK, ROOTS, founded, seeded
+from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS, founded, seeded
 
 SCC = ROOTS["scc"].public
 

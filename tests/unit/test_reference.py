@@ -10,9 +10,9 @@ import sys
 import pytest
 
 from keys import errors
-from node.cli.table import COMMANDS, GROUPS
-from node.home import Settings
-from node.i18n import language, use
+from node.cli.parsing.table import COMMANDS, GROUPS
+from node.home.layout import Settings
+from node.text.i18n import language, use
 from tests.catalogues import SOURCES
 from tests.reference import (
     DOCS,

@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
-from node.pages.report import render_report
-from node.pages.report_map import _LINES, _OUTLINES, MAP_REGIONS, bounds_of, step_of
+from node.reports.map import _LINES, _OUTLINES, MAP_REGIONS, bounds_of, step_of
+from node.reports.seizures import render_report
 from tests.catalogues import extracted
 
 NASTY = "<script>alert('x')</script>\u202e & \"q\""

@@ -7,14 +7,14 @@ from typing import Any
 import pytest
 
 from keys.signing import SigningKey
-from ledger.search.projection import Projection
 from ledger.search.reviews import DAY_MS, MONTH_MS, day_of
-from node.requests.desk import Desk
+from ledger.search.sqlite.projection import Projection
+from node.requests.handlers.router import Desk
 from protocol.body import encode_record
 from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.erasure import Erasure, encode_erasure
-from sim.founding import START_WALL_MS
+from sim.machines.founding import START_WALL_MS
 from tests.ledgers import World
 
 YEAR_MS = 12 * MONTH_MS

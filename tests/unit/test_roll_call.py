@@ -4,7 +4,7 @@ import trio
 from trio.testing import MockClock
 
 from keys.signing import PublicKey
-from node.daemon import roll_call
+from node.daemon.links import ping as roll_call
 from node.engine.peer import Peer
 
 LIVE, DEAD, PAID = (PublicKey(bytes([number]) * 32) for number in range(3))

@@ -3,10 +3,10 @@
 import pytest
 
 from keys.errors import UsageError
-from node.commands.records.amounts import readings
-from node.commands.records.parse_words import item_of, place_of, plate_of, time_of
-from node.i18n import use
-from node.values import item_text
+from node.app.forms.amounts import readings
+from node.app.forms.parse_values import item_of, place_of, plate_of, time_of
+from node.text.i18n import use
+from node.text.labels import item_text
 
 NOW = 1_797_600_000_000  # 2026-12-18 18:20 in Uzbekistan
 

@@ -19,17 +19,17 @@ from ledger.compartments.encryption import prepare
 from ledger.compartments.people import people
 from ledger.compartments.ring import Ring
 from ledger.entries.follower import Follower
-from ledger.search.projection import Projection
+from ledger.search.sqlite.projection import Projection
 from ledger.storage.layout import PLACE
-from node.commands.records.stats import double_count_lines
-from node.daemon.indexer_questions import Asking
-from node.index.sealed_answers import Answering
-from node.requests.desk import Desk
-from node.requests.join import joined, joined_status, question
-from node.requests.sealed_reader import SealedReader
-from node.session import SessionMemory
-from node.session.inbox import gathered, mark_read
-from node.uncounted_text import uncounted_notes
+from node.app.core.session import SessionMemory
+from node.app.records.stats import double_count_lines
+from node.app.teamwork.inbox import gathered, mark_read
+from node.daemon.indexer.channel import Asking
+from node.daemon.indexer.sealed_handler import Answering
+from node.requests.handlers.router import Desk
+from node.requests.sealed.merge import joined, joined_status, question
+from node.requests.sealed.reader import SealedReader
+from node.text.double_counting import uncounted_notes
 from protocol.acts import Certify, Revoke
 from protocol.body import encode_record, encode_step
 from protocol.compartment import Grantee, Space, definition
@@ -447,7 +447,7 @@ def test_an_erased_text_leaves_the_memory_of_its_readers(office: Office, at: Cal
 
 @pytest.mark.parametrize(
     "place", ["ledger.entries.ledger.Ledger.kept", "ledger.entries.ledger.Ledger.arrived",
-              "ledger.search.projection._insert", "ledger.search.projection._store"],
+              "ledger.search.sqlite.projection._insert", "ledger.search.sqlite.projection._store"],
 )  # fmt: skip
 def test_what_cannot_be_read_for_a_moment_is_opened_afterwards(
     office: Office, monkeypatch: pytest.MonkeyPatch, place: str

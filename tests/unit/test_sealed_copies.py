@@ -9,11 +9,11 @@ import pytest
 import trio
 
 from keys.signing import PublicKey
-from node.daemon.sealed_copies import SealedCopies
+from node.daemon.files.sealed_replication import SealedCopies
 from node.engine.events import KeepAsked
-from node.files import FileStore
+from node.files.store import FileStore
 from node.home import Home
-from node.scrub import drop_sealed_files, erased_files
+from node.home.scrub import drop_sealed_files, erased_files
 from protocol.entry import EntryId
 from tests.ledgers import World
 
@@ -44,7 +44,7 @@ async def test_offer_is_taken_only_for_a_sealed_entry_here_and_for_anothers_file
 
 def test_file_stays_until_all_its_steps_are_erased(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     home, ledger, erased = Home(tmp_path), World().ledger, {ERASED}
-    monkeypatch.setattr("node.scrub.is_erased", lambda _view, step: step in erased)
+    monkeypatch.setattr("node.home.scrub.is_erased", lambda _view, step: step in erased)
     store = FileStore(home.files_path)
     file = store.save(store.save(b"ciphertext"))
     for step in (SEALED, ERASED):

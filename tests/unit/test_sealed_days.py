@@ -24,7 +24,7 @@ def test_an_officer_leaves(town: Town, monkeypatch) -> None:
     record = town.report("eski --to Tosheva", "Umarov")
     assert "hamkor stolen" in town.ok("revoke tosheva --reason left --yes", "scc")
     assert "scc Tosheva: key" in town.page(record).partition("keep what they had")[2]
-    monkeypatch.setattr("node.commands.membership.namesakes.needed", lambda _: "Tosheva N.")
+    monkeypatch.setattr("node.cli.commands.enrol.namesakes.needed", lambda _: "Tosheva N.")
     card = town.card("Tosheva", "scc", "scc-hq", "namesake")
     with answering("no"):
         assert "certifies Tosheva N." in town.ok(f"certify {card}", "scc")
@@ -139,7 +139,7 @@ def test_it_was_sealed_for_the_wrong_people(town: Town) -> None:
     town.carry("mia-hq", "scc-hq")
     assert "xatosoz" in town.page(record, at="scc-hq")
     assert "your own agency" in town.refused(f"retract {record} begona --hide", "Tosheva", "scc-hq")
-    with patch("node.commands.records.retract.can_ask", return_value=True):
+    with patch("node.app.records.steps.can_ask", return_value=True):
         assert "scc Tosheva, scc scc-hq, sss Umarov" in town.ok(f"retract {record} adashdim", "Saidov")
     town.carry("mia-hq", "scc-hq")
     for line in (f"show {record}", f"history {record}", "find type:intel", "log --limit 99", "news"):

@@ -9,17 +9,17 @@ from keys.errors import FormatError, LocalError
 from ledger.compartments.encryption import read_sealed
 from ledger.compartments.proof_keys import seal_of
 from ledger.compartments.ring import Ring
-from ledger.proof import build_proof
+from ledger.proof.build import build_proof
 from ledger.proof.summary import proof_view
 from ledger.proof.verdict import verify_file, verify_proof
-from node.pages.proof_page import render_proof
+from node.reports.proof import render_proof
 from protocol import verify_proof as single_file
 from protocol.body import encode_record, encode_step
 from protocol.compartment import Definition, Grantee, definition
 from protocol.entry import Entry, EntryId
 from protocol.proof import Proof, Seal, encode_payload, write_proof
 from protocol.sealed_body import contents, context_of, open_content
-from sim.founding import found
+from sim.machines.founding import found
 from tests.ledgers import World
 from tests.unit.test_report import Page
 

@@ -7,7 +7,7 @@ import pytest
 
 import tests.search_suite as suite
 from ledger.search.index import IndexWriter
-from ledger.search.projection import MemoryIndex, Projection
+from ledger.search.sqlite.projection import MemoryIndex, Projection
 from tests.search_suite import SearchSuite
 
 
@@ -21,7 +21,9 @@ class TestIndexInMemory(SearchSuite):
     @pytest.fixture
     def index(self, monkeypatch: pytest.MonkeyPatch) -> IndexWriter:
         """Beside a full disk, which is nothing to it."""
-        monkeypatch.setattr("ledger.search.projection.disk_usage", lambda _: SimpleNamespace(free=0, total=1 << 30))
+        monkeypatch.setattr(
+            "ledger.search.sqlite.projection.disk_usage", lambda _: SimpleNamespace(free=0, total=1 << 30)
+        )
         return MemoryIndex()
 
 

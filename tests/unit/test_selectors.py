@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from ledger.search.folding import coarse, fold
-from ledger.search.selectors import may_be_phone, may_be_plate, phone_key, phones, plate_key, plates
+from ledger.search.language.folding import coarse, fold
+from ledger.search.language.selectors import may_be_phone, may_be_plate, phone_key, phones, plate_key, plates
 
 
 @pytest.mark.parametrize(

@@ -8,8 +8,8 @@ import pytest
 import trio
 from trio.testing import MockClock
 
-from node.daemon import program_files
-from node.daemon.services import Services, report_failure
+from node.daemon.support import program_files
+from node.daemon.support.supervisor import Services, report_failure
 
 
 async def test_a_service_that_fails_is_named_and_begins_anew_ever_more_slowly(

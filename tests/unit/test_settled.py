@@ -5,11 +5,11 @@ from pathlib import Path
 import pytest
 
 from ledger.entries.rows import log_of
+from node.app.reading import settled_store as settled
 from node.home import Home
-from node.session import settled_store as settled
 from protocol.acts import Revoke, encode_act
 from protocol.frame import Run
-from sim.founding import key_of
+from sim.machines.founding import key_of
 from tests.attesting import NAME, OFFICERS, Witness, record
 
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from ledger.search.date_words import date_parts
-from node.commands.records.several import items_in, people_in, plate_and_words, plates_in
+from ledger.search.language.date_words import date_parts
+from node.app.forms.split_answers import items_in, people_in, plate_and_words, plates_in
 
 
 @pytest.mark.parametrize("text", [

@@ -9,17 +9,17 @@ import pytest
 from keys.errors import FormatError, UsageError
 from keys.signing import SigningKey
 from ledger.entries.ledger import create
-from ledger.search.projection import Projection
-from node.requests.desk import Desk
-from node.requests.reading_journal import ReadingJournal
-from node.requests.signed_reading import check_purpose, check_read, sign_reading
+from ledger.search.sqlite.projection import Projection
+from node.api.signed_reading import check_purpose, check_read, sign_reading
+from node.requests.audit_log.journal import ReadingJournal
+from node.requests.handlers.router import Desk
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_consultation, encode_record, encode_search
 from protocol.codec import Value
 from protocol.entry import EntryId, Place
 from protocol.reading_signature import encode_reading
-from sim.disk import MemoryStorage
-from sim.founding import found, key_of, sign_run
+from sim.machines.disk import MemoryStorage
+from sim.machines.founding import found, key_of, sign_run
 from tests.ledgers import ids_of
 
 NAME = "signed readings"

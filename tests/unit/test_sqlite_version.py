@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from keys.errors import LocalError
-from ledger.search.projection import Projection
+from ledger.search.sqlite.projection import Projection
 
 
 def test_old_sqlite_is_refused_before_a_file_is_made(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

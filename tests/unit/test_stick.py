@@ -15,10 +15,11 @@ import pytest
 import zstandard
 
 from keys.keyfile import load_key_file
-from node.files import FileStore
+from node.app.reading.store import open_reader
+from node.app.stick import folder, intake
+from node.app.stick import sync as stop
+from node.files.store import FileStore
 from node.home import open_home
-from node.session.store import open_reader
-from node.stick import folder, intake, stop
 from protocol.acts import Certify, Revoke, encode_act
 from protocol.body import encode_address, encode_record
 from protocol.stick import PartKind, StickWriter

@@ -4,7 +4,7 @@ import pytest
 from hypothesis import settings
 
 from keys.errors import StorageError
-from sim.disk import MemoryStorage
+from sim.machines.disk import MemoryStorage
 from tests.storage_suite import StorageMachine, StorageSuite, enter, fill, keys
 
 

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from keys.swap import is_swapped
-from node.commands.running.status import unwell_rows
+from node.cli.commands.admin.status import unwell_rows
 
 HEAD = "Filename\t\t\t\tType\t\tSize\t\tUsed\t\tPriority\n"
 

@@ -5,14 +5,14 @@ from hashlib import sha256
 import pytest
 
 from keys.signing import SigningKey
-from ledger.authority import Authority, evaluate
 from ledger.authority.council import ActEntry
+from ledger.authority.evaluate import Authority, evaluate
 from ledger.compartments.people import members
 from ledger.compartments.teams import agencies, words
 from protocol.acts import Certify, Revoke, encode_act
 from protocol.entry import Entry, EntryId, Place, open_row, sign_row
 from protocol.team import encode_team, team
-from protocol.vectors.vector_cast import NETWORK, ROOTS, founded, seeded
+from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS, founded, seeded
 
 MIA, SCC, NCDC = (ROOTS[name].public for name in ("mia", "scc", "ncdc"))
 ADMIN, OTHER, OFFICER = (seeded(name) for name in ("admin one", "admin two", "an officer"))

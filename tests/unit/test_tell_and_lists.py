@@ -6,9 +6,9 @@ import pytest
 
 from keys.entropy import system_entropy
 from keys.keyfile import load_key_file
-from node.client.direct import open_direct
+from node.client.offline import open_direct
 from node.home import open_home
-from node.requests.sealed_reader import SealedReader
+from node.requests.sealed.reader import SealedReader
 from tests.sealed_town import REPORT, Town, answering, town
 
 __all__ = ["town"]

@@ -3,10 +3,10 @@
 import pytest
 
 from keys.errors import UsageError
-from node.change_text import change_lines, dropped
-from node.commands.records.fix import changes
-from node.commands.records.record_page import history_lines
-from node.values import value_text
+from node.cli.commands.write.fix import changes
+from node.cli.views.record_page import history_lines
+from node.text.changes import change_lines, dropped
+from node.text.labels import value_text
 
 HEROIN = {"substance": "heroin", "form": "powder", "amount": "24.350", "unit": "kg", "mass_g": "24350"}
 

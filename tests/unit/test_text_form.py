@@ -11,15 +11,15 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from keys.errors import FormatError, LocalError, UsageError
-from node.session import file_input as handed
+from node.app.core import file_input as handed
 from protocol.card import encode_card_file
 from protocol.limits import CARD_BYTES_MAX
 from protocol.spoken_words import WORDS_BYTES, from_words, to_words
 from protocol.text_form import from_text, to_text
-from protocol.vectors import make_vectors
-from protocol.vectors.vector_cast import CARDS, ROOTS
+from sim.vectors import make_vectors
+from sim.vectors.fixtures.vector_cast import CARDS, ROOTS
 
-VECTORS = json.loads((Path(make_vectors.__file__).parent / "text.json").read_text())
+VECTORS = json.loads((make_vectors.FOLDER / "text.json").read_text())
 FILE = encode_card_file(CARDS[0], ROOTS[CARDS[0].agency])
 OTHER = encode_card_file(CARDS[1], ROOTS[CARDS[1].agency])
 TEXT = to_text(FILE)

@@ -8,11 +8,12 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from keys.errors import UsageError
-from ledger.search.moments import span
+from ledger.search.language.moments import span
 from ledger.search.query import parse_query
-from node.cli import _with_hours
-from node.pages.page import when_of
-from node.render import moment, tell_zone, when
+from node.cli.run import _with_hours
+from node.cli.terminal.output import tell_zone
+from node.reports.html import when_of
+from node.text.formatting import moment, when
 from protocol.zone import ZONE_NAME
 
 NOW = 1_773_500_000_000  # 2026-03-14 19:53 in Tashkent

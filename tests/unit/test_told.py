@@ -9,11 +9,11 @@ import pytest
 from keys.errors import AdmissionError, DamagedError, HamkorError, HomeError, LocalError, StorageError
 from keys.signing import PublicKey
 from keys.translatable import parted, told
-from node.commands.running.status import unwell_rows
-from node.errors import error_value, raised
-from node.i18n import spoken, use
-from node.render import entry_note
-from node.requests.health import unwell
+from node.api.errors import error_value, raised
+from node.cli.commands.admin.status import unwell_rows
+from node.home.health import unwell
+from node.text.formatting import entry_note
+from node.text.i18n import spoken, use
 from protocol.acts import Certify
 from protocol.codec import decode, encode
 from protocol.sentences import of_act

@@ -12,14 +12,15 @@ from hypothesis import strategies as st
 from keys.errors import UsageError
 from ledger.search.best_fit import best_fits
 from ledger.search.index import Hit
-from ledger.search.moments import span, typed_moments
-from ledger.search.periods import period
+from ledger.search.language.moments import span, typed_moments
+from ledger.search.language.periods import period
 from ledger.search.query import parse_query, with_period
-from node import i18n
-from node.commands.records.fit_to_type import fill_record, fill_step
-from node.commands.records.parse_words import checked_item, item_of, place_of, plate_of, time_of
-from node.session import prompt
-from node.values import amount_text
+from node.app.core.interaction import choose
+from node.app.forms.normalize import fill_record, fill_step
+from node.app.forms.parse_values import checked_item, item_of, place_of, plate_of, time_of
+from node.cli.terminal.prompter import TerminalPrompter
+from node.text import i18n
+from node.text.labels import amount_text
 from protocol.schema import record_problems
 from tests.unit.test_filling import ITEM, NOW, OWNER, nobody, seizure  # NOW: Friday, 2026-12-18 18:20
 from tests.unit.test_names import Index
@@ -128,10 +129,10 @@ def test_no_jumble_of_the_words_of_periods_gives_one_that_ends_before_it_begins(
 )  # fmt: skip
 def test_enter_takes_nothing_where_nothing_is_likeliest(read, text, monkeypatch):
     enters = iter([""] * 9)
-    monkeypatch.setattr(prompt, "can_ask", lambda: True)
-    monkeypatch.setattr(prompt, "line", lambda _prompt: next(enters))
+    monkeypatch.setattr(TerminalPrompter, "is_present", lambda _self: True)
+    monkeypatch.setattr("node.cli.terminal.prompter.line", lambda _prompt: next(enters))
     with pytest.raises(StopIteration):
-        read(text, prompt.choose)
+        read(text, choose)
 
 
 def test_enter_takes_the_drug_that_is_named():

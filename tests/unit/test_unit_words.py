@@ -2,9 +2,9 @@
 
 import pytest
 
-from node.commands.records import named_units
-from node.commands.records.named_units import UnitNames
-from node.matched_text import matched_text
+from node.app.forms import unit_lookup as named_units
+from node.app.forms.unit_lookup import UnitNames
+from node.text.matches import matched_text
 
 AGENCIES = {"mia": "Ministry of Internal Affairs", "scc": "State Customs Committee", "sss": "State Security Service"}
 UNITS = {"imt-5": "Termiz post", "imt-6": "Termiz bridge", "mia-hq": "", "scc-hq": "", "sss-hq": ""}

@@ -6,9 +6,9 @@ from typing import Any
 import pytest
 
 from keys.signing import SigningKey
-from ledger.search.projection import Projection
-from node.commands.membership.who import became
-from node.requests.desk import Desk
+from ledger.search.sqlite.projection import Projection
+from node.cli.commands.trust.who import became
+from node.requests.handlers.router import Desk
 from protocol.acts import Certify, Unit
 from protocol.body import encode_record
 from protocol.entry import EntryId

@@ -10,13 +10,14 @@ from keys.signing import SigningKey
 from ledger.audit import audit_storage
 from ledger.entries.ledger import load
 from ledger.entries.recount import measure_anew
-from ledger.search.projection import Projection
+from ledger.search.sqlite.projection import Projection
 from ledger.storage.layout import MEASURED
-from node.commands.running.status import needs_somebody, troubles
-from node.i18n import use
-from node.requests.checkpoint_writer import is_due
-from node.requests.desk import Desk
-from node.requests.status_facts import always_fails
+from node.app.reading.status import troubles
+from node.cli.commands.admin.status import needs_somebody
+from node.requests.handlers.router import Desk
+from node.requests.status.facts import always_fails
+from node.requests.views.checkpoint_writer import is_due
+from node.text.i18n import use
 from protocol.acts import is_unknown, word_for
 from protocol.codec import encode
 from protocol.entry import EntryId

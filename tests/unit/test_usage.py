@@ -5,9 +5,9 @@ from pathlib import Path
 import pytest
 
 from keys.signing import PublicKey
-from node.daemon.usage import LinkUsage
-from node.link_text import coming_text, file_times
-from node.transport.fixes import FlowMeter
+from node.daemon.links.traffic_stats import LinkUsage
+from node.text.transfers import coming_text, file_times
+from node.transport.libp2p_patches import FlowMeter
 from protocol.message import Chunk, Digest, Frame, Ping, encode_message
 
 PEER = PublicKey(bytes(range(32)))
@@ -22,7 +22,7 @@ def busy(usage: LinkUsage, rate: int, looks: int) -> None:
 def test_bytes_are_counted_by_purpose_over_links_and_restarts_until_the_month_ends(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("node.daemon.usage.wall_ms", lambda: 10 * DAY_MS)
+    monkeypatch.setattr("node.daemon.links.traffic_stats.wall_ms", lambda: 10 * DAY_MS)
     usage = LinkUsage(tmp_path / "usage.json")
     frame, chunk, digest, ping = map(
         encode_message, (Frame(0, bytes(900)), Chunk(bytes(32), bytes(5000)), Digest(bytes(32)), Ping(1))
@@ -35,7 +35,7 @@ def test_bytes_are_counted_by_purpose_over_links_and_restarts_until_the_month_en
     parts = {"entries": len(frame), "files": len(chunk), "comparing": len(digest)}
     expected = {"month_bytes": parts | {"upkeep": 20_000 - sum(parts.values())}, "rate": 1000}
     assert usage.view(PEER) == LinkUsage(tmp_path / "usage.json").view(PEER) == expected
-    monkeypatch.setattr("node.daemon.usage.wall_ms", lambda: 40 * DAY_MS)
+    monkeypatch.setattr("node.daemon.links.traffic_stats.wall_ms", lambda: 40 * DAY_MS)
     assert usage.view(PEER) == {"month_bytes": dict.fromkeys([*parts, "upkeep"], 0), "rate": 1000}
 
 

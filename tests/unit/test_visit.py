@@ -8,9 +8,9 @@ import pytest
 
 from keys.errors import BusyError, FormatError, LocalError, UsageError
 from keys.signing import PublicKey
-from node.client.visits import OPENING, hosting, split_address, visit
-from node.daemon.visitors import Visitors
-from node.meeting import Meeting
+from node.client.enrolment import OPENING, hosting, split_address, visit
+from node.daemon.links.enrolment import Visitors
+from node.daemon.links.enrolment_host import Meeting
 from protocol.visit import (
     GUEST_BYTES,
     QUESTION_BYTES_MAX,

@@ -2,11 +2,13 @@
 
 import pytest
 
-from node.record_state import days_of, message, state_sentences, state_word
-from node.requests import news, waiting, workflows
+from node.requests.handlers import waiting
+from node.requests.views import boards as workflows
+from node.requests.views import news
+from node.text.record_state import days_of, message, state_sentences, state_word
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_step
-from sim.founding import key_of
+from sim.machines.founding import key_of
 from tests.unit.test_news import HOUR, MINE, NAME, OTHER, World, comment, record
 
 PLATE = "60C414DA"

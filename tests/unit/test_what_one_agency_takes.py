@@ -10,11 +10,11 @@ import pytest
 from keys.errors import AdmissionError
 from keys.signing import SigningKey
 from ledger.entries.what_if import why_not_root
-from ledger.search.projection import Projection
-from node.commands.running.status import needs_somebody
-from node.i18n import use
-from node.requests.desk import Desk
-from node.requests.status_facts import lines
+from ledger.search.sqlite.projection import Projection
+from node.cli.commands.admin.status import needs_somebody
+from node.requests.handlers.router import Desk
+from node.requests.status.facts import lines
+from node.text.i18n import use
 from protocol.acts import Admit, Certify, Propose, Rekey
 from protocol.card import consent_bytes
 from protocol.charter import Agency
@@ -36,8 +36,8 @@ def desk_of(world: World, folder: Path, node: SigningKey) -> Desk:
 def office(monkeypatch: pytest.MonkeyPatch) -> Office:
     """mia's officer has written three entries; a council key's log ends after six."""
     made = Office()
-    import_module("node.requests.node_state")  # all that names the limit must be loaded before it is changed
-    import_module("node.requests.next_entry")
+    import_module("node.requests.status.node_state")  # all that names the limit must be loaded before it is changed
+    import_module("node.requests.handlers.next_entry")
     for module in list(sys.modules.values()):
         if "ROOT_ENTRIES_MAX" in getattr(module, "__dict__", ()):
             monkeypatch.setattr(module, "ROOT_ENTRIES_MAX", LIMIT)

@@ -8,7 +8,7 @@ import pytest
 from babel.messages.mofile import read_mo
 
 from node.cli import main
-from node.i18n import _, language, use
+from node.text.i18n import _, language, use
 from tests.catalogues import (
     FOLDER,
     KEYWORDS,

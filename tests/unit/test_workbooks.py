@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 import xlsxwriter
 
-from node.commands.import_export import read_workbook as workbooks
-from node.commands.import_export.read_workbook import LargeBook, _book, _sheet, _whole
-from node.commands.import_export.sheet import Row, sheet_of
+from node.app.tables import read_workbook as workbooks
+from node.app.tables.read_workbook import LargeBook, _book, _sheet, _whole
+from node.app.tables.sheet import Row, sheet_of
 
 ROWS = 400
 PLENTY = 1 << 30

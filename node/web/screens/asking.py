@@ -7,13 +7,13 @@ from starlette.responses import Response
 
 from keys.errors import BusyError, UsageError
 from ledger.hits.forms import read_selector
-from node.commands.hits.asking import is_answered, outcome, read_hits
-from node.commands.hits.hit import HitOptions, hit
-from node.commands.hits.hit_lines import AgencyAnswer, agency_answers
-from node.commands.hits.hit_news import own_phone
-from node.i18n import _
-from node.web.call import PageCall
-from node.web.dialogue import without_commands
+from node.app.hits.ask import HitOptions, hit
+from node.app.hits.news import own_phone
+from node.app.hits.queries import is_answered, outcome, read_hits
+from node.app.hits.summaries import AgencyAnswer, agency_answers
+from node.text.i18n import _
+from node.web.core.dialogue import without_commands
+from node.web.core.request import PageCall
 
 
 class HitLine(NamedTuple):
@@ -55,7 +55,7 @@ def ask(call: PageCall) -> Response:
     def command() -> None:
         call.session.why = call.field("why")
         if not call.session.why:
-            raise UsageError(_("{field}: this is needed").format(field=_("Why do you ask?")))
+            raise UsageError("{field}: this is needed", field=_("Why do you ask?"))
         hit(call.session, options=HitOptions([words], phone=call.field("phone"), wait=0))
         call.dialogue.take_lines()
 

@@ -5,12 +5,13 @@ from typing import Any, Final
 
 from starlette.responses import Response
 
-from node.commands.teamwork.boards import tell_others
-from node.commands.teamwork.handover import shift_summary
-from node.commands.teamwork.op import verdict_sentence
-from node.requests.waiting import holder, units_owing
-from node.session.answers import cut_sentence, tell_missing, tell_unread
-from node.web.call import PageCall
+from node.app.reading.gaps import cut_sentence
+from node.app.teamwork.boards import tell_others
+from node.app.teamwork.handover import shift_summary
+from node.app.teamwork.operations import verdict_sentence
+from node.cli.views.gaps import tell_missing, tell_unread
+from node.requests.handlers.waiting import holder, units_owing
+from node.web.core.request import PageCall
 
 _SETTLED: Final = 5  # rows that need nobody any more, until the officer asks for all
 _REVIEWS: Final = 20
@@ -31,7 +32,7 @@ def board(call: PageCall) -> Response:
         questions=lists[0],
         alerts=lists[1],
         operations=_shown(call, operations, operations["rows"]),
-        verdict=verdict_sentence(operations),
+        verdict=verdict_sentence(call.session, operations),
         is_clear=operations["answer"] == "none",
     )
 

@@ -5,11 +5,11 @@ from typing import Any, Final
 
 from starlette.responses import Response
 
-from node.record_state import days_of, state_word
-from node.values import type_label
-from node.web.call import PageCall
-from node.web.links import KINDS, POINTS_MAX, Entity, LinkGraph
-from node.web.rendering import row_text
+from node.text.labels import type_label
+from node.text.record_state import days_of, state_word
+from node.web.core.links import KINDS, POINTS_MAX, Entity, LinkGraph
+from node.web.core.rendering import row_text
+from node.web.core.request import PageCall
 
 _LABEL_CHARS: Final = 16
 

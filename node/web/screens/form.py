@@ -9,25 +9,27 @@ from starlette.responses import JSONResponse, Response
 
 from keys.errors import UsageError
 from ledger.records.field_values import names
-from node.clock import wall_ms
-from node.commands.access.plain_text_rules import Readers, is_sealed
-from node.commands.access.seal import readers_sentence
-from node.commands.records.addressees import ADDRESSED
-from node.commands.records.already_known import known_as
-from node.commands.records.amounts import leaps_are_meant
-from node.commands.records.fit_to_type import fill_record
-from node.commands.records.fix import current_answers, differences
-from node.commands.records.forms import Answers, Question, questions_of, told
-from node.commands.records.questionnaire import drafts_of, drop, keep
-from node.commands.records.write import target_of, write_changes, write_record
-from node.commands.teamwork.op import check_window, verdict_sentence
-from node.i18n import _
-from node.render import note
-from node.session.misuse import digits
-from node.session.prompt import confirmed
-from node.web.call import PageCall
-from node.web.lines import FormLine, answers_from, read, texts_of
-from node.web.rendering import render
+from node.app.core.input_errors import digits
+from node.app.core.interaction import confirmed
+from node.app.core.plain_text_rules import Readers, is_sealed
+from node.app.core.results import WriteResult
+from node.app.forms.amounts import leaps_are_meant
+from node.app.forms.normalize import fill_record
+from node.app.forms.questions import Answers, Question, questions_of, told
+from node.app.reading.prior_records import known_as
+from node.app.records.addressees import ADDRESSED
+from node.app.records.correct import current_answers, differences
+from node.app.records.drafts import drafts_of, drop, keep
+from node.app.records.write import target_of, write_changes, write_record
+from node.app.sealing.seal import readers_sentence
+from node.app.teamwork.operations import check_window, verdict_sentence
+from node.cli.terminal.output import note
+from node.system.clock import wall_ms
+from node.text.i18n import _
+from node.text.notices import Notice
+from node.web.core.lines import FormLine, answers_from, read, texts_of
+from node.web.core.rendering import render
+from node.web.core.request import PageCall
 from node.web.screens.files import attach_uploads
 from protocol.codec import Value
 from protocol.schema import resolve, type_schema
@@ -98,19 +100,20 @@ def write(call: PageCall) -> Response:
     session, (answers, lines) = call.session, _typed(call)
     fields, record = answers.fields(_questions(answers.type)), ""
 
-    def sign() -> None:
+    def sign() -> WriteResult:
         nonlocal record
         readers = _readers(call, fields)
         if answers.type == "operation":
             check_window(*(str(answers.values[f"window.{end}"][0]) for end in ("from", "to")))
         _confirm_readers(call, fields, readers)
-        write_record(session, answers.type, fields, to_units=True, readers=readers)
-        record = (session.memory.written or b"").hex()
+        written = write_record(session, answers.type, fields, to_units=True, readers=readers)
+        record, session.has_written = written.ids[0].hex(), True
         call.shift.sent_forms.add(record, str(answers.began_ms))  # a draft that is still under way is not kept
         drop(session, answers)
-        attach_uploads(call, record)
+        written += attach_uploads(call, record)
         if answers.type == "operation":
-            note(verdict_sentence(call.ask("operations")))
+            return written.with_notices(Notice(verdict_sentence(session, call.ask("operations"))))
+        return written
 
     return _first_open(answers, lines) or call.run(sign, lambda: f"/r/{record}")
 
@@ -134,18 +137,18 @@ def correct(call: PageCall) -> Response:
     """Sign what differs from the record as the form showed it. So a colleague's change meanwhile is not undone."""
     seen = call.shift.corrections.get(call.field(":seen"))
     if seen is None:
-        raise UsageError(_("The record has changed meanwhile. Open it again."))
+        raise UsageError("The record has changed meanwhile. Open it again.")
     questions = _questions(seen.type)
     before = current_answers(seen.type, seen.values, questions)
     lines = _read_all(call, before)
     after = answers_from(before, lines)
 
-    def sign() -> None:
+    def sign() -> WriteResult:
         changed = differences(before.fields(questions), after.fields(questions))
         if not changed or not leaps_are_meant(seen.values, changed):
-            raise UsageError(_("nothing was changed; nothing was written"))
+            raise UsageError("nothing was changed; nothing was written")
         target = replace(target_of(call.session, seen.record.hex()), live=seen.live, values=seen.values)
-        write_changes(call.session, target, "amend", changed)
+        return write_changes(call.session, target, "amend", changed)
 
     return _first_open(after, lines) or call.run(sign, lambda: f"/r/{digits(call.part('id'))}")
 
@@ -210,7 +213,7 @@ def _readers(call: PageCall, fields: Mapping[str, Value]) -> Readers:
     named = [call.field(":readers")] if call.field(":readers") else []
     addressed = names(fields.get("to")) if call.part("type") in ADDRESSED else []
     if call.field(":sealed") and not named and not addressed:
-        raise UsageError(_("{field}: this is needed").format(field=_("Only for")))
+        raise UsageError("{field}: this is needed", field=_("Only for"))
     return [*addressed, *named] if named or call.field(":sealed") else None
 
 
@@ -220,7 +223,7 @@ def _confirm_readers(call: PageCall, fields: Mapping[str, Value], readers: Reade
     if is_sealed(fields, readers=readers):
         note(sentence := readers_sentence(call.session, call.part("type"), fields, readers))
         if not confirmed(yes=False):
-            raise UsageError(_("nothing was signed"))
+            raise UsageError("nothing was signed")
     call.session.memory.readers_shown = sentence
 
 

@@ -2,11 +2,11 @@
 
 from typing import Any, Final, NamedTuple
 
+from node.app.hits.news import hit_news, mark_seen, news_mark
+from node.app.hits.summaries import AgencyAnswer, TargetText, agency_answers, target_text
 from node.client import Node
-from node.commands.hits.hit_lines import AgencyAnswer, TargetText, agency_answers, target_text
-from node.commands.hits.hit_news import hit_news, mark_seen, news_mark
-from node.web.call import PageCall
-from node.web.dialogue import without_commands
+from node.web.core.dialogue import without_commands
+from node.web.core.request import PageCall
 
 _Row = dict[str, Any]
 _TARGETS: Final = 3  # until the officer asks for all

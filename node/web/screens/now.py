@@ -4,12 +4,12 @@ from typing import Final
 
 from starlette.responses import Response
 
-from node.requests.waiting import units_owing
-from node.session.answers import answer_rows
-from node.session.inbox import gathered, mark_read, own_unit, waiting_for
-from node.session.leftovers import drop_leftovers
-from node.session.misuse import digits
-from node.web.call import PageCall
+from node.app.core.input_errors import digits
+from node.app.reading.local_cleanup import drop_leftovers
+from node.app.reading.reader import answer_rows
+from node.app.teamwork.inbox import gathered, mark_read, own_unit, waiting_for
+from node.requests.handlers.waiting import units_owing
+from node.web.core.request import PageCall
 from node.web.screens.hit_cards import hit_cards, mark_hits_seen
 from node.web.screens.picture import figures
 

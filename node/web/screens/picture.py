@@ -8,17 +8,17 @@ from markupsafe import Markup
 from starlette.responses import HTMLResponse, Response
 
 from ledger.records.workflow import area
-from ledger.search.gazetteer import region_name, substance_name
-from node.commands.import_export.report import gather_report
-from node.commands.records.stats import double_count_lines
-from node.i18n import _, language, noted
-from node.pages.report import map_region, mass_text
-from node.pages.report_map import MAP_REGIONS, region_map
-from node.pages.report_paper import render_paper
-from node.session.answers import tell_missing, tell_unread
-from node.values import unit_text
-from node.web.call import PageCall
-from node.web.gate import framed
+from ledger.search.language.gazetteer import region_name, substance_name
+from node.app.records.report import gather_report
+from node.app.records.stats import double_count_lines
+from node.cli.views.gaps import tell_missing, tell_unread
+from node.reports.map import MAP_REGIONS, region_map
+from node.reports.paper import render_paper
+from node.reports.seizures import map_region, mass_text
+from node.text.i18n import _, language, noted
+from node.text.labels import unit_text
+from node.web.core.gate import framed
+from node.web.core.request import PageCall
 
 _PERIODS: Final = {"24h": noted("24 hours"), "7d": noted("7 days"), "30d": noted("30 days"), "365d": noted("a year")}
 _FILLS: Final = ("#ffffff", "#e9f2f3", "#c6dfe2", "#92c0c7", "#35798a", "#134f5c")

@@ -5,15 +5,15 @@ from typing import Any
 
 from starlette.responses import Response
 
-from node.commands.records.record_page import BY_NODES
-from node.commands.records.same_seizure import TwinCheck
-from node.commands.records.show import show
-from node.render import entry_faults
-from node.requests.signed_reading import check_purpose
-from node.session.answers import tell_nothing
-from node.session.misuse import digits
-from node.values import is_bookkeeping
-from node.web.call import PageCall
+from node.api.signed_reading import check_purpose
+from node.app.core.input_errors import digits
+from node.app.records.duplicates import TwinCheck
+from node.app.records.history import BY_NODES
+from node.cli.commands.read.show import show
+from node.cli.views.entry_page import entry_faults
+from node.cli.views.gaps import tell_nothing
+from node.text.labels import is_bookkeeping
+from node.web.core.request import PageCall
 from node.web.screens.files import listed_files
 from node.web.screens.steps import offered_steps
 from protocol.schema import type_names, type_schema

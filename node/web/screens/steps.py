@@ -7,23 +7,22 @@ from starlette.responses import Response
 
 from keys.errors import UsageError
 from ledger.records.field_values import names
-from node.commands.access.tell import tell
-from node.commands.records.accept import accept
-from node.commands.records.comment import comment
-from node.commands.records.conflicts import settle
-from node.commands.records.forms import Question, step_questions
-from node.commands.records.retract import retract
-from node.commands.records.same import same
-from node.commands.records.write import target_of, write_step
-from node.commands.teamwork import review
-from node.commands.teamwork.alert import alert_send
-from node.commands.teamwork.evidence import evidence_give, evidence_take
-from node.i18n import _, noted
-from node.record_state import has_ended, sender
-from node.session.inbox import own_unit
-from node.session.misuse import digits
-from node.values import label
-from node.web.call import PageCall
+from node.app.core.input_errors import digits
+from node.app.core.results import WriteResult
+from node.app.forms.questions import Question, step_questions
+from node.app.records.links import same
+from node.app.records.proposals import accept, settle
+from node.app.records.steps import comment, retract
+from node.app.records.write import target_of, write_step
+from node.app.sealing.share import tell
+from node.app.teamwork import reviews
+from node.app.teamwork.alerts import alert_send
+from node.app.teamwork.exhibits import evidence_give, evidence_take
+from node.app.teamwork.inbox import own_unit
+from node.text.i18n import _, noted
+from node.text.labels import label
+from node.text.record_state import has_ended, sender
+from node.web.core.request import PageCall
 from node.web.screens.files import attach_uploads
 
 _OF_ADDRESSEES: Final = {"alert": ("ack",), "sop": ("ack",), "rfi": ("reply", "delay", "refuse")}
@@ -85,18 +84,18 @@ def _one_text(name: str) -> list[Question]:
 
 def _needed(call: PageCall, name: str) -> str:
     if not call.field(name):
-        raise UsageError(_("{field}: this is needed").format(field=label(name)))
+        raise UsageError("{field}: this is needed", field=label(name))
     return call.field(name)
 
 
-def _typed_step(call: PageCall, id_: str) -> int:
+def _typed_step(call: PageCall, id_: str) -> WriteResult:
     """A step that has no rule beyond its schema."""
     target, step = target_of(call.session, id_), call.part("step")
     asked = [one.name for one in step_questions(target.type, step) if one.needed or call.field(one.name)]
     return write_step(call.session, target, step, {name: _needed(call, name) for name in asked})
 
 
-def _follow_alert(call: PageCall, text: str, *, update: str | None = None, cancel: str | None = None) -> int:
+def _follow_alert(call: PageCall, text: str, *, update: str | None = None, cancel: str | None = None) -> WriteResult:
     return alert_send(
         call.session,
         instruction=[text],
@@ -109,22 +108,23 @@ def _follow_alert(call: PageCall, text: str, *, update: str | None = None, cance
         until=None,
         sealed=False,
         fields=[],
+        has_seen_readers=True,
     )
 
 
-def _settle(call: PageCall, id_: str) -> int:
+def _settle(call: PageCall, id_: str) -> WriteResult:
     """The value is named by the entry that set it: its number may have changed since the screen was made."""
     name = call.field("field")
     entries = [value[0] for value in target_of(call.session, id_, content=True).conflicting.get(name, ())]
     if call.field("entry") not in entries:
-        raise UsageError(_("The record has changed meanwhile. Open it again."))
+        raise UsageError("The record has changed meanwhile. Open it again.")
     return settle(call.session, id_=id_, take=[f"{name}={entries.index(call.field('entry')) + 1}"])
 
 
-def _review(call: PageCall, id_: str) -> int:
+def _review(call: PageCall, id_: str) -> int | WriteResult:
     if call.field("erase"):
-        return review.erase(call.session, ids=[id_], reason=_needed(call, "reason"))
-    return review.keep(call.session, ids=[id_], reason=_needed(call, "reason"), until=None)
+        return reviews.erase(call.session, ids=[id_], reason=_needed(call, "reason"))
+    return reviews.keep(call.session, ids=[id_], reason=_needed(call, "reason"), until=None)
 
 
 _COMMANDS: Final[Mapping[str, Callable[[PageCall, str], object]]] = {

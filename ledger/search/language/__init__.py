@@ -1,0 +1,1 @@
+"""Reads names, places, dates, phones and plates, however they are spelled."""

@@ -1,0 +1,74 @@
+"""Builds index tokens and query terms for parts of plates, phones, document numbers and names.
+
+FTS5 finds a token by its beginning only. So the index also stores the endings of a number that people tend to remember.
+KIND is `p`, `t` or `n`, as in `ledger/search/index_terms.py`. In these tokens the letter O is a zero.
+
+| token                   | for                                       | example               |
+|-------------------------|-------------------------------------------|-----------------------|
+| `zqm` KIND TAIL         | a number from one of its groups on        | b443ka, 443ka         |
+| `zqe` KIND REVERSED     | the last digits of a phone or a paper     | 765432109899          |
+| `zqf` SOUND `0` INITIAL | a surname that has initials beside it     | Каримова Д.           |
+"""
+
+import re
+from typing import Final
+
+from ledger.records.lookalikes import compact_number
+from ledger.search.language.folding import coarse, fold
+from ledger.search.language.selectors import phone_written, plates
+from ledger.search.language.sounds import sounds
+
+_TAILS: Final = re.compile(r"(?:(?<=\d)(?=\D)|(?<=\D)(?=\d))(?=(.{3,}))").findall
+_CAPITAL: Final = "[A-ZА-ЯЁЎҚҒҲ]"
+_SURNAME: Final = rf"{_CAPITAL}(?:[^\W\d_]|['`‘’ʻʼ]){{2,30}}"
+_INITIAL: Final = rf"{_CAPITAL}[hHaouж'`‘’ʻʼ]?"
+_ANY_INITIAL: Final = re.compile(rf"{_CAPITAL}(?<!\w.).?(?:\.|$)")
+_INITIALS: Final = (
+    re.compile(rf"\b(?P<surname>{_SURNAME}),?\s(?P<initial>{_INITIAL})(?:\.|$)"),
+    re.compile(rf"\b(?P<initial>{_INITIAL})\.\s?(?:{_INITIAL}\.\s?)?(?P<surname>{_SURNAME})"),
+)
+_PART: Final = re.compile(r"(?=.*\d)[a-z\d]{3,20}", re.ASCII)
+
+
+def fragment_tokens(token: str) -> list[str]:
+    """Return the index tokens for the parts of a `zqp`, `zqt` or `zqn` token, or [] for any other token."""
+    kind, key = token[2], token[3:]
+    if kind == "t":
+        national = key[1:] if key[0] == "7" else key[-9:]
+        return ["zqmt" + national, "zqmt" + key[-7:], "zqet" + key[::-1]]
+    if kind not in "pn":
+        return []
+    tails: list[str] = _TAILS(key)
+    if "o" in key:
+        tails = [tail.replace("o", "0") for tail in (key, *tails)]
+    tokens = [f"zqm{kind}{tail}" for tail in tails]
+    return tokens if kind == "p" else [*tokens, "zqen" + key[::-1].replace("o", "0")]
+
+
+def fragment_terms(text: str, kinds: str = "ptn") -> list[str]:
+    """Return FTS5 terms that match the numbers of which the text may be a part.
+
+    `kinds` selects plates ("p"), phones ("t") and other numbers ("n").
+    """
+    key = compact_number(text).lower()
+    if not _PART.fullmatch(key) or re.search(r"[.,:/]", text):  # an amount, a time or a date
+        return []
+    prefix_mark = "" if plates(text) == [key.upper()] else " *"  # A123BC77 is not a part of A123BC777
+    kinds = kinds.replace("t", "") if phone_written(text) else kinds
+    key = key.replace("o", "0")
+    prefixes = [prefix for kind in kinds for prefix in (f"zq{kind}{key}", f"zqm{kind}{key}", f"zqe{kind}{key[::-1]}")]
+    return [f'"{prefix}"{prefix_mark}' for prefix in prefixes]
+
+
+def initial_tokens(text: str) -> list[str]:
+    """Return the index tokens for the surnames in a text that stand next to an initial."""
+    if not _ANY_INITIAL.search(text):
+        return []
+    matches = [match for pattern in _INITIALS for match in pattern.finditer(text)]
+    return [token for match in matches for token in name_tokens(match["surname"], match["initial"])]
+
+
+def name_tokens(surname: str, first_name: str) -> list[str]:
+    """Return the tokens for a surname with the initial of a first name. Джасур has two initials: D and J."""
+    initials = dict.fromkeys(coarse(start)[:1] for start in (first_name, first_name[:1]))
+    return [f"zqf{key}0{initial}" for key in sounds(fold(surname)) for initial in initials]

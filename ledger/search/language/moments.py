@@ -1,0 +1,183 @@
+"""Parses dates and times as people write them into spans of time.
+
+This is the only parser of dates. `moments` accepts absolute dates, as imports need them. `typed_moments` also accepts
+dates relative to now, for forms and arguments. `span` serves `since:`, `until:`, `--since` and `as-of`.
+"""
+
+import re
+from collections.abc import Sequence
+from contextlib import suppress
+from datetime import date, datetime, timedelta
+from typing import Final, Literal, TypeAlias
+
+from keys.errors import UsageError
+from ledger.search.language.date_words import DateParts, date_parts, distance_from_now, month_number
+from protocol.zone import ZONE, local
+
+_MOMENT: Final = re.compile(
+    r"(?:(?P<first>\d{4})(?P<mark>[./-])(?P<month>\d{1,2})(?P=mark)(?P<last>\d{1,2})"
+    r"|(?P<one>\d{1,2})(?P<between>[./-])(?P<two>\d{1,2})(?P=between)(?P<year>\d{4}|(?<=\.)\d{2})"
+    r"|(?P<day>\d{1,2})[ -]+(?P<name>[^\W\d_]{3,9})\.?,?[ -]+(?P<of>\d{4}))(?: ?(?:yil|йил|года|г)\b\.?)?"
+    r"(?:(?P<gap>,? +|T)(?P<hour>\d{1,2})[:.](?P<minute>\d{2})(?:[:.](?P<second>\d{2})(?:[.,]\d{1,9})?)?"
+    r"(?: ?(?P<zone>Z|[+-]\d{2}(?::?\d{2})?))?)?",
+    re.IGNORECASE,
+)
+_USUAL: Final = re.compile(r"(\d\d)\.(\d\d)\.(\d{4})(?: ((?:[01]\d|2[0-3]):[0-5]\d))?", re.ASCII)
+_OFFSET: Final = datetime(2000, 1, 1, tzinfo=ZONE).isoformat()[-6:]
+Tense: TypeAlias = Literal["past", "nearest", "future"]  # How to complete a time whose day or year is left out.
+_SECOND: Final = re.compile(r":\d\d:\d\d")
+_AGO: Final = {"d": 86_400_000, "h": 3_600_000}
+
+
+def span(name: str, text: str, now_ms: int, tense: Tense = "past") -> tuple[int, int]:
+    """Return (first ms, ms after the last) of the year, month, day, minute or second that `text` names.
+
+    "7d" and "8h" mean the instant that long before now. A time of day alone means its latest occurrence, unless `tense`
+    says otherwise. `name` is the option's name, for the error message. Raises UsageError if the text is not a time, or
+    is ambiguous.
+    """
+    cleaned = " ".join(text.split())
+    try:
+        if cleaned[-1:] in _AGO and cleaned[:-1].isdigit() and len(cleaned) < 8:
+            time_ms = now_ms - int(cleaned[:-1]) * _AGO[cleaned[-1]]
+            return time_ms, time_ms + 1
+        begin, end = _parse_period(cleaned, now_ms, tense) or (None, None)
+        if begin is not None and end is not None:
+            return round(begin.timestamp() * 1000), round(end.timestamp() * 1000)
+    except (ValueError, OverflowError):
+        pass
+    if len(readings := typed_moments(cleaned, now_ms, tense)) > 1:
+        raise UsageError("{name} may be any of: {choices}; write one of these", name=text, choices=", ".join(readings))
+    raise UsageError(
+        "{name}:{text} is no time; write 2026, 2026-03, 2026-03-14, 2026-03-14 22:40, 22:40 or, for days ago, 7d",
+        name=name,
+        text=text,
+    )
+
+
+def _parse_period(text: str, now_ms: int, tense: Tense) -> tuple[datetime, datetime] | None:
+    """Return the start and end of the period that a text names, or None if it is ambiguous.
+
+    Raises ValueError if the text is not a time.
+    """
+    if re.fullmatch(r"\d{4}", text):
+        return datetime(int(text), 1, 1, tzinfo=ZONE), datetime(int(text) + 1, 1, 1, tzinfo=ZONE)
+    if year_and_month := _parse_month(text, local(now_ms), tense):
+        year, month = year_and_month
+        return datetime(year, month, 1, tzinfo=ZONE), datetime(year + month // 12, month % 12 + 1, 1, tzinfo=ZONE)
+    readings = typed_moments(text, now_ms, tense)
+    if len(readings) > 1:
+        return None
+    iso_text = readings[0] if readings else text
+    begin = datetime.fromisoformat(iso_text)
+    begin = begin if begin.tzinfo is not None else begin.replace(tzinfo=ZONE)
+    with suppress(ValueError):
+        date.fromisoformat(iso_text)
+        return begin, begin + timedelta(days=1)
+    return begin, begin + (timedelta(seconds=1) if _SECOND.search(text) else timedelta(minutes=1))
+
+
+def _parse_month(text: str, now: datetime, tense: Tense) -> tuple[int, int] | None:
+    """Return (year, month) for a text such as 2026-03, «март 2026» or "mart", or None for any other text."""
+    if re.fullmatch(r"\d{4}-\d\d", text):
+        return int(text[:4]), int(text[5:])
+    for parts in date_parts(text):
+        if parts.month and parts.day is None and parts.clock is None:
+            latest_year = now.year - (parts.month > now.month)
+            return parts.year or latest_year + (tense == "future"), parts.month
+    return None
+
+
+def is_time(text: str) -> bool:
+    """Return True if a text is written like a time, a day or a month."""
+    return bool(moments(text) or date_parts(text)) or distance_from_now(text) is not None
+
+
+def typed_moments(text: str, now_ms: int, tense: Tense = "past") -> list[str]:
+    """Return every RFC 3339 time or day that a typed text may mean, which may be relative to now.
+
+    Besides absolute dates, this accepts "now", "+8h", 22:40, «вчера в 23:40» and «15 декабря». 05.12 gives both a day
+    and a time of day.
+    """
+    now = local(now_ms)
+    if (distance := distance_from_now(text)) is not None:
+        with suppress(OverflowError):
+            return [(now + distance).isoformat()]
+    return moments(text) or [moment for parts in date_parts(text) if (moment := _complete_parts(parts, now, tense))]
+
+
+def _complete_parts(parts: DateParts, now: datetime, tense: Tense) -> str:
+    """Fill in the missing parts of a date from `now` and `tense`.
+
+    Return an RFC 3339 time, or only the day if no hour was given, or "" if there is no such time.
+    """
+    hour, minute = parts.clock or (0, 0)
+    now = now.replace(second=0) if parts.clock else now.replace(hour=0, minute=0, second=0)
+    times = []
+    for offset in (0,) if parts.year is not None or parts.days_ahead is not None else (-1, 0, 1):
+        with suppress(ValueError, OverflowError):  # such as 29 February
+            candidate = now.replace(hour=hour, minute=minute)
+            if parts.month:
+                year = now.year + offset if parts.year is None else parts.year
+                times.append(candidate.replace(year, parts.month, parts.day or 0))
+            elif parts.weekday is not None:
+                times.append(candidate + timedelta(days=parts.weekday - now.weekday(), weeks=offset))
+            elif tense != "nearest" or not offset:  # for "nearest", an hour alone means today
+                times.append(candidate + timedelta(days=parts.days_ahead or offset))
+    if parts.year is None and parts.days_ahead is None and tense != "nearest":
+        times = [candidate for candidate in times if (candidate <= now if tense == "past" else candidate >= now)]
+    if not times:
+        return ""
+    nearest = min(times, key=lambda candidate: abs(candidate - now))
+    return nearest.isoformat() if parts.clock else nearest.date().isoformat()
+
+
+def moments(text: str) -> list[str]:
+    """Return every RFC 3339 time that a written date may mean, or every day if it has no hour; [] if it is no date.
+
+    >>> moments("01.02.2026 10:00"), moments("14 mart 2026"), moments("01/02/2026")
+    (['2026-02-01T10:00:00+05:00'], ['2026-03-14'], ['2026-02-01', '2026-01-02'])
+    """
+    if usual := _USUAL.fullmatch(text):  # the usual form in tables; this path takes a quarter of the time
+        with suppress(ValueError):
+            date.fromisoformat(written := f"{usual[3]}-{usual[2]}-{usual[1]}")
+            return [f"{written}T{usual[4]}:00{_OFFSET}" if usual[4] else written]
+    match = _MOMENT.fullmatch(" ".join(text.split()))
+    if match is None:
+        dated_parts = [parts for parts in date_parts(text) if parts.year]
+        return [moment for parts in dated_parts if (moment := _complete_parts(parts, local(0), "past"))]
+    if match["first"]:
+        days = [(match["first"], match["month"], match["last"])]
+    elif match["one"]:
+        year = match["year"] if len(match["year"]) == 4 else f"20{match['year']}"
+        days = [(year, match["two"], match["one"])]
+        if match["between"] != ".":  # with dots nobody puts the month first
+            days.append((year, match["one"], match["two"]))
+    else:
+        days = [(match["of"], str(month_number(match["name"]) or 0), match["day"])]
+    zones = [match["zone"] or ""]
+    # "10:00-12:00" may be a range of hours, not a time with an offset.
+    if zones[0][:1] == "-" and match["second"] is None and match["gap"] not in "Tt":
+        zones.insert(0, "")
+    readings = [_format_moment(day, match, zone) for day in days for zone in zones]
+    return list(dict.fromkeys(reading for reading in readings if reading))
+
+
+def _format_moment(day: Sequence[str], match: re.Match[str], zone: str) -> str:
+    """Combine (year, month, day) with the time in `match` and an optional zone.
+
+    Return an RFC 3339 time, or only the day if no hour was given, or "" if there is no such time.
+    """
+    year, month, date = map(int, day)
+    hour, minute, second = (int(match[part] or 0) for part in ("hour", "minute", "second"))
+    try:
+        moment = datetime(year, month, date, hour, minute, second, tzinfo=ZONE)
+        if not match["hour"]:
+            return moment.date().isoformat()
+        return (
+            moment.isoformat()
+            if not zone
+            else datetime.fromisoformat(moment.isoformat()[:19] + zone.upper()).isoformat()
+        )
+    except ValueError:
+        return ""

@@ -1,0 +1,113 @@
+"""A rough phonetic key for names, the same for Uzbek, Russian and passport Latin spellings.
+
+`fold` has already unified the alphabets. This merges the letters that writers choose differently:
+
+| written                           | key                                      |
+|-----------------------------------|------------------------------------------|
+| o, a, я after a consonant         | a                                        |
+| e, i, y, ы                        | i                                        |
+| o‘, у                             | u; since o‘ folds to o, a second key     |
+| i, у after a first o‘, у: Урун    | u                                        |
+| j, дж, ж; x, h, х; q, к; ш; ч     | j, h, k, w, c                            |
+| Denov, Денау; Qorasuv, Карасу     | v after a vowel is u                     |
+| Сариасийский                      | the name before -ск-, with and without a |
+| Семёнов, Семенов                  | ё has a second key, as е                 |
+| Mahmoud, Noor, Ahmed, Cemal       | a second key, as Mahmud, Nur, Ahmad, Jemal |
+
+A word has several keys if it may be several names. Two words are alike if they have a key in common.
+"""
+
+import re
+from typing import Final
+from unicodedata import normalize
+
+from ledger.search.language.folding import fold
+
+_ADJECTIVE: Final = re.compile(r"(.{3,})sk(?:aya|iy|oy|uyu|ogo|omu|om|im|oye|oe|iye|ie|ix|ij|ii|i)$")
+_JOINED: Final = (("dzh", "j"), ("dj", "j"), ("zh", "j"), ("kh", "h"), ("gh", "g"), ("ph", "f"), ("td", "d"))
+_MERGED_LETTERS: Final = str.maketrans({"x": "h", "q": "k", "w": "v"})
+_MARKS: Final = (("sh", "w"), ("ch", "\x01"), ("c", "k"), ("\x01", "c"), ("ts", "s"))
+_GLIDE: Final = re.compile(r"(?<=[^aeiouy])y(?=[aou])")  # Gulyam, Elyor
+_VOWELS: Final = str.maketrans({"o": "a", "e": "i", "y": "i"})
+_DOUBLED: Final = re.compile(r"(.)\1+")
+_AFTER_U: Final = re.compile(r"^([^au]*u[^aiu]+)i(?=[^aiu])")
+_V: Final = re.compile(r"(?<=[aiu])v(?![ai])")
+_ENDINGS: Final = re.compile(r"(?:ov|ova|ovich|ovna)$")
+_AMBIGUOUS_O: Final = re.compile(r"(?<!\wy)o")  # an o that may have lost its apostrophe
+_KEYS_MAX: Final = 4
+_PASSPORTS: Final = {  # Persian, Afghan and Turkish names in passports, and as they are written here
+    "ou": "u", "oo": "u", "ue": "u", "oe": "o", "med": "mad", "met": "mad", "ssain": "sayn", "ssein": "sayn",
+    "seyin": "sayn", "seyn": "sayn", "llah": "lla", "deh": "da", "ca": "ja", "ce": "je", "ci": "ji", "cu": "ju",
+    "co": "jo", "moh": "muh", "hossein": "husayn",
+}  # fmt: skip
+_PASSPORT: Final = re.compile("|".join(_PASSPORTS))
+_AS_PRONOUNCED: Final = str.maketrans(
+    {"ş": "sh", "ș": "sh", "š": "sh", "ç": "ch", "č": "ch", "ž": "j", "ə": "e", "ә": "e"}
+)
+_NASAL: Final = str.maketrans(dict.fromkeys("ңňńñ", "ng"))
+_MARKED: Final = re.compile("[şșšçčžəәңňńñ]")
+_LETTERS: Final = re.compile(r"[^\W\d_]+")
+_AZERBAIJANI: Final = re.compile(r"([hqg])h?([aeiou].+(?:[oe]va?|li|zade))")
+
+
+def _make_key(word: str) -> str:
+    """Reduce one spelling to its phonetic key, by merging similar vowels and consonants and doubled letters."""
+    for pair, letter in _MARKS:
+        word = word.replace(pair, letter)
+    word = _DOUBLED.sub(r"\1", _GLIDE.sub("", word).translate(_VOWELS))
+    word = _DOUBLED.sub(r"\1", _V.sub("u", _AFTER_U.sub(r"\1u", word)))
+    if word[-1:] in "ai" and len(word) > 3:
+        return word[:-1] + "a"
+    return word[:-1] + "t" if word[-1:] == "d" else word
+
+
+def sounds(word: str) -> tuple[str, ...]:
+    """Return the phonetic keys of a folded word, the likeliest first, at most six. Cost: about 5 us."""
+    for pair, letter in _JOINED:
+        word = word.replace(pair, letter)
+    word = word.translate(_MERGED_LETTERS)
+    if adjective := _ADJECTIVE.fullmatch(word):
+        stem = adjective[1]
+        stems = [stem, stem + "a"]
+        if stem[-1] == "n":
+            stems += [stem[:-1], stem[:-2] + "a"]
+        return tuple(dict.fromkeys(map(_make_key, stems)))
+    ending = _ENDINGS.search(word)
+    stem_end = ending.start() if ending else len(word)
+    o_positions = [o_match.start() for o_match in _AMBIGUOUS_O.finditer(word) if o_match.start() < stem_end][
+        : _KEYS_MAX - 1
+    ]
+    spellings = [word, *(f"{word[:position]}u{word[position + 1 :]}" for position in o_positions)]
+    if len(o_positions) == 2:  # Sho‘rko‘l
+        spellings.append(f"{spellings[1][: o_positions[1]]}u{word[o_positions[1] + 1 :]}")
+    spellings += [word.replace("yo", "ye"), _PASSPORT.sub(lambda match: _PASSPORTS[match[0]], word)]
+    return tuple(dict.fromkeys(map(_make_key, dict.fromkeys(spellings))))
+
+
+def respellings(text: str) -> list[str]:
+    """Return the folded Russian-style spellings of the words that have Turkic letters such as ş, ç or ə.
+
+    `fold` itself gives the spelling in a passport.
+
+    >>> fold("Şahin"), respellings("Şahin")
+    ('sahin', ['shahin'])
+    """
+    if text.isascii() or not _MARKED.search(text := normalize("NFC", text.replace("İ", "i")).lower()):
+        return []
+    return list(
+        dict.fromkeys(
+            fold(form.translate(_AS_PRONOUNCED))
+            for word in _LETTERS.findall(text)
+            if _MARKED.search(word)
+            for form in (word, re.sub("[əә]", "a", word, count=1), re.sub("[əә]", "a", word), word.translate(_NASAL))
+        )
+    )
+
+
+def other_initials(word: str) -> list[str]:
+    """Return a folded surname with the other first letters it has in Azerbaijan: Гусейнов is Huseynov.
+
+    Only queries use this. As a key in the index it would make H and Q sound alike.
+    """
+    match = _AZERBAIJANI.fullmatch(word)
+    return [letter + match[2] for letter in ("hq" if match[1] == "g" else "g")] if match else []

@@ -1,0 +1,1 @@
+"""The search index in SQLite. `projection.py` writes it and `sqlite_index.py` reads it."""

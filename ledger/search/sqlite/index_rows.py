@@ -1,0 +1,352 @@
+"""Computes the rows that an entry adds to the search index, as pure functions of the entry and its author."""
+
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from decimal import Decimal
+from typing import Final, NamedTuple, TypeAlias
+
+from keys.errors import FormatError
+from keys.signing import PublicKey
+from ledger.entries.eraser import Closed, is_erased
+from ledger.entries.ledger import Ledger
+from ledger.entries.rows import Kept
+from ledger.records.document import LINK, Document, Operation
+from ledger.records.field_values import decimal, names, time_ms
+from ledger.records.handling import handling_level
+from ledger.records.workflow import WORKFLOWS, outline, position
+from ledger.search.index_terms import SearchText, index_words, selector_tokens
+from ledger.search.operations import operation_of
+from ledger.search.reviews import asked_ms, due_from, terms_of
+from ledger.search.sqlite.imports import import_rows
+from protocol.body import Consultation, Record, Step, consultation_of, record_of, search_of, step_of, written_ms
+from protocol.codec import Value, decode_each
+from protocol.entry import EntryId
+from protocol.kinds import KINDS
+from protocol.limits import BODY_BYTES_MAX
+from protocol.schema import happened
+
+_COUNTS: Final = "ok"  # the status of an entry that counts
+_SEARCHED_KINDS: Final = frozenset(kind.name for kind in KINDS.values() if kind.found)
+SEALING: Final = frozenset({"readers", "keys", "sealed", "grant"})  # the kinds that concern compartments
+_PLATES_MAX: Final = 20  # plates of one seizure by which it is compared with others
+_CHUNK_ENTRIES: Final = 256  # entries that go through each stage together: see `index_words`
+
+
+class Arriving(NamedTuple):
+    """A step that is to be applied to its record. `op` is None if it has not been read yet."""
+
+    arrival: int
+    id: EntryId
+    record: bytes
+    op: Operation | None
+
+
+class Again(NamedTuple):
+    """An entry of a forked log, with its index words. It may be in the index already from an earlier arrival."""
+
+    table: str
+    author: int
+    seq: int
+    id: EntryId
+    words: tuple[str, str]
+
+
+@dataclass(slots=True)
+class Batch:
+    """Rows that are written together."""
+
+    words: list[tuple[int, str, str]] = field(default_factory=list)
+    docs: list[tuple[object, ...]] = field(default_factory=list)
+    items: list[tuple[object, ...]] = field(default_factory=list)
+    links: list[tuple[bytes, str, bytes, str]] = field(default_factory=list)
+    spots: list[tuple[object, ...]] = field(default_factory=list)
+    step_rows: list[tuple[int, EntryId, int, int, str, EntryId]] = field(default_factory=list)
+    named: list[tuple[EntryId, int]] = field(default_factory=list)
+    steps: list[Arriving] = field(default_factory=list)  # only those that count
+    consultations: list[tuple[object, ...]] = field(default_factory=list)
+    consulted: list[tuple[EntryId, EntryId]] = field(default_factory=list)  # record, consultation
+    again: list[Again] = field(default_factory=list)
+    malformed: int = 0
+    sealed: list[tuple[int]] = field(default_factory=list)  # arrival numbers
+    terms: list[tuple[object, ...]] = field(default_factory=list)
+    # Steps without a body: (an id that the step names, its arrival, its id).
+    bare: list[tuple[EntryId, int, EntryId]] = field(default_factory=list)
+    imports: list[tuple[int]] = field(default_factory=list)
+
+
+_ParsedEntry: TypeAlias = "tuple[Kept, Record | Step]"  # an entry and its parsed body
+
+
+def batch_of(kept: Sequence[Kept], ledger: Ledger, numbers: Mapping[PublicKey, int]) -> Batch:
+    """Return the index rows for these entries. Cost: about 20 us for an entry of 300 bytes.
+
+    `numbers` maps each author to their number in table `authors`.
+    """
+    batch = Batch(sealed=_list_sealing_arrivals(kept, ledger))
+    bare_steps = [row for row in kept if row.kind == "step" and row.body is None and row.space is None]
+    batch.bare = [(ref, row.arrival, row.id) for row in bare_steps for ref in row.refs]
+    for start in range(0, len(kept), _CHUNK_ENTRIES):
+        parsed = list(_parse_entries(kept[start : start + _CHUNK_ENTRIES], batch))
+        codes = [_index(row, content, ledger, batch, numbers[row.key]) for row, content in parsed]
+        words = index_words(
+            [
+                SearchText(_collect_texts(content), entry_codes, _make_selector_tokens(content.fields))
+                for (_, content), entry_codes in zip(parsed, codes, strict=True)
+            ]
+        )
+        for (row, content), (exact, coarse_words) in zip(parsed, words, strict=True):
+            import_id, exact_words = content.fields.get("import_id"), exact
+            if isinstance(import_id, str):
+                exact_words = f"{exact} zqi{import_id}"
+                batch.imports += import_rows(import_id, content.fields)
+            batch.words.append((row.arrival, exact_words, coarse_words))
+            if row.forked:
+                table = "docs" if row.kind == "record" else "steps"
+                batch.again.append(Again(table, numbers[row.key], row.seq, row.id, (exact_words, coarse_words)))
+    return batch
+
+
+def _list_sealing_arrivals(rows: Sequence[Kept], ledger: Ledger) -> list[tuple[int]]:
+    """Return the arrival numbers of the entries about compartments, except those whose text is erased or closed."""
+    sealing_rows = [row for row in rows if row.kind in SEALING]
+    if any(row.kind == "sealed" and row.body is None for row in sealing_rows):
+        with ledger.storage.read() as view:
+            closed = Closed(view)
+            sealing_rows = [
+                row
+                for row in sealing_rows
+                if row.body is not None or not (is_erased(view, row.id) or closed.hides(row.id, row.kind, ()))
+            ]
+    return [(row.arrival,) for row in sealing_rows]
+
+
+def _make_selector_tokens(fields: Mapping[str, Value]) -> list[str]:
+    """Return the tokens for the plate and phone fields of a record, or of the fields that a step sets."""
+    amended_fields = fields.get("set")
+    return selector_tokens(amended_fields if isinstance(amended_fields, dict) else fields)
+
+
+def _parse_entries(rows: Iterable[Kept], batch: Batch) -> Iterator[_ParsedEntry]:
+    """Parse and yield the records and steps among these entries.
+
+    Consultations go straight into the batch, and malformed entries are counted there.
+    """
+    searchable = [
+        (row, row.body) for row in rows if row.body is not None and row.space is None and row.kind in _SEARCHED_KINDS
+    ]
+    decoded_bodies = decode_each([body for _, body in searchable], size_max=BODY_BYTES_MAX)
+    for (row, _), decoded in zip(searchable, decoded_bodies, strict=True):
+        try:
+            if row.kind == "record":
+                yield row, record_of(decoded)
+            elif row.kind == "step":
+                yield row, step_of(decoded)
+            else:
+                consultation = search_of(decoded) if row.kind == "search" else consultation_of(decoded)
+                _index_consultation(row, consultation, batch)
+        except FormatError:
+            batch.malformed += 1
+
+
+def _index_consultation(row: Kept, consultation: Consultation, batch: Batch) -> None:
+    """Add to the batch the rows that say who read which records."""
+    batch.consultations.append((row.id, row.time_ms, consultation.officer, consultation.user))
+    batch.consulted += [(record, row.id) for record in consultation.records]
+
+
+def _index(row: Kept, content: Record | Step, ledger: Ledger, batch: Batch, author_number: int) -> list[str]:
+    """Add all of an entry's rows but its words to the batch. Return its region and substance codes."""
+    if isinstance(content, Record):
+        return add_doc(row, content, ledger, batch, author_number)
+    op = operation_of(ledger, row, content.step, content.fields, content.acts, content.time_ms, content.record)
+    batch.named += [(ref, row.arrival) for ref in op.refs if ref != content.record]
+    if not row.disputed:
+        batch.steps.append(Arriving(row.arrival, row.id, content.record, op))
+    batch.step_rows.append((row.arrival, row.id, author_number, row.seq, content.step, content.record))
+    return []
+
+
+def add_doc(item: Kept, content: Record, ledger: Ledger, batch: Batch, author: int) -> list[str]:
+    """Add a record's rows to the batch, and return its region and substance codes.
+
+    A record that does not count is still searchable, but has no document, due time or links. `author` is the author's
+    number in table `authors`.
+    """
+    fields = content.fields
+    standing = ledger.authority.of(item.key)
+    agency = "" if standing is None else standing.agency
+    written = written_ms(content.time_ms, item.time_ms)
+    row, items, place = doc_row(fields, written, agency)
+    state = ledger.status(item) if item.disputed else _COUNTS
+    status_words: Sequence[str] = ()
+    due_ms: int | None = None
+    if state != _COUNTS:
+        status_words = (state,)
+    elif content.type in WORKFLOWS:
+        status_words, due_ms = outline(content.type, fields, ())
+    counts = int(state == _COUNTS)
+    marked = marked_ms(handling_level(fields.get("handling")), written) if "handling" in fields else 0
+    stated_review_ms = asked_ms(fields["handling"]) if "handling" in fields else None
+    review_ms = due_from(
+        None if stated_review_ms is None else max(stated_review_ms, written), written, ledger.charter.founded_ms
+    )
+    batch.docs.append(
+        (
+            item.arrival,
+            item.id,
+            author,
+            item.seq,
+            content.type,
+            *row,
+            status_of(fields, status_words),
+            due_ms,
+            counts,
+            marked,
+            review_ms,
+            seizure_plates(fields),
+        )
+    )
+    terms = terms_of(content.type, fields)
+    if terms is not None:
+        batch.terms.append((item.arrival, *terms))
+    batch.items += [(item.arrival, *item_row) for item_row in items]
+    if "links" in fields and counts:
+        batch.links += link_rows(Document.created(operation_of(ledger, item, "", fields, said_ms=content.time_ms)))
+    if place is not None:
+        batch.spots.append((item.arrival, place[0], place[0], place[1], place[1]))
+    return [row[1], *[item_row[1] for item_row in items]]
+
+
+def seizure_plates(fields: Mapping[str, Value]) -> str | None:
+    """Return a seizure's plates, separated by spaces, or None for a record in which nothing was seized."""
+    return " ".join(sorted(names(fields.get("vehicles"))[:_PLATES_MAX])) if "items" in fields else None
+
+
+def marked_ms(mark: str, written_ms: int) -> int:
+    """Return the `marked_ms` column: when a marked record was written, which is public, or 0 if it is unmarked."""
+    return max(1, written_ms) if mark else 0
+
+
+_Mass: TypeAlias = "tuple[int, int] | tuple[None, None]"
+_Item: TypeAlias = "tuple[int, str, str, str, int | None, int | None]"
+
+
+def doc_row(
+    fields: Mapping[str, Value], written_ms: int, agency: str
+) -> tuple[tuple[int, str, str], list[_Item], tuple[float, float] | None]:
+    """Return ((at_ms, region, counting agency), item rows, coordinates) from a record's fields.
+
+    `written_ms` and `agency` are the defaults for the time of the event and the counting agency.
+    """
+    region, counting_agency = fields.get("region"), fields.get("counting_agency")
+    point = fields.get("position")
+    area = fields.get("area")
+    if point is None and isinstance(area, dict):
+        point = area.get("point")
+    raw_items = fields.get("items")
+    items: list[_Item] = [
+        _make_item_row(number, seized_item)
+        for number, seized_item in enumerate(raw_items[:100] if isinstance(raw_items, list) else [])
+        if isinstance(seized_item, dict)
+    ]
+    at_ms = time_ms(happened(fields))
+    columns = (
+        written_ms if at_ms is None else at_ms,
+        region if isinstance(region, str) else "",
+        counting_agency if isinstance(counting_agency, str) else agency,
+    )
+    return columns, items, position(point)
+
+
+_MASS_UNITS: Final = {"kg": 10**6, "g": 10**3, "mg": 1}  # in milligrams
+_PLAIN_DECIMAL: Final = re.compile(r"(0|[1-9][0-9]{0,11})(?:\.([0-9]{1,9}))?")  # as nearly all amounts are written
+_AMOUNT_MAX: Final = Decimal(10**12)
+_GRAMS_MAX: Final = 10**10  # 10,000 tonnes, so that the sum of very many items still fits in 64 bits
+
+
+def _make_item_row(number: int, seized_item: Mapping[str, Value]) -> _Item:
+    """Return (number, substance, unit, amount, whole grams, remaining nanograms) for a seized item.
+
+    An amount that is not a decimal from 0 to 10^12 with at most 9 places counts as 0.
+    """
+    amount, unit, mass_g = seized_item.get("amount"), seized_item.get("unit"), seized_item.get("mass_g")
+    if isinstance(amount, str) and isinstance(unit, str) and mass_g is None:
+        measured = _measure_text_amount(amount, unit)
+    else:
+        measured = _measure_amount(amount, unit, mass_g)
+    return (number, str(seized_item.get("substance", ""))[:60], str(unit or "")[:24], *measured)
+
+
+def _measure_amount(amount: Value, unit: Value, mass_g: Value) -> tuple[str, int | None, int | None]:
+    """Return (amount as text, whole grams, remaining nanograms). The mass is None if it is unknown or out of range.
+
+    The mass is `mass_g` if that is given, and is otherwise computed from the amount and its unit.
+    """
+    number = decimal(amount)
+    if number is not None and not (0 <= number < _AMOUNT_MAX and _count_decimal_places(number) <= 9):
+        number = None
+    grams = decimal(mass_g)
+    if grams is None and number is not None and isinstance(unit, str) and unit in _MASS_UNITS:
+        grams = (number * _MASS_UNITS[unit]).scaleb(-3)
+    mass: _Mass = (None, None)
+    if grams is not None and 0 <= grams < _GRAMS_MAX:
+        mass = divmod(int(grams.scaleb(9)), 10**9)
+    return ("0" if number is None else f"{number:f}", *mass)
+
+
+def _measure_text_amount(amount: str, unit: str) -> tuple[str, int | None, int | None]:
+    """Return (amount, whole grams, remaining nanograms) for an item that states no mass of its own.
+
+    Plain decimals take an integer path that is three times as fast as `_measure_amount`.
+    """
+    match = _PLAIN_DECIMAL.fullmatch(amount)
+    if match is None or unit not in _MASS_UNITS:
+        return _measure_amount(amount, unit, None)
+    integer_part, fraction = match.groups("")
+    grams, nanograms = divmod(int(integer_part + fraction.ljust(9, "0")) * _MASS_UNITS[unit] // 1000, 10**9)
+    return (amount, grams, nanograms) if grams < _GRAMS_MAX else (amount, None, None)
+
+
+def _count_decimal_places(amount: Decimal) -> int:
+    exponent = amount.as_tuple().exponent
+    return -exponent if isinstance(exponent, int) else 0
+
+
+def status_of(fields: Mapping[str, Value], words: Sequence[str]) -> str:
+    """Return a record's status words, separated by spaces: its own `status` field, then the derived `words`."""
+    stated_status = fields.get("status")
+    if stated_status is None and not words:
+        return ""
+    return " ".join(dict.fromkeys([*([stated_status.casefold()] if isinstance(stated_status, str) else []), *words]))
+
+
+def link_rows(document: Document) -> list[tuple[bytes, str, bytes, str]]:
+    """Return (source, relation, target, agency) for each of a document's current links."""
+    rows = []
+    for name, slot_values in document.members(LINK).items():
+        relation, _, target = name.rpartition(":")
+        rows += [
+            (bytes(document.record), relation, bytes.fromhex(target), slot_value.agency) for slot_value in slot_values
+        ]
+    return sorted(set(rows))
+
+
+def _collect_texts(content: Record | Step) -> list[str]:
+    """Return a record's or step's type, and all texts and numbers in its fields."""
+    texts = [content.type if isinstance(content, Record) else content.step]
+    _add_texts(content.fields.values(), texts)
+    return texts
+
+
+def _add_texts(values: Iterable[Value], texts: list[str]) -> None:
+    """Append to `texts` every text and number in these values, at any depth."""
+    for value in values:
+        if type(value) is str:
+            texts.append(value)
+        elif isinstance(value, dict):
+            _add_texts(value.values(), texts)
+        elif isinstance(value, list):
+            _add_texts(value, texts)
+        elif isinstance(value, int) and not isinstance(value, bool):
+            texts.append(str(value))

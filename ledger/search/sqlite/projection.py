@@ -1,0 +1,658 @@
+"""Writes the search index, an SQLite file of its own (FTS5 and R*Tree).
+
+It follows the ledger by arrival number, with its cursor in the same transaction as its rows. It can be deleted
+at any time and is built again; it decides nothing, and it is never a reason to refuse an entry. A body that
+cannot be read is counted as malformed, and no search finds it.
+
+| table       | a row for each       | holds                                                                        |
+|-------------|----------------------|------------------------------------------------------------------------------|
+| `docs`      | record               | its author, the columns for filters, its document's state once a step has    |
+|             |                      | changed it; `counts` 0 for a void, disputed or uncertified one;              |
+|             |                      | `marked_ms`: when a marked one was written, 0 for others; `review_ms`: see   |
+|             |                      | `ledger/search/reviews.py`
+|
+| `steps`     | step                 | who wrote it, and on which record; `doc`: its arrival, NULL while it is not  |
+|             |                      | here                                                                         |
+| `words`     | record, step         | its words, coarse words, and tokens for places, drugs, phones and plates     |
+| `items`     | seized item          | substance, unit, amount, mass in grams and nanograms above them              |
+| `links`     | current link         | from, relation, to, by which agency                                          |
+| `spots`     | record with a place  | R*Tree                                                                       |
+| `terms`     | `retention` record   | how soon an agency must review its records of a type                         |
+| `named`     | id that a step names | the step's arrival: used if that id arrives after the step                   |
+| `consulted` | record that was read | in which consultation; `consultations` holds when, by which officer, account |
+| `sealed`    | `readers`, `keys` or | its arrival, for readers of sealed entries (`sealed_rows`)                   |
+|             | `sealed` entry       |                                                                              |
+| `bare`      | an id that a step    | the step's arrival and id: its record cannot be read from its body           |
+|             | without text names   |                                                                              |
+| `imports`   | import id            | its CRC-32, by which most new rows are known to be new; see `imports.py`     |
+| `authors`   | author of an entry   | its number in the other tables; the agency and unit by which they were read  |
+
+`index_rows.py` makes an entry's rows. The tables of `comparison.py` are in the same file.
+
+A record's state is a function of the set of its entries that count (`ledger/records/document.py`). A step waits for its
+record and for nothing else; one that comes after steps that name it is applied together with those. When an entry stops
+counting, or counts again, or an author turns out to be of another agency, the records it touched are rebuilt from
+the ledger.
+"""
+
+import os
+import sqlite3
+from collections.abc import Iterable, Iterator
+from contextlib import closing, contextmanager, suppress
+from hashlib import sha256
+from pathlib import Path
+from shutil import disk_usage
+from typing import Final, cast
+from weakref import finalize
+
+from keys.errors import FormatError, IndexDamagedError, StorageError
+from keys.files import owned_file
+from keys.signing import PublicKey
+from ledger.authority.evaluate import Authority
+from ledger.authority.units import Voices
+from ledger.compartments.teams import KIND as TEAM
+from ledger.entries.ledger import Ledger
+from ledger.entries.rows import Kept
+from ledger.records.document import Document, Operation
+from ledger.records.handling import document_mark
+from ledger.records.workflow import WORKFLOWS, outline
+from ledger.search.index import STEPS_MAX
+from ledger.search.operations import operation, step_operations, undisputed
+from ledger.search.reviews import review_ms, terms_of
+from ledger.search.sqlite.comparison import SCHEMA as COMPARISON_SCHEMA
+from ledger.search.sqlite.comparison import CheckpointComparison
+from ledger.search.sqlite.connections import problem
+from ledger.search.sqlite.docs_table import doc_of, state_of
+from ledger.search.sqlite.index_rows import (
+    Arriving,
+    Batch,
+    add_doc,
+    batch_of,
+    doc_row,
+    link_rows,
+    marked_ms,
+    seizure_plates,
+    status_of,
+)
+from ledger.search.sqlite.sqlite_index import Search
+from protocol.body import parse_record
+from protocol.entry import EntryId
+
+SCHEMA_VERSION: Final = 19
+_BATCH_BYTES_MAX: Final = 16 * 1024 * 1024  # of bodies that one call of `catch_up` holds in memory
+_RESERVED_BYTES: Final = 256 * 1024 * 1024  # of the disk, for everything but the index; at most an eighth of it
+_DISK_BYTES_PER_BYTE: Final = 2  # at most, for each byte of a body: once in SQLite's log, and once in its file
+_CHUNK: Final = 256  # entries read at once: at most 64 MiB of bodies
+_DOCUMENTS_MAX: Final = 256  # in memory at once while steps are applied: some are megabytes
+_RECORDS_BY: Final = tuple(  # the records that an author created or wrote a step on, from a seq on
+    f"SELECT record FROM {table} JOIN authors ON number = author WHERE key = ? AND seq >= ?"  # noqa: S608
+    for table in ("docs", "steps")
+)
+_FIND_ARRIVAL_SQL: Final = {  # finds the arrival number under which an entry is indexed
+    "docs": "SELECT arrival FROM docs WHERE author = ? AND seq = ? AND record = ?",
+    "steps": "SELECT arrival FROM steps WHERE author = ? AND seq = ? AND id = ?",
+}
+_SCHEMA: Final = """
+CREATE TABLE docs (
+  arrival INTEGER PRIMARY KEY, record BLOB NOT NULL, author INTEGER NOT NULL, seq INTEGER NOT NULL,
+  type TEXT NOT NULL, at_ms INTEGER NOT NULL, region TEXT NOT NULL, counting TEXT NOT NULL, status TEXT NOT NULL,
+  due_ms INTEGER, retracted INTEGER NOT NULL, conflicts INTEGER NOT NULL, proposals INTEGER NOT NULL,
+  counts INTEGER NOT NULL, state BLOB, marked_ms INTEGER NOT NULL, review_ms INTEGER NOT NULL, plates TEXT
+) STRICT;
+CREATE INDEX docs_author ON docs (author, seq);
+CREATE INDEX docs_type ON docs (type, arrival) WHERE counts;
+CREATE INDEX docs_open ON docs (conflicts, proposals) WHERE conflicts > 0 OR proposals > 0;
+CREATE INDEX docs_marked ON docs (type) WHERE marked_ms > 0;
+CREATE INDEX docs_seized ON docs (at_ms) WHERE plates IS NOT NULL;
+CREATE INDEX docs_review ON docs (review_ms);
+CREATE TABLE terms (
+  doc INTEGER PRIMARY KEY, type TEXT NOT NULL, months INTEGER NOT NULL, closed_days INTEGER NOT NULL
+) STRICT;
+CREATE TABLE steps (
+  arrival INTEGER PRIMARY KEY, id BLOB NOT NULL, author INTEGER NOT NULL, seq INTEGER NOT NULL, type TEXT NOT NULL,
+  record BLOB NOT NULL, doc INTEGER
+) STRICT;
+CREATE INDEX steps_record ON steps (record, arrival);
+CREATE INDEX steps_author ON steps (author, seq);
+CREATE TABLE items (
+  doc INTEGER NOT NULL, n INTEGER NOT NULL, substance TEXT NOT NULL, unit TEXT NOT NULL, amount TEXT NOT NULL,
+  mass_g INTEGER, mass_ng INTEGER, PRIMARY KEY (doc, n)
+) STRICT, WITHOUT ROWID;
+CREATE TABLE links (
+  source BLOB NOT NULL, relation TEXT NOT NULL, target BLOB NOT NULL, agency TEXT NOT NULL,
+  PRIMARY KEY (source, relation, target, agency)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX links_target ON links (target);
+CREATE VIRTUAL TABLE spots USING rtree (doc, south, north, west, east);
+CREATE TABLE named (id BLOB NOT NULL, arrival INTEGER NOT NULL, PRIMARY KEY (id, arrival)) STRICT, WITHOUT ROWID;
+CREATE TABLE authors (
+  number INTEGER PRIMARY KEY, key BLOB NOT NULL UNIQUE, agency TEXT NOT NULL, unit TEXT NOT NULL
+) STRICT;
+CREATE TABLE sealed (arrival INTEGER PRIMARY KEY) STRICT;
+CREATE TABLE imports (crc INTEGER PRIMARY KEY) STRICT;
+CREATE TABLE bare (record BLOB NOT NULL, arrival INTEGER NOT NULL, id BLOB NOT NULL, PRIMARY KEY (record, arrival))
+    STRICT, WITHOUT ROWID;
+CREATE TABLE cuts (key BLOB PRIMARY KEY, size INTEGER NOT NULL, why TEXT NOT NULL) STRICT, WITHOUT ROWID;
+CREATE TABLE consultations (id BLOB PRIMARY KEY, time_ms INTEGER NOT NULL, officer BLOB, account TEXT NOT NULL)
+STRICT, WITHOUT ROWID;
+CREATE INDEX consultations_time ON consultations (time_ms);
+CREATE TABLE consulted (record BLOB NOT NULL, id BLOB NOT NULL, PRIMARY KEY (record, id)) STRICT, WITHOUT ROWID;
+CREATE VIRTUAL TABLE words USING fts5 (
+  text, coarse, content = '', columnsize = 0, tokenize = 'unicode61 remove_diacritics 2'
+);
+INSERT INTO words (words, rank) VALUES ('automerge', 8);
+CREATE TABLE state (name TEXT PRIMARY KEY, value INTEGER NOT NULL) STRICT;
+INSERT INTO state VALUES ('cursor', 0), ('malformed', 0);
+"""
+
+
+class Projection(Search):
+    """The index in one file. A file that has another schema or is damaged is replaced by an empty one.
+
+    If the file cannot be used now (a full disk, no permission, a lock), it is left as it is, and each call raises.
+    """
+
+    def __init__(self, path: Path) -> None:
+        super().__init__(path)
+        self._authority: Authority | None = None  # as `_sync_authority` last saw it
+        self._voices = Voices()  # under that authority
+        self._comparison = CheckpointComparison(self)
+        with suppress(StorageError):  # each later call reports it, unless it works by then
+            self._ensure_schema()
+
+    # -- following the ledger ---------------------------------------------------------------------
+
+    def catch_up(self, ledger: Ledger, most: int = 5000) -> int:
+        """Index up to `most` new entries, fewer if they are large. Return how far the index advanced.
+
+        Cost: about 35 us an entry of 300 bytes, a third of it in SQLite; 100 us more for a note of twenty words.
+        """
+        emptied = ledger.emptied()
+        with self.connection() as db:
+            if state_of(db, "cursor") <= ledger.arrival() and _read_counter(db, "emptied") == emptied:
+                return self._take(db, ledger, most)
+        self.start_again()  # the store was restored from an older copy, or texts were closed or erased
+        with self.connection() as db:
+            if emptied:
+                db.execute("INSERT OR REPLACE INTO state VALUES ('emptied', ?)", (emptied,))
+            return self._take(db, ledger, most)
+
+    def _take(self, db: sqlite3.Connection, ledger: Ledger, most: int) -> int:
+        """Index the next batch of entries in one transaction, and any late bodies.
+
+        Return how far the index advanced.
+        """
+        authority = self._sync_authority(db, ledger)
+        cursor = state_of(db, "cursor")
+        rows, next_cursor = _read_next_batch(ledger, cursor, most)
+        late_count = self._index_late_bodies(db, ledger, authority, cursor)
+        if next_cursor == cursor:
+            return late_count
+        self._check_free_space(sum(len(row.body) for row in rows if row.body is not None))
+        batch = batch_of(rows, ledger, _assign_author_numbers(db, dict.fromkeys(row.key for row in rows), authority))
+        db.execute("BEGIN IMMEDIATE")
+        sql = "UPDATE state SET value = ? WHERE name = 'cursor' AND value = ?"
+        if not db.execute(sql, (next_cursor, cursor)).rowcount:
+            db.execute("ROLLBACK")  # another process indexed the same entries meanwhile
+            return next_cursor - cursor
+        _delete_restored_rows(db, batch)
+        _insert(db, batch)
+        db.execute("UPDATE state SET value = value + ? WHERE name = 'malformed'", (batch.malformed,))
+        _StepApplier(db, ledger, self._voices).take_in(batch, cursor)
+        db.execute("COMMIT")
+        if any(row.kind == TEAM for row in rows):
+            self._authority = None
+            self._sync_authority(db, ledger)
+        return next_cursor - cursor
+
+    def compare(self, ledger: Ledger, now_ms: int) -> bool:
+        """Compare some checkpoints with the ledger, and return True if more are left. `comparison.py` has the cost."""
+        return self._comparison.compare(ledger, now_ms)
+
+    def _check_free_space(self, size_bytes: int) -> None:
+        """Raise StorageError if indexing this many more bytes would use the space reserved for writers.
+
+        The index is written after the ledger, whose quota cannot foresee the index's size.
+        """
+        disk, needed_bytes = disk_usage(self._path.parent), _DISK_BYTES_PER_BYTE * size_bytes
+        with suppress(OSError):
+            needed_bytes += (
+                self._path.with_name(f"{self._path.name}-wal").stat().st_size
+            )  # yet to be copied into the file
+        if disk.free < min(_RESERVED_BYTES, disk.total // 8) + needed_bytes:
+            raise StorageError(
+                "the disk is nearly full, and the rest of it is for what people write: the search index {path} cannot "
+                "follow until there is room",
+                path=self._path,
+            )
+
+    def _index_late_bodies(self, db: sqlite3.Connection, ledger: Ledger, authority: Authority, cursor: int) -> int:
+        """Index some entries whose bodies arrived late. Return how many were examined.
+
+        `cursor` is the index's arrival cursor. Entries beyond it will be indexed in the normal way.
+        """
+        if not ledger.late(_read_counter(db, "late"), 1)[0]:
+            return 0
+        db.execute("BEGIN IMMEDIATE")  # another process may be indexing the same entries
+        start = _read_counter(db, "late")
+        late_rows, next_position = ledger.late(start, _CHUNK)
+        exists_sql = "SELECT 1 FROM docs WHERE arrival = ?1 UNION ALL SELECT 1 FROM steps WHERE arrival = ?1"
+        new_rows = [
+            late_row
+            for late_row in late_rows
+            if late_row.arrival < cursor and db.execute(exists_sql, (late_row.arrival,)).fetchone() is None
+        ]
+        batch = batch_of(
+            new_rows,
+            ledger,
+            _assign_author_numbers(db, dict.fromkeys(late_row.key for late_row in new_rows), authority),
+        )
+        batch.sealed = []  # these were listed when they arrived, even without their bodies
+        _insert(db, batch)
+        applier = _StepApplier(db, ledger, self._voices)
+        for record in dict.fromkeys(
+            [*(cast("bytes", doc[1]) for doc in batch.docs), *(row[5] for row in batch.step_rows)]
+        ):
+            applier.tie(record)
+            applier.make_again(record)
+        db.execute("INSERT OR REPLACE INTO state VALUES ('late', ?)", (next_position,))
+        db.execute("COMMIT")
+        return next_position - start
+
+    def _sync_authority(self, db: sqlite3.Connection, ledger: Ledger) -> Authority:
+        """Rebuild the records affected by changed cutoffs, authors' agencies and units, or who speaks for a unit.
+
+        Return the authority that the index now follows. If the ledger changes meanwhile, the next call notices.
+        """
+        authority = ledger.authority
+        cuts = {bytes(key): (size, _describe_cutoff(authority, key)) for key, size in ledger.cuts.items()}
+        old_cuts = {bytes(key): (size, why) for key, size, why in db.execute("SELECT key, size, why FROM cuts")}
+        if cuts == old_cuts and authority is self._authority:
+            return authority
+        rows = db.execute("SELECT key, agency, unit FROM authors")
+        old_places = {PublicKey(key): (agency, unit) for key, agency, unit in rows}
+        moved_keys = [key for key, place in old_places.items() if _get_workplace(authority, key) != place]
+        changed_logs = [(bytes(key), 0) for key in moved_keys]
+        for key in cuts.keys() | old_cuts.keys():
+            if cuts.get(key) != old_cuts.get(key):
+                log = ledger.log(PublicKey(key))
+                ends = [cut[0] for cut in (cuts.get(key), old_cuts.get(key)) if cut is not None]
+                # another branch may count, up to the same place
+                if log is not None and log.forked_at is not None:
+                    ends.append(log.forked_at)
+                changed_logs.append((key, min(ends)))
+        self._voices, old_voices_hash = self.voices(ledger), _read_counter(db, "voices")
+        voices_hash = _hash_voices(self._voices)
+        workflow_sql = "SELECT record FROM docs WHERE type IN ('rfi', 'alert') AND counts"
+        affected_records = (
+            {bytes(row[0]) for row in db.execute(workflow_sql)} if voices_hash != old_voices_hash else set()
+        )
+        for key, size in changed_logs:
+            for sql in _RECORDS_BY:
+                affected_records |= {bytes(row[0]) for row in db.execute(sql, (key, size))}
+        if changed_logs or voices_hash != old_voices_hash:
+            db.execute("BEGIN IMMEDIATE")
+            db.execute("INSERT OR REPLACE INTO state VALUES ('voices', ?)", (voices_hash,))
+            places = [(*_get_workplace(authority, key), key) for key in moved_keys]
+            db.executemany("UPDATE authors SET agency = ?, unit = ? WHERE key = ?", places)
+            db.execute("DELETE FROM cuts")
+            db.executemany("INSERT INTO cuts VALUES (?, ?, ?)", [(key, *cut) for key, cut in cuts.items()])
+            applier = _StepApplier(db, ledger, self._voices)
+            for record in sorted(affected_records):
+                applier.make_again(record)
+            db.execute("COMMIT")
+        self._authority = authority
+        return authority
+
+    # -- the file ---------------------------------------------------------------------------------
+
+    def start_again(self) -> None:
+        """Replace the index with an empty one for `catch_up` to fill. Readers of the old one may continue.
+
+        The tables are created before the file is moved into place, so no reader sees it without them.
+        Raises StorageError.
+        """
+        name = self._path.name
+        new_path = self._path.with_name(f"{name}.{os.getpid()}")
+        try:
+            new_path.unlink(missing_ok=True)
+            owned_file(new_path)
+            with closing(sqlite3.connect(new_path, isolation_level=None)) as db:
+                self._make_tables(db)
+            for suffix in ("-wal", "-shm"):
+                self._path.with_name(name + suffix).unlink(missing_ok=True)
+            new_path.replace(self._path)
+        except sqlite3.Error as error:
+            raise problem(self._path, error) from None
+        except OSError as error:
+            raise StorageError(
+                "the search index {path} cannot be made anew: {strerror}", path=self._path, strerror=error.strerror
+            ) from None
+        finally:
+            with suppress(OSError):
+                new_path.unlink(missing_ok=True)
+
+    def _make_tables(self, db: sqlite3.Connection) -> None:
+        db.execute("PRAGMA journal_mode = WAL").fetchone()
+        tables = _SCHEMA + COMPARISON_SCHEMA
+        db.executescript(f"BEGIN IMMEDIATE; {tables} PRAGMA user_version = {SCHEMA_VERSION}; COMMIT;")
+        self._authority = None
+
+    def _ensure_schema(self) -> None:
+        """Replace the index with an empty one, unless it is readable and has the current schema."""
+        try:
+            with self.connection() as db:
+                version = int(db.execute("PRAGMA user_version").fetchone()[0])
+                if version == SCHEMA_VERSION:
+                    db.execute("SELECT count(*) FROM state").fetchone()
+                    return
+        except IndexDamagedError:
+            pass
+        self.start_again()
+
+
+class MemoryIndex(Projection):
+    """An in-memory index of the sealed entries that this process has decrypted. For one thread."""
+
+    def __init__(self) -> None:
+        # Any thread may close it.
+        self._db = sqlite3.connect(":memory:", isolation_level=None, check_same_thread=False)
+        finalize(self, self._db.close)
+        self._db.execute("PRAGMA temp_store = MEMORY")  # so that sorting writes no file either
+        super().__init__(Path(":memory:"))
+
+    def _check_free_space(self, size_bytes: int) -> None:
+        """Do nothing: this index uses no disk space."""
+
+    @contextmanager
+    def connection(self) -> Iterator[sqlite3.Connection]:
+        """Borrow the index's only connection. SQLite's errors become StorageError."""
+        try:
+            yield self._db
+        except BaseException as error:
+            if self._db.in_transaction:  # a call that fails changes nothing, as in a file
+                self._db.rollback()
+            if not isinstance(error, sqlite3.Error):
+                raise
+            raise StorageError("what is sealed cannot be searched: {error}", error=error) from None
+
+    def voices(self, ledger: Ledger) -> Voices:
+        """Return who may speak for each unit, by unit names alone: only a sealed record's readers can write to it."""
+        return Voices(ledger.authority.agencies)
+
+    def start_again(self) -> None:
+        """Replace the index with an empty one."""
+        with closing(sqlite3.connect(":memory:", isolation_level=None)) as empty:
+            self._make_tables(empty)
+            empty.backup(self._db)
+
+
+def _read_next_batch(ledger: Ledger, cursor: int, most: int) -> tuple[list[Kept], int]:
+    """Return up to `most` entries from arrival number `cursor` on, fewer if they are large, and the next cursor."""
+    rows: list[Kept] = []
+    size_bytes = 0
+    while len(rows) < most and size_bytes < _BATCH_BYTES_MAX:
+        chunk, next_cursor = ledger.kept(cursor, min(_CHUNK, most - len(rows)))
+        if next_cursor == cursor:
+            break
+        rows += chunk
+        cursor = next_cursor
+        size_bytes += sum(len(row.body) for row in chunk if row.body is not None)
+    return rows, cursor
+
+
+def _read_counter(db: sqlite3.Connection, name: str) -> int:
+    """Return the counter `name` from table `state`, or 0 if it was never written."""
+    row = db.execute("SELECT value FROM state WHERE name = ?", (name,)).fetchone()
+    return 0 if row is None else int(row[0])
+
+
+def _hash_voices(voices: Voices) -> int:
+    """Return a hash of who may speak for each unit, as an integer that fits in an SQLite column."""
+    text = repr(
+        (sorted(voices.agencies), sorted((*team, *sorted(agencies)) for team, agencies in voices.teams.items()))
+    )
+    return int.from_bytes(sha256(text.encode()).digest()[:7], "big")
+
+
+def _describe_cutoff(authority: Authority, key: PublicKey) -> str:
+    """Return a log's cutoff as text, which differs between void, disputed and uncertified logs."""
+    if authority.of(key) is None:
+        return "uncertified"
+    cutoff = authority.cutoff(key)
+    return "" if cutoff is None else f"{cutoff.seq} {cutoff.id.hex() if cutoff.id is not None else ''}"
+
+
+def _get_workplace(authority: Authority, key: PublicKey) -> tuple[str, str]:
+    """Return the agency and unit of a key. Both are empty if it is not certified."""
+    standing = authority.of(key)
+    return (standing.agency, standing.serves) if standing is not None else ("", "")
+
+
+# -- operations ---------------------------------------------------------------------------------------
+
+
+class _StepApplier:
+    """Applies steps to their records' documents, each record's steps in order of arrival."""
+
+    def __init__(self, db: sqlite3.Connection, ledger: Ledger, voices: Voices) -> None:
+        self._db = db
+        self._ledger = ledger
+        self._voices = voices
+        self._documents: dict[bytes, tuple[int, str, Document]] = {}  # arrival, type, state
+        self._sizes: dict[PublicKey, int] = {}
+
+    def take_in(self, batch: Batch, first_arrival: int) -> None:
+        """Apply the batch's steps, and the steps that waited for a record that arrived at or after `first_arrival`."""
+        self._link_new_steps(first_arrival)
+        sql = (
+            "SELECT record FROM docs d WHERE arrival >= ?"
+            " AND EXISTS (SELECT 1 FROM steps s WHERE s.record = d.record AND s.arrival < d.arrival)"
+        )
+        late_records = [bytes(row[0]) for row in self._db.execute(sql, (first_arrival,))]
+        late_set = set(late_records)
+        self._apply_steps(step for step in batch.steps if step.record not in late_set)
+        for record in late_records:
+            self._apply_steps(self._list_steps(record))
+
+    def _link_new_steps(self, first_arrival: int) -> None:
+        """Set the `doc` column of each step if the step or its record arrived at or after `first_arrival`."""
+        sql = "SELECT record FROM steps WHERE arrival >= ?"
+        records = dict.fromkeys(record for (record,) in self._db.execute(sql, (first_arrival,)))
+        docs = [doc for record in records if (doc := doc_of(self._db, self._ledger, record)) is not None]
+        updates = [(doc.arrival, doc.entry.id, first_arrival) for doc in docs]
+        self._db.executemany("UPDATE steps SET doc = ? WHERE record = ? AND arrival >= ?", updates)
+        sql = (
+            "UPDATE steps SET doc = d.arrival FROM docs d"
+            " WHERE d.arrival >= ? AND steps.record = d.record AND steps.arrival < ?"
+        )
+        self._db.execute(sql, (first_arrival, first_arrival))
+
+    def tie(self, record: bytes) -> None:
+        """Set the `doc` column of all steps on a record, if the record is indexed."""
+        doc = doc_of(self._db, self._ledger, record)
+        if doc is not None:
+            self._db.execute("UPDATE steps SET doc = ? WHERE record = ?", (doc.arrival, record))
+
+    def make_again(self, record: bytes) -> None:
+        """Rebuild a record's rows from the ledger, and apply all its steps again."""
+        self._rebuild_row(record)
+        self._apply_steps(self._list_steps(record))
+
+    def _list_steps(self, record: bytes) -> list[Arriving]:
+        """Return the indexed steps on a record, in order of arrival."""
+        sql = "SELECT arrival, id FROM steps WHERE record = ? ORDER BY arrival"
+        return [Arriving(arrival, EntryId(step), record, None) for arrival, step in self._db.execute(sql, (record,))]
+
+    def _rebuild_row(self, record: bytes) -> None:
+        """Reset a record's rows to what its creating entry alone gives."""
+        doc = doc_of(self._db, self._ledger, record)
+        if doc is None:
+            return  # it is not here
+        entry = doc.entry
+        disputed = not undisputed(self._ledger, entry, self._sizes)
+        row = Kept(
+            doc.arrival,
+            entry.id,
+            entry.key,
+            entry.seq,
+            entry.kind,
+            entry.time_ms,
+            entry.refs,
+            entry.space,
+            entry.body,
+            disputed,
+            forked=False,
+        )
+        with suppress(FormatError):  # it was readable when it arrived
+            batch = Batch()
+            add_doc(row, parse_record(entry.body or b""), self._ledger, batch, doc.author)
+            _delete_derived_rows(self._db, doc.arrival, record)
+            self._db.execute("DELETE FROM docs WHERE arrival = ?", (doc.arrival,))
+            _insert(self._db, batch)
+
+    def _apply_steps(self, steps: Iterable[Arriving]) -> None:
+        """Apply the steps that count to their records' documents, and write the changed documents."""
+        for step in steps:
+            op = step.op or self._read_operation(step.id)
+            document = self._load_document(step.record) if op is not None else None
+            if op is not None and document is not None:
+                document.apply(op, self._find_referring_steps(step))
+            if len(self._documents) >= _DOCUMENTS_MAX:
+                self._store_all()
+        self._store_all()
+
+    def _store_all(self) -> None:
+        """Write all cached documents to the index, and empty the cache."""
+        for arrival, type_name, document in self._documents.values():
+            _store(self._db, self._ledger, arrival, type_name, document, self._voices)
+        self._documents.clear()
+
+    def _read_operation(self, entry_id: EntryId) -> Operation | None:
+        """Return an entry as an operation, or None if it is missing, disputed or malformed."""
+        entry = self._ledger.entry(entry_id)
+        if entry is None or not undisputed(self._ledger, entry, self._sizes):
+            return None
+        try:
+            return operation(self._ledger, entry)
+        except FormatError:
+            return None  # it was readable when it arrived
+
+    def _find_referring_steps(self, step: Arriving) -> Iterator[Operation]:
+        """Yield, lazily, the steps on the same record that arrived earlier and have this one in their `refs`."""
+        sql = "SELECT s.id FROM named n JOIN steps s USING (arrival) WHERE n.id = ? AND arrival < ? AND s.record = ?"
+        for row in self._db.execute(sql, (step.id, step.arrival, step.record)).fetchall():
+            op = self._read_operation(EntryId(row[0]))
+            if op is not None:
+                yield op
+
+    def _load_document(self, record: bytes) -> Document | None:
+        """Return the record's document, cached if possible, or None if it is missing, disputed or unreadable."""
+        cached = self._documents.get(record)
+        if cached is None:
+            doc = doc_of(self._db, self._ledger, record)
+            if doc is None or not doc.counts:
+                return None
+            cached = self._documents[record] = (doc.arrival, doc.type, doc.document(self._ledger))
+        return cached[2]
+
+
+def _store(
+    db: sqlite3.Connection, ledger: Ledger, arrival: int, type_name: str, document: Document, voices: Voices
+) -> None:
+    """Write a document's state and its derived rows."""
+    fields = document.fields()
+    row, items, place = doc_row(fields, document.time_ms, document.agency)
+    steps: list[Operation] = []
+    if type_name in WORKFLOWS:
+        sql = "SELECT id FROM steps WHERE record = ? ORDER BY arrival LIMIT ?"
+        ids = [EntryId(row[0]) for row in db.execute(sql, (document.record, STEPS_MAX))]
+        steps = step_operations(ledger, ids)
+    status_words, due_ms = outline(type_name, fields, steps, voices, document.agency)
+    conflicts = len(document.conflicts())
+    flags = {
+        "retracted": document.retracted is not None,
+        "conflict": conflicts > 0,
+        "proposed": bool(document.proposals),
+        "overfull": bool(document.left_out),
+    }
+    extra_status = [word for word, applies in flags.items() if applies]
+    db.execute(
+        "UPDATE docs SET at_ms = ?, region = ?, counting = ?, status = ?, due_ms = ?, retracted = ?, conflicts = ?,"
+        " proposals = ?, state = ?, marked_ms = ?, review_ms = ?, plates = ? WHERE arrival = ?",
+        (
+            *row,
+            status_of(fields, [*status_words, *extra_status]),
+            due_ms,
+            int(document.retracted is not None),
+            conflicts,
+            len(document.proposals),
+            document.to_bytes(),
+            marked_ms(document_mark(document), document.time_ms),
+            review_ms(document, ledger.charter.founded_ms),
+            seizure_plates(fields),
+            arrival,
+        ),
+    )
+    _delete_derived_rows(db, arrival, document.record)
+    batch = Batch(items=[(arrival, *item_row) for item_row in items], links=link_rows(document))
+    if place is not None:
+        batch.spots.append((arrival, place[0], place[0], place[1], place[1]))
+    terms = terms_of(type_name, fields)
+    if terms is not None:
+        batch.terms.append((arrival, *terms))
+    _insert(db, batch)
+
+
+def _assign_author_numbers(
+    db: sqlite3.Connection, keys: Iterable[PublicKey], authority: Authority
+) -> dict[PublicKey, int]:
+    """Return each author's number in table `authors`, adding the authors that are new."""
+    numbers: dict[PublicKey, int] = {}
+    for key in keys:
+        row = db.execute("SELECT number FROM authors WHERE key = ?", (key,)).fetchone()
+        if row is None:
+            sql = "INSERT INTO authors (key, agency, unit) VALUES (?, ?, ?) ON CONFLICT DO NOTHING"
+            db.execute(sql, (key, *_get_workplace(authority, key)))
+            row = db.execute("SELECT number FROM authors WHERE key = ?", (key,)).fetchone()
+        numbers[key] = row[0]
+    return numbers
+
+
+def _insert(db: sqlite3.Connection, batch: Batch) -> None:
+    """Write the rows of a batch, in order of arrival."""
+    db.executemany("INSERT INTO docs VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, 0, 0, ?, NULL, ?, ?, ?)", batch.docs)
+    db.executemany("INSERT INTO steps VALUES (?, ?, ?, ?, ?, ?, NULL)", batch.step_rows)
+    db.executemany("INSERT INTO words (rowid, text, coarse) VALUES (?, ?, ?)", batch.words)
+    db.executemany("INSERT INTO items VALUES (?, ?, ?, ?, ?, ?, ?)", batch.items)
+    db.executemany("INSERT OR IGNORE INTO links VALUES (?, ?, ?, ?)", batch.links)
+    db.executemany("INSERT OR REPLACE INTO spots VALUES (?, ?, ?, ?, ?)", batch.spots)
+    db.executemany("INSERT OR REPLACE INTO terms VALUES (?, ?, ?, ?)", batch.terms)
+    db.executemany("INSERT INTO named VALUES (?, ?)", batch.named)
+    db.executemany("INSERT INTO sealed VALUES (?)", batch.sealed)
+    db.executemany("INSERT OR IGNORE INTO imports VALUES (?)", batch.imports)
+    db.executemany("INSERT OR REPLACE INTO bare VALUES (?, ?, ?)", batch.bare)
+    db.executemany("INSERT OR REPLACE INTO consultations VALUES (?, ?, ?, ?)", batch.consultations)
+    db.executemany("INSERT OR REPLACE INTO consulted VALUES (?, ?)", batch.consulted)
+
+
+def _delete_restored_rows(db: sqlite3.Connection, batch: Batch) -> None:
+    """Delete the old rows of entries that arrive again because their branch of a fork was restored."""
+    for table, author, seq, entry_id, words in batch.again:
+        for (old_arrival,) in db.execute(_FIND_ARRIVAL_SQL[table], (author, seq, entry_id)).fetchall():
+            db.execute(
+                "INSERT INTO words (words, rowid, text, coarse) VALUES ('delete', ?, ?, ?)", (old_arrival, *words)
+            )
+            db.execute("DELETE FROM steps WHERE arrival = ?", (old_arrival,))  # then its rows in `named` have no effect
+            db.execute("DELETE FROM docs WHERE arrival = ?", (old_arrival,))
+            db.execute("DELETE FROM items WHERE doc = ?", (old_arrival,))
+            db.execute("DELETE FROM spots WHERE doc = ?", (old_arrival,))
+            db.execute("DELETE FROM terms WHERE doc = ?", (old_arrival,))
+
+
+def _delete_derived_rows(db: sqlite3.Connection, arrival: int, record: bytes) -> None:
+    """Delete a record's rows in the tables `items`, `links`, `spots` and `terms`."""
+    db.execute("DELETE FROM items WHERE doc = ?", (arrival,))
+    db.execute("DELETE FROM links WHERE source = ?", (record,))
+    db.execute("DELETE FROM spots WHERE doc = ?", (arrival,))
+    db.execute("DELETE FROM terms WHERE doc = ?", (arrival,))

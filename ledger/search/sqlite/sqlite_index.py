@@ -1,0 +1,451 @@
+"""Queries the index in SQLite: words, selectors, places, counts. `projection.py` writes it.
+
+`Index` in `ledger/search/index.py` specifies the methods in full.
+"""
+
+import re
+import sqlite3
+from collections.abc import Collection, Container, Iterable, Iterator, Mapping
+from dataclasses import replace
+from decimal import Decimal
+from typing import Final
+
+from keys.signing import PublicKey
+from ledger.authority.units import Voices
+from ledger.compartments.teams import voices
+from ledger.entries.ledger import Ledger
+from ledger.records.document import Document
+from ledger.search.index import MATCHED_MAX, STEPS_MAX, Due, Hit, Imported, Listed, Total
+from ledger.search.language.folding import fold, words_of
+from ledger.search.likeness import SAME_EVENT, SeizureFacts
+from ledger.search.operations import step_operations
+from ledger.search.query import Query
+from ledger.search.reviews import Term, Terms
+from ledger.search.same_event import counted_record, group_events, read_facts, read_links
+from ledger.search.sqlite.checkpoint_tables import CheckpointTables
+from ledger.search.sqlite.conditions import Condition, matching, seizure_conditions
+from ledger.search.sqlite.docs_table import doc_of, state_of
+from ledger.search.sqlite.imports import has_imports_of_0_1, perhaps_imported
+from protocol.entry import Entry, EntryId
+
+_IMPORTED: Final = (
+    "SELECT d.record, d.marked_ms > 0 FROM words JOIN docs d ON d.arrival = words.rowid"
+    " WHERE words MATCH ? AND d.counts AND d.retracted = 0"
+)
+
+
+class Search(CheckpointTables):
+    """An index file, for reading. Each call gets its own connection, so threads may read while one writes.
+
+    `close`, or garbage collection, closes its connections. It can be used again after `close`.
+    """
+
+    # -- searching --------------------------------------------------------------------------------
+
+    def find(
+        self, query: Query, limit: int, *, now_ms: int, authors: frozenset[bytes] | None = None, after: int = -1
+    ) -> list[Hit]:
+        """Return up to `limit` records that match the query: exact matches first, then coarse ones, each newest first.
+
+        `Index.find` has the details.
+        """
+        hits: dict[bytes, tuple[Hit, dict[EntryId, None]]] = {}
+        closed = self._build_not_closed_condition(now_ms)
+        with self.connection() as db:
+            for expression in dict.fromkeys(filter(None, [query.exact, query.coarse])) or [""]:
+                if len(hits) >= limit:
+                    continue
+                for hit, record in matching(db, query, expression, now_ms, authors, after, closed):
+                    if record not in hits and len(hits) >= limit:
+                        break
+                    matched = hits.setdefault(record, (replace(hit, alike=expression != query.exact), {}))[1]
+                    if len(matched) < MATCHED_MAX:
+                        matched |= dict.fromkeys(hit.matched)
+        return [replace(hit, matched=tuple(matched)) for hit, matched in hits.values()]
+
+    def document(self, ledger: Ledger, record: bytes) -> tuple[Entry, Document] | None:
+        """Return a record's creating entry and its state, or None if it is missing, disputed or unreadable."""
+        matches = list(self.documents(ledger, [record]))
+        return matches[0][1:] if matches else None
+
+    def documents(self, ledger: Ledger, records: Iterable[bytes]) -> Iterator[tuple[str, Entry, Document]]:
+        """Yield (type, creating entry, state) for those of the records that are here, undisputed and readable."""
+        with self.connection() as db:
+            for record in records:
+                doc = doc_of(db, ledger, record)
+                if doc is not None and doc.counts:
+                    yield doc.type, doc.entry, doc.document(ledger)
+
+    def changed(self, records: Iterable[bytes]) -> Iterator[tuple[bytes, Document]]:
+        """Yield (record, state) for those of the records that steps have changed and that are not disputed.
+
+        Cost: one lookup of each record's first indexed step.
+        """
+        sql = (
+            "SELECT d.state FROM steps s JOIN docs d ON d.arrival = s.doc"
+            " WHERE s.record = ? AND d.counts AND d.state IS NOT NULL LIMIT 1"
+        )
+        with self.connection() as db:
+            for record in records:
+                row = db.execute(sql, (record,)).fetchone()
+                if row is not None:
+                    yield record, Document.from_bytes(row[0])
+
+    def listed(
+        self,
+        type_name: str = "",
+        *,
+        unsettled: bool = False,
+        after: int = -1,
+        limit: int = 10_000,
+        retracted: bool = False,
+    ) -> list[Listed]:
+        """Return the records of a type ("" for all) that arrived after `after`, newest first.
+
+        `Index.listed` has the details.
+        """
+        sql = "SELECT arrival, record, type, at_ms, status, due_ms FROM docs"
+        # otherwise SQLite reads all records, to get these few in order
+        sql += " INDEXED BY docs_open" if unsettled else ""
+        sql += " WHERE counts AND arrival > ?"
+        sql += "" if retracted else " AND retracted = 0"
+        sql += " AND type = ?" if type_name else ""
+        sql += " AND (conflicts > 0 OR proposals > 0)" if unsettled else ""
+        values = (after, type_name, limit) if type_name else (after, limit)
+        with self.connection() as db:
+            rows = db.execute(f"{sql} ORDER BY arrival DESC LIMIT ?", values).fetchall()
+        return [Listed(arrival, EntryId(record), *rest) for arrival, record, *rest in rows]
+
+    def steps_of(self, record: bytes, limit: int = STEPS_MAX) -> list[EntryId]:
+        """Return the ids of the steps on a record, in order of arrival."""
+        sql = "SELECT id FROM steps WHERE record = ? ORDER BY arrival LIMIT ?"
+        with self.connection() as db:
+            return [EntryId(row[0]) for row in db.execute(sql, (record, limit))]
+
+    def all_steps_of(self, record: bytes, limit: int = STEPS_MAX) -> list[EntryId]:
+        """Return the ids of the steps on a record in order of arrival, including steps whose texts are not here."""
+        sql = (
+            "SELECT arrival, id FROM steps WHERE record = ?1 UNION SELECT arrival, id FROM bare WHERE record = ?1"
+            " ORDER BY arrival LIMIT ?2"
+        )
+        with self.connection() as db:
+            return [EntryId(row[1]) for row in db.execute(sql, (record, limit))]
+
+    def came(self, after: int, most: int) -> list[tuple[int, EntryId, EntryId]]:
+        """Return (arrival, entry id, record id) of the records and steps that arrived after `after`, latest first."""
+        sql = (
+            "SELECT arrival, record, record FROM docs WHERE arrival > ? UNION ALL"
+            " SELECT arrival, id, record FROM steps WHERE arrival > ? ORDER BY 1 DESC LIMIT ?"
+        )
+        with self.connection() as db:
+            rows = db.execute(sql, (after, after, most)).fetchall()
+        return [(arrival, EntryId(entry), EntryId(record)) for arrival, entry, record in rows]
+
+    def came_for(self, after: int, author: bytes, most: int) -> list[tuple[int, EntryId, EntryId]]:
+        """Return (arrival, entry id, record id) of what arrived after `after` and concerns `author`, latest first.
+
+        `Index.came_for` has the details.
+        """
+        sql = (
+            "SELECT arrival, record, record FROM docs WHERE counts AND type IN ('alert', 'rfi') AND arrival > ?1"
+            " UNION ALL SELECT s.arrival, s.id, s.record FROM steps s CROSS JOIN docs d ON d.arrival = s.doc"
+            " WHERE s.arrival > ?1 AND s.type NOT IN ('receipt', 'read') AND (d.type IN ('alert', 'rfi')"
+            " OR (s.author != d.author AND d.author IN (SELECT number FROM authors WHERE key = ?2)))"
+            " ORDER BY 1 DESC LIMIT ?3"
+        )
+        with self.connection() as db:
+            rows = db.execute(sql, (after, author, most)).fetchall()
+        return [(arrival, EntryId(entry), EntryId(record)) for arrival, entry, record in rows]
+
+    def count_came(self, after: int, except_author: bytes) -> int:
+        """Count the records that arrived or got a step after `after`, ignoring receipts and one author's entries."""
+        sql = (
+            "WITH own AS (SELECT number FROM authors WHERE key = ?2) SELECT count(*) FROM ("
+            "SELECT arrival FROM docs WHERE arrival > ?1 AND counts AND author NOT IN own UNION SELECT doc FROM steps"
+            " WHERE arrival > ?1 AND doc IS NOT NULL AND type NOT IN ('receipt', 'read') AND author NOT IN own)"
+        )
+        with self.connection() as db:
+            return int(db.execute(sql, (after, except_author)).fetchone()[0])
+
+    def links_to(self, record: bytes) -> list[tuple[EntryId, str]]:
+        """Return (source record, relation) of the links that point to a record."""
+        sql = "SELECT DISTINCT source, relation FROM links WHERE target = ? ORDER BY source, relation LIMIT 1000"
+        with self.connection() as db:
+            return [(EntryId(source), str(relation)) for source, relation in db.execute(sql, (record,))]
+
+    def authors_of(self, types: Collection[str], since_ms: int) -> frozenset[PublicKey]:
+        """Return the authors of the records of these types that are dated `since_ms` or later."""
+        sql = "SELECT DISTINCT key FROM docs JOIN authors ON number = author WHERE at_ms >= ?"
+        sql += f" AND type IN ({', '.join('?' * len(types))})"
+        with self.connection() as db:
+            return frozenset(PublicKey(key) for (key,) in db.execute(sql, (since_ms, *types)))
+
+    def attached(self, ledger: Ledger, after: int) -> list[tuple[bytes, int]]:
+        """Return (hash of its chunk list, size) of each file attached by an entry that arrived after `after`."""
+        sql = "SELECT id FROM steps WHERE arrival > ? AND type = 'attach' ORDER BY arrival"
+        with self.connection() as db:
+            ids = [EntryId(row[0]) for row in db.execute(sql, (after,))]
+        files = []
+        for step in step_operations(ledger, ids):
+            match step.fields:
+                case {"chunks": str() as list_hash, "size": int() as size} if re.fullmatch(
+                    "[0-9a-fA-F]{64}", list_hash
+                ):
+                    files.append((bytes.fromhex(list_hash), size))
+                case _:
+                    continue
+        return files
+
+    def consultations(
+        self,
+        record: bytes | None,
+        officers: frozenset[bytes] | None,
+        account: str,
+        since_ms: int,
+        until_ms: int,
+        limit: int,
+    ) -> list[EntryId]:
+        """Return the ids of the entries that say who read marked records, latest first.
+
+        `Index.consultations` has the details.
+        """
+        sql, values = "SELECT id FROM consultations WHERE time_ms >= ? AND time_ms < ?", [since_ms, until_ms]
+        parameters: list[object] = list(values)
+        if record is not None:
+            sql += " AND id IN (SELECT id FROM consulted WHERE record = ?)"
+            parameters.append(record)
+        elif officers is not None:
+            sql += f" AND (account = ? OR officer IN ({', '.join('?' * len(officers))}))"
+            parameters += [account, *sorted(officers)]
+        with self.connection() as db:
+            rows = db.execute(f"{sql} ORDER BY time_ms DESC, id LIMIT ?", (*parameters, limit))
+            return [EntryId(row[0]) for row in rows]
+
+    def counts(self) -> dict[str, int]:
+        """Return the number of records of each type, and under "" the number of malformed entries."""
+        sql = "SELECT type, count(*) FROM docs WHERE counts GROUP BY type ORDER BY type"
+        with self.connection() as db:
+            counts = {str(name): int(count) for name, count in db.execute(sql)}
+            counts[""] = state_of(db, "malformed")
+        return counts
+
+    def cursor(self) -> int:
+        """Return the arrival number up to which entries are indexed."""
+        with self.connection() as db:
+            return state_of(db, "cursor")
+
+    def sealed(self, first: int, most: int) -> list[int]:
+        """Return up to `most` arrival numbers of `readers`, `keys`, `grant` and `sealed` entries, from `first` on."""
+        sql = "SELECT arrival FROM sealed WHERE arrival >= ? ORDER BY arrival LIMIT ?"
+        with self.connection() as db:
+            return [int(row[0]) for row in db.execute(sql, (first, most))]
+
+    def imported(self, import_ids: Iterable[str]) -> set[str]:
+        """Return those of the alphanumeric import ids that a valid, unretracted record has."""
+        return set(self.imported_as(import_ids))
+
+    def imported_as(self, import_ids: Iterable[str]) -> dict[str, list[Imported]]:
+        """Return, by import id, the valid and unretracted records that have it. Unused ids are left out."""
+        records_by_id: dict[str, list[Imported]] = {}
+        with self.connection() as db:
+            for import_id in perhaps_imported(db, filter(str.isalnum, import_ids)):
+                if rows := db.execute(_IMPORTED, (f'"zqi{import_id}"',)).fetchall():
+                    records_by_id[import_id] = [Imported(EntryId(record), bool(marked)) for record, marked in rows]
+        return records_by_id
+
+    def has_imports_of_0_1(self) -> bool:
+        """Return True if version 0.1 may have imported any record here."""
+        with self.connection() as db:
+            return has_imports_of_0_1(db)
+
+    def naming(self, text: str) -> list[Imported]:
+        """Return the valid, unretracted records that contain `text` as a phrase, in any spelling."""
+        phrase = " ".join(words_of(fold(text)))
+        with self.connection() as db:
+            rows = db.execute(_IMPORTED, (f'text : "{phrase}"',)).fetchall() if phrase else []
+        return [Imported(EntryId(record), bool(marked)) for record, marked in rows]
+
+    def marked(self, type_name: str = "") -> int:
+        """Count the marked records of a type ("" for all).
+
+        Cost: O(records counted).
+        """
+        sql = "SELECT count(*) FROM docs WHERE marked_ms > 0 AND counts AND (? = '' OR type = ?)"
+        with self.connection() as db:
+            return int(db.execute(sql, (type_name, type_name)).fetchone()[0])
+
+    def marked_in(self, logs: Mapping[PublicKey, int]) -> list[EntryId]:
+        """Return the marked records that have an entry in one of these logs at or after its given seq, latest first."""
+        sql = (
+            "SELECT key, seq, record, arrival FROM docs JOIN authors ON number = author WHERE marked_ms > 0 UNION ALL"
+            " SELECT key, s.seq, s.record, s.arrival FROM docs d JOIN steps s ON s.record = d.record"
+            " JOIN authors ON number = s.author WHERE d.marked_ms > 0 ORDER BY 4 DESC"
+        )
+        with self.connection() as db:
+            rows = db.execute(sql)
+            return list(dict.fromkeys(EntryId(record) for key, seq, record, _ in rows if logs.get(key, seq + 1) <= seq))
+
+    def voices(self, ledger: Ledger) -> Voices:
+        """Return the agencies that may speak for each unit."""
+        return voices(ledger)
+
+    # -- review of records ------------------------------------------------------------------------
+
+    def terms(self) -> Terms:
+        """Return the agencies' review terms. If an agency set one twice, the latest applies."""
+        with self.connection() as db:
+            return self.read_terms(db)
+
+    def read_terms(self, db: sqlite3.Connection) -> Terms:
+        """Read the agencies' review terms. Marked `retention` records are skipped, so that they stay hidden."""
+        sql = (  # CROSS forces this join order; otherwise SQLite would scan all records
+            "SELECT agency, t.type, months, closed_days FROM terms t CROSS JOIN docs d ON arrival = doc"
+            " JOIN authors ON number = author WHERE counts AND retracted = 0 AND marked_ms = 0 ORDER BY at_ms, record"
+        )
+        return Terms({(agency, name): Term(months, days) for agency, name, months, days in db.execute(sql)})
+
+    def due(self, now_ms: int, agency: str = "", limit: int = 1000) -> list[Due]:
+        """Return the records of an agency ("" for all) that are due for review, in order of arrival."""
+        terms = self.terms()
+        condition, values = terms.are_due(now_ms, closed=False)
+        sql = (
+            "SELECT d.arrival, d.record, agency, d.type, d.review_ms FROM docs d JOIN authors ON number = d.author"  # noqa: S608
+            f" WHERE {condition} AND d.counts AND (? = '' OR agency = ?) ORDER BY d.arrival LIMIT ?"
+        )
+        with self.connection() as db:
+            rows = db.execute(sql, (*values, agency, agency, limit)).fetchall()
+        due_records = []
+        for arrival, record, record_agency, type_name, review_ms in rows:
+            due_ms = terms.due_ms(review_ms, record_agency, type_name)
+            closed = terms.closes_ms(due_ms, record_agency, type_name) <= now_ms
+            due_records.append(Due(arrival, EntryId(record), record_agency, type_name, due_ms, closed))
+        return due_records
+
+    def count_due(self, now_ms: int, agency: str = "", *, closed: bool = False) -> int:
+        """Count the records of an agency ("" for all) that are due for review, or with `closed`, closed as overdue.
+
+        Cost: O(records counted).
+        """
+        condition, values = self.terms().are_due(now_ms, closed=closed)
+        sql = (
+            "SELECT count(*) FROM docs d JOIN authors ON number = d.author"  # noqa: S608
+            f" WHERE {condition} AND d.counts AND (? = '' OR agency = ?)"
+        )
+        with self.connection() as db:
+            return int(db.execute(sql, (*values, agency, agency)).fetchone()[0])
+
+    def _build_not_closed_condition(self, now_ms: int) -> Condition:
+        """Return an SQL condition that excludes closed records, or an empty one if no record can be closed."""
+        condition, values = self.terms().are_due(now_ms, closed=True)
+        with self.connection() as db:
+            any_closed = db.execute("SELECT 1 FROM docs WHERE review_ms BETWEEN ? AND ? LIMIT 1", values[:2]).fetchone()
+        return (f"coalesce(NOT ({condition}), 1)", values) if any_closed else ("", [])
+
+    # -- counting ---------------------------------------------------------------------------------
+
+    def same_events(
+        self, hidden: Container[bytes] = (), *, marked: bool = True
+    ) -> tuple[list[frozenset[bytes]], list[tuple[bytes, bytes]]]:
+        """Return the groups of records that are certainly one event, and the pairs that possibly are (SPEC.md 10.2).
+
+        `Index.same_events` has the details.
+        """
+        with self.connection() as db:
+            groups, possible, _ = group_events(db, hidden, marked=marked)
+            return groups, possible
+
+    def said_same(self, relation: str = SAME_EVENT) -> dict[tuple[bytes, bytes], set[str]]:
+        """Return the pairs of records that are linked by `relation`, each with the agencies that linked them."""
+        with self.connection() as db:
+            return read_links(db, relation)
+
+    def repeated(self, hidden: Container[bytes] = (), *, marked: bool = True) -> set[bytes]:
+        """Return the reports that statistics skip, because another report of the same event is counted."""
+        with self.connection() as db:
+            groups, _, by_counting_agency = group_events(db, hidden, marked=marked)
+        return {record for group in groups for record in group - {counted_record(group, by_counting_agency)}}
+
+    def seizure_facts(
+        self, query: Query, limit: int, *, now_ms: int, authors: frozenset[bytes] | None = None
+    ) -> list[SeizureFacts]:
+        """Return the facts of the seizures that match `query`, latest first, without retracted or closed ones."""
+        closed, closed_values = self._build_not_closed_condition(now_ms)
+        with self.connection() as db:
+            # Build the conditions as if marked records were included, and exclude them afterwards: only then does
+            # SQLite use the index of times.
+            where, values = seizure_conditions(replace(query, marked=True), now_ms, authors, db, ("", []))
+            where += ([] if query.marked else ["d.marked_ms = 0"]) + ([closed] if closed else [])
+            return read_facts(db, where, [*values, *closed_values], limit)
+
+    def seizures(self, records: Iterable[bytes], *, marked: bool = True) -> dict[bytes, str]:
+        """Return {record: agency} for those of the records that are valid, unretracted seizures."""
+        sql = (
+            "SELECT agency FROM docs JOIN authors ON number = author WHERE record = ? AND type = 'seizure' AND counts"
+            " AND NOT retracted AND (? OR marked_ms = 0)"
+        )
+        with self.connection() as db:
+            rows = {record: db.execute(sql, (record, marked)).fetchone() for record in records}
+        return {record: str(row[0]) for record, row in rows.items() if row is not None and row[0]}
+
+    def totals(
+        self,
+        by: str,
+        query: Query,
+        *,
+        now_ms: int,
+        authors: frozenset[bytes] | None = None,
+        hidden: Collection[bytes] = (),
+    ) -> list[Total]:
+        """Sum up the seizures that match `query` by "substance", "region", "month" or "agency", each event once.
+
+        `Index.totals` has the details.
+        """
+        key = {
+            "substance": "i.substance",
+            "region": "d.region",
+            "agency": "d.counting",
+            "month": "strftime('%Y-%m', (d.at_ms / 1000) + 18000, 'unixepoch')",
+        }[by]
+        closed = self._build_not_closed_condition(now_ms)
+        left_out = self.repeated(hidden, marked=query.marked).union(hidden)
+        with self.connection() as db:
+            where, values = seizure_conditions(query, now_ms, authors, db, closed)
+            if query.substances:
+                where.append(f"i.substance IN ({', '.join('?' * len(query.substances))})")
+                values += query.substances
+            db.execute("CREATE TEMP TABLE IF NOT EXISTS left_out (record BLOB PRIMARY KEY)")
+            db.execute("DELETE FROM temp.left_out")
+            db.executemany("INSERT INTO left_out VALUES (?)", [(record,) for record in left_out])
+            where.append("d.record NOT IN (SELECT record FROM left_out)")
+            from_clause = f"FROM docs d LEFT JOIN items i ON i.doc = d.arrival WHERE {' AND '.join(where)}"
+            sql = (
+                f"SELECT {key}, i.unit, sum(i.mass_g), sum(i.mass_ng),"
+                f" group_concat(CASE WHEN i.mass_g IS NULL THEN i.amount END, ' ') {from_clause} GROUP BY 1, 2"
+            )
+            mass_ng: dict[str, int] = {}
+            other: dict[str, dict[str, Decimal]] = {}
+            for name, unit, grams, rest_ng, amounts in db.execute(sql, values):
+                mass_ng[name or ""] = mass_ng.get(name or "", 0) + (grams or 0) * 10**9 + (rest_ng or 0)
+                for amount in (amounts or "").split():
+                    units = other.setdefault(name or "", {})
+                    units[unit] = units.get(unit, Decimal(0)) + Decimal(amount)
+            sql = f"SELECT {key}, count(DISTINCT d.arrival) {from_clause} GROUP BY 1"
+            counts = {str(name or ""): int(count) for name, count in db.execute(sql, values)}
+        totals = [
+            Total(name, count, Decimal(mass_ng.get(name, 0)).scaleb(-9), other.get(name, {}))
+            for name, count in counts.items()
+        ]
+        totals.sort(key=lambda total: (-total.mass_g, -total.count, total.key))
+        return sorted(totals, key=lambda total: total.key) if by == "month" else totals
+
+    def counted(
+        self, query: Query, *, now_ms: int, authors: frozenset[bytes] | None = None, marked_only: bool = True
+    ) -> list[EntryId]:
+        """Return the ids of the seizures that match `query`; with `marked_only`, only the marked ones."""
+        closed = self._build_not_closed_condition(now_ms)
+        with self.connection() as db:
+            where, values = seizure_conditions(query, now_ms, authors, db, closed)
+            if marked_only:
+                where.append("d.marked_ms > 0")
+            sql = f"SELECT d.record FROM docs d WHERE {' AND '.join(where)}"  # noqa: S608
+            return [EntryId(row[0]) for row in db.execute(sql, values)]

@@ -1,0 +1,107 @@
+"""Reads a file that people hand over, or its text form (SPEC.md 19.1): from a path or, as `-`, a paste or a pipe."""
+
+import os
+import sys
+import termios
+from collections.abc import Sequence
+from pathlib import Path
+from select import select
+from typing import Final
+
+from keys.errors import FormatError, HomeError, LocalError, UsageError
+from keys.translatable import told
+from node.cli.terminal.output import note
+from node.home.layout import read_bounded
+from node.text.i18n import _
+from protocol.limits import CARD_BYTES_MAX, CHARTER_BYTES_MAX, INVITATION_BYTES_MAX
+from protocol.text_form import from_text, is_over
+
+_SIZES: Final = {"card": CARD_BYTES_MAX, "charter": CHARTER_BYTES_MAX, "invitation": INVITATION_BYTES_MAX}
+_WHAT: Final = {"card": "a card", "charter": "a charter", "invitation": "an invitation"}
+_LINE_BYTES: Final = 64  # the first line of a file
+_MAIL_BYTES: Final = 1024 * 1024  # allowed for the mail around a text form
+_TEXT_COSTS: Final = 4  # bytes of text for one of the file: base32 with quoting, twice that in UTF-16
+_PASTED_S: Final = 0.2  # without a further line: the paste is over
+
+
+def handed(path: Path, kind: str) -> bytes:
+    """The file of that kind which a person named or pastes. Raises LocalError, FormatError."""
+    files = all_handed(path, kind)
+    if len(files) > 1:
+        raise UsageError(
+            "there are {count} texts of this kind in {path}, and only one is needed: remove the others",
+            count=len(files),
+            path=path,
+        )
+    return files[0]
+
+
+def all_handed(path: Path, kind: str) -> Sequence[bytes]:
+    """One file, or every text of that kind in a mail."""
+    size_max = _SIZES[kind] + _LINE_BYTES
+    raw = _read(path, size_max * _TEXT_COSTS + _MAIL_BYTES, kind)
+    if not raw.startswith(b"hamkor "):
+        if found := from_text(raw, kind):
+            return found
+        if others := [other for other in _SIZES if other != kind and from_text(raw, other)]:
+            raise FormatError(
+                "this is a hamkor {found}; a hamkor {kind} is expected here", found=told(others[0]), kind=told(kind)
+            )
+    if len(raw) > size_max:
+        raise _too_large(path, size_max, kind)
+    return [raw]
+
+
+def begins(path: Path, start: bytes) -> bool:
+    """Whether a file starts with these bytes; False for a paste or an unreadable file."""
+    try:
+        with path.open("rb") as file:
+            return path != Path("-") and file.read(len(start)) == start
+    except OSError:  # the next read reports the error
+        return False
+
+
+def read_file(path: Path, size_max: int, what: str) -> bytes:
+    """A file that a person named. Raises LocalError."""
+    try:
+        return read_bounded(path, size_max)
+    except HomeError:
+        raise LocalError(
+            "{path} is too large to be {what} (over {size_max} bytes)", path=path, what=told(what), size_max=size_max
+        ) from None
+    except OSError as error:
+        raise LocalError("{path} cannot be read: {strerror}", path=path, strerror=error) from None
+
+
+def _too_large(path: Path, size_max: int, kind: str) -> LocalError:
+    return LocalError(
+        "{path} is too large to be {what} (over {size_max} bytes)",
+        path=path,
+        what=told(_WHAT[kind]),
+        size_max=size_max,
+    )
+
+
+def _read(path: Path, size_max: int, kind: str) -> bytes:
+    if path != Path("-"):
+        return read_file(path, size_max, _WHAT[kind])
+    if sys.stdin.isatty():
+        note(_("Paste the text here, from BEGIN HAMKOR {name} to its end:").format(name=kind.upper()))
+        return _pasted(sys.stdin.fileno(), size_max)
+    raw = sys.stdin.buffer.read(size_max + 1)
+    if len(raw) > size_max:
+        raise _too_large(path, size_max, kind)
+    return raw
+
+
+def _pasted(terminal: int, size_max: int) -> bytes:
+    """Read a paste up to the end of its text form. The rest is discarded, or the shell would run it."""
+    raw = bytearray()
+    line = b"-"
+    while line and len(raw) <= size_max and not (b"END" in line.upper() and is_over(bytes(raw))):
+        line = os.read(terminal, 1 << 16)
+        raw += line
+    while line and select([terminal], [], [], _PASTED_S)[0]:
+        line = os.read(terminal, 1 << 16)
+    termios.tcflush(terminal, termios.TCIFLUSH)
+    return bytes(raw)

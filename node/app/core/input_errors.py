@@ -1,0 +1,27 @@
+"""What a person typed wrongly becomes a UsageError."""
+
+import re
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Final
+
+from keys.errors import FormatError, UsageError
+
+_ID: Final = re.compile(r"[0-9a-f]{1,64}")
+
+
+@contextmanager
+def misuse() -> Iterator[None]:
+    """Turn a FormatError into a UsageError: in this block, the bad value was typed by the user."""
+    try:
+        yield
+    except FormatError as error:
+        raise UsageError(error.told) from None
+
+
+def digits(prefix: str) -> str:
+    """The first digits of an id, as a person may have copied them. Raises UsageError."""
+    found = prefix.strip().lower()
+    if _ID.fullmatch(found) is None:
+        raise UsageError("{id} is not an id: an id is up to 64 of 0-9 and a-f", id=repr(prefix))
+    return found

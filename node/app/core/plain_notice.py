@@ -1,0 +1,28 @@
+"""The notice that an officer gets before their first plain record."""
+
+from contextlib import suppress
+
+from keys.files import owned_file
+from keys.signing import PublicKey
+from node.cli.terminal.output import note
+from node.home import Home
+from node.text.i18n import _
+
+
+def tell_plain(home: Home, officer: PublicKey, *, already_said: bool = False) -> None:
+    """Warn an officer, once per machine and before signing, that every agency reads plain records."""
+    known = ""
+    with suppress(OSError):
+        known = home.told_path.read_text(encoding="ascii", errors="replace")
+    if already_said or officer.hex() in known.split():
+        return
+    note(
+        _(
+            "what you write is in plain: every agency of this network can read it, and keeps it. For some only:"
+            " hamkor seizure --to WHO, hamkor new TYPE --to WHO"
+        )
+    )
+    with suppress(OSError):  # then it is told again
+        owned_file(home.told_path)
+        with home.told_path.open("a", encoding="ascii") as file:
+            file.write(f"{officer.hex()}\n")

@@ -1,0 +1,46 @@
+"""Decides which records may be written in plain, and which are sealed (`node/app/sealing/seal.py`) or refused."""
+
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Final, TypeAlias
+
+from keys.errors import UsageError
+from protocol.codec import Value
+
+if TYPE_CHECKING:
+    from protocol.compartment import Definition
+
+Readers: TypeAlias = "list[str] | Definition | None"  # names as typed after --to, or the readers of an earlier record
+_NEVER_PLAIN: Final = ("RED", "AMBER+STRICT")
+
+
+def never_plain(fields: Mapping[str, Value]) -> str:
+    """The record's TLP level if that forbids writing it in plain; else ""."""
+    handling = fields.get("handling")
+    tlp = handling.get("tlp") if isinstance(handling, dict) else None
+    return tlp if isinstance(tlp, str) and tlp in _NEVER_PLAIN else ""
+
+
+def is_sealed(fields: Mapping[str, Value], *, readers: Readers = None) -> bool:
+    """Whether a new record with these fields is to be sealed."""
+    return bool(readers or never_plain(fields))
+
+
+def refuse_mark(before: Mapping[str, Value], changed: Mapping[str, Value]) -> None:
+    """Raise UsageError if a change gives a plain record a TLP level that requires sealing."""
+    tlp = never_plain(changed)
+    if tlp and not never_plain(before):
+        raise UsageError(
+            "this record was written in plain, and every agency has it: TLP {tlp} cannot take that back. Write a "
+            "new one with: hamkor add --to; or mark this AMBER, so that every reading is logged",
+            tlp=tlp,
+        )
+
+
+def refuse_editor(*, sealed: bool) -> None:
+    """Raise UsageError if a sealed text would be handed to an editor."""
+    if sealed:
+        raise UsageError(
+            "an editor would leave sealed text on the disk. Leave out --edit and the text, and you are "
+            "asked for it;"
+            " for a new record: hamkor new TYPE --to WHO"
+        )

@@ -1,0 +1,27 @@
+"""The result that all writing actions share."""
+
+from dataclasses import dataclass, replace
+from typing import Final
+
+from node.text.notices import Notice
+from protocol.ids import EntryId
+
+
+@dataclass(frozen=True, slots=True)
+class WriteResult:
+    """What an action has signed, and what the person should know about it."""
+
+    ids: tuple[EntryId, ...] = ()
+    addressees: frozenset[str] = frozenset()  # the units and agencies that it must reach to count as sent
+    notices: tuple[Notice, ...] = ()
+    is_declined: bool = False  # the person was asked and said no, so nothing was signed
+
+    def with_notices(self, *notices: Notice) -> "WriteResult":
+        return replace(self, notices=(*self.notices, *notices))
+
+    def __add__(self, later: "WriteResult") -> "WriteResult":
+        """Return the result of both writes together."""
+        return WriteResult(self.ids + later.ids, self.addressees | later.addressees, self.notices + later.notices)
+
+
+DECLINED: Final = WriteResult(is_declined=True)

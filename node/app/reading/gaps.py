@@ -1,0 +1,82 @@
+"""Notices about what an answer leaves out, so that nobody takes a short or empty list as the whole truth."""
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any, Final
+
+from node.api.arguments import COUNTED_MAX, LIMIT_MAX
+from node.app.reading.reader import answer_map
+from node.client import Node
+from node.text.access import awaited_text
+from node.text.formatting import last_heard
+from node.text.i18n import _
+from node.text.notices import Notice
+
+_UNHEARD_LISTED_MAX: Final = 3  # more lines than this would push the answer off a terminal's screen
+
+
+def unread_notices(answer: Mapping[str, Any]) -> list[Notice]:
+    """Say how many sealed entries could not be searched, and why."""
+    notices = []
+    unread = answer.get("sealed_unread") or 0
+    if awaited := answer.get("keys_awaited"):
+        notices.append(Notice(awaited_text(awaited)))
+        unread -= awaited["count"]
+    if unread > 0 and answer.get("must_run"):
+        text = _("sealed entries: {count}; the node opens those that are for it once it runs")
+        notices.append(Notice(text.format(count=unread), command="hamkor run"))
+    elif unread > 0:
+        notices.append(Notice(_("sealed for others, and not searched: {count}").format(count=unread)))
+    return notices
+
+
+def left_out_notices(count: int) -> list[Notice]:
+    """Say how many marked records took no part in an answer, because no purpose was given."""
+    text = _("marked records left out of this answer: {count}").format(count=count)
+    return [Notice(text, _("--why TEXT includes them"))] if count else []
+
+
+def masked_notices(rows: Iterable[Mapping[str, Any]]) -> list[Notice]:
+    """Say how many rows are marked, and therefore listed without their content."""
+    count = sum(1 for row in rows if row.get("masked"))
+    text = _("marked, and shown without their content: {count}").format(count=count)
+    return [Notice(text, _("--why TEXT shows it"))] if count else []
+
+
+def cut_sentence(shown: int, total: object, *, counted: bool = False) -> str:
+    """Return "shown: N of M", or "" if the list is complete. Unless `counted`, the node stopped at COUNTED_MAX."""
+    if not isinstance(total, int) or total <= shown:
+        return ""
+    is_exact = counted or total < COUNTED_MAX
+    text = _("shown: {count} of {all}") if is_exact else _("shown: {count} of {all} or more")
+    return text.format(count=shown, all=total)
+
+
+def cut_notices(shown: int, total: int | None, *, counted: bool = False, more: str | None = None) -> list[Notice]:
+    """Say that a list was cut short. `more` is what to type to see the rest; by default that is --limit."""
+    sentence = cut_sentence(shown, total, counted=counted)
+    if total is None or not sentence:
+        return []
+    if more is None:
+        more = f"--limit {min(total, LIMIT_MAX)}" if shown < LIMIT_MAX else ""
+    return [Notice(sentence, _("more: {command}").format(command=more) if more else "")]
+
+
+def nothing_notice(node: Node) -> Notice:
+    """Say that nothing was found, and whether that is in doubt because of the index or a stopped node."""
+    if node.coverage.is_partial:
+        return Notice(_("nothing found in what was searched"))
+    return Notice(_("nothing on record here") if node.running else _("nothing on record here; the node is stopped"))
+
+
+def unheard_nodes(node: Node) -> Sequence[Mapping[str, Any]]:
+    """Return the nodes from which a running node has no current news."""
+    status: dict[str, Any] = answer_map(node.ask("status")) if node.running else {}
+    return status.get("not_heard") or ()
+
+
+def unheard_notices(nodes: Sequence[Mapping[str, Any]], *, is_brief: bool = False) -> list[Notice]:
+    """Say which nodes are not heard from, and since when. With `is_brief`, many nodes share one line."""
+    if is_brief and len(nodes) > _UNHEARD_LISTED_MAX:
+        names = ", ".join(sorted(node["name"] for node in nodes))
+        return [Notice("  " + _("no link with {names}").format(names=names), command="hamkor peers")]
+    return [Notice("  " + last_heard(node)) for node in nodes]

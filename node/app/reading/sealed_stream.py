@@ -1,0 +1,96 @@
+"""Opens sealed entries with the officer's key as they arrive, while a command follows a node that cannot read them.
+
+The key must be unlocked (`hamkor unlock`) or its passphrase given: a stream never prompts.
+"""
+
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from typing import Any, cast
+
+from keys.signing import SigningKey
+from ledger.compartments.plain_entries import open_all
+from ledger.compartments.ring import Ring
+from ledger.entries.in_memory import InMemory
+from node.api.arguments import LIMIT_MAX
+from node.app.core.session import Session
+from node.app.reading.sealed import note_or_hide
+from node.client import Node
+from node.client.sealed_access import Mine, fetch
+from node.requests.sealed.index import Opened
+from node.requests.sealed.merge import joined
+from protocol.codec import Value
+
+
+def following(
+    session: Session, node: Node, signer: SigningKey, asked: Mapping[str, Value], told: Iterable[Value]
+) -> Iterator[Value]:
+    """A node's stream, joined with the entries that only this key opens. asked: the request, with its "op"."""
+    own = _Own(session, node, signer, asked)
+    for item in told:
+        match item:
+            case {"unread": list() as arrivals}:
+                yield from own.found([one for one in arrivals if isinstance(one, int)])
+            case {"kind": "sealed", "arrival": int() as arrival}:
+                yield own.entry(cast("dict[str, Value]", item), arrival)
+            case _:
+                yield item
+
+
+class _Own:
+    """The entries opened so far."""
+
+    def __init__(self, session: Session, node: Node, signer: SigningKey, asked: Mapping[str, Value]) -> None:
+        self._session = session
+        self._node = node
+        self._signer = signer
+        self._asked = asked
+        self._mine: Mine | None = None
+        self._opened: Opened | None = None
+
+    def found(self, arrivals: Collection[int]) -> Iterator[Value]:
+        """Yield those of these entries that match the watched query, oldest first."""
+        if self._opened is None:  # new steps need their records, so open the older entries first
+            self._take(self._unread() - set(arrivals))
+        before = self._take(arrivals)
+        answer = self._answer({**self._asked, "op": "find", "after": before - 1, "limit": LIMIT_MAX, "why": "own"})
+        rows = [{**hit, "sealed": True} for hit in reversed(cast("list[dict[str, Any]]", answer["hits"]))]
+        yield from self._disclose(rows)
+
+    def entry(self, row: dict[str, Value], arrival: int) -> Value:
+        """An entry of the log, opened, where that can be."""
+        if arrival not in self._unread():
+            return row
+        self._take([arrival])
+        found = self._answer({"op": "entries", "ids": [row["id"]]})
+        both = joined({"op": "log"}, {"entries": [row]}, {"answer": found})
+        return next(self._disclose(cast("dict[str, Any]", both)["entries"]))
+
+    def _disclose(self, rows: list[dict[str, Value]]) -> Iterator[Value]:
+        if self._mine is not None:
+            note_or_hide(self._session, self._node, self._mine, self._asked, [row for row in rows if "marked" in row])
+        yield from rows
+
+    def _answer(self, question: Mapping[str, Value]) -> dict[str, Value]:
+        assert self._opened is not None, "something was taken"
+        answer = self._opened.answer(question)
+        assert isinstance(answer, dict)
+        return answer
+
+    def _unread(self) -> set[int]:
+        """The arrivals of entries that the node cannot read, and this key may."""
+        answer = self._node.ask("unread_for", key=self._signer.public)
+        arrivals = answer.get("arrivals") if isinstance(answer, dict) else None
+        return {one for one in arrivals if isinstance(one, int)} if isinstance(arrivals, list) else set()
+
+    def _take(self, arrivals: Collection[int]) -> int:
+        """Open these, too; returns how many were open before."""
+        sealed = fetch(self._session.home, self._node, sorted(arrivals))
+        authority, ring = sealed.held.people.authority, Ring(self._signer)
+        opened = self._opened or Opened(InMemory(sealed.charter_file, sealed.charter, authority))
+        self._mine, self._opened = Mine(sealed, ring), opened
+        opened.ledger.authority, before = authority, opened.ledger.arrival()
+        opened.viewers, ledger = frozenset([self._signer.public]), opened.ledger
+        found = open_all(sealed.held, ring, sealed.entries)
+        opened.take(item for item in found if opened.ledger.opened(item.entry.id) is None)
+        if opened.ledger is not ledger:  # a withdrawal has renumbered them; those that just came are the last
+            return sum(item.arrival < min(arrivals, default=0) for item in opened.ledger.found())
+        return before

@@ -1,0 +1,88 @@
+"""Reading a home's ledger beside a running daemon, and writing parts of it as bundles."""
+
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
+from pathlib import Path
+
+from keys.errors import LocalError, StorageError
+from keys.files import written_file
+from keys.signing import PublicKey
+from ledger.entries.ledger import Ledger, load
+from node.app.core.files import check_own, check_target
+from node.app.reading.settled_store import settled_view
+from node.cli.terminal.output import note
+from node.client.offline import check_network
+from node.home import Home
+from node.text.i18n import _, spoken
+from protocol.bundle import BundleWriter
+from protocol.frame import encode_frame
+from protocol.message import Frame
+
+
+@contextmanager
+def open_reader(home: Home, *, settled: bool = False) -> Iterator[Ledger]:
+    """The ledger of a home, read-only; a daemon may be running. settled: see `settled_view`."""
+    check_own(home)
+    storage = home.open_store(readonly=True)
+    try:
+        if settled:
+            with settled_view(home, storage) as (view, _settled):
+                ledger = load(storage, view)
+        else:
+            ledger = load(storage)
+        check_network(ledger, home)
+        yield ledger
+    finally:
+        storage.close()
+
+
+def told_damage(ledger: Ledger, file: Path) -> int:
+    """Warn if a file was written from a damaged store. Returns the exit status for that, or 0."""
+    if not ledger.damage:
+        return 0
+    note(_("{file} holds only what could be read: {why}").format(file=file, why=spoken(ledger.damage)))
+    return StorageError.exit_code
+
+
+def write_bundle(
+    ledger: Ledger, put: Callable[[bytes], object], logs: Mapping[PublicKey, int], *, whole: bool = False
+) -> int:
+    """Write a bundle of each log from its seq on, those of keys that certify first; returns how many entries.
+
+    Memory: one frame. Fork proofs of the logs go in too. whole: as for `Ledger.run`.
+    """
+    writer = BundleWriter(put, ledger.network_id)
+    rank = {"agency": 0, "admin": 1}
+    standing = ledger.authority.of
+    count = number = 0
+    for key in sorted(logs, key=lambda k: (rank.get(known.rank, 2) if (known := standing(k)) else 3, k)):
+        first = logs[key]
+        while run := ledger.run(key, first, ledger.heads.get(key).size, whole=whole):
+            writer.add(Frame(number, encode_frame([run], compress=False)))
+            count, number, first = count + len(run.rows), number + 1, run.end
+    for key, _seq, proof in ledger.forks():
+        if key in logs:
+            writer.add(proof)
+    writer.close()
+    return count
+
+
+def write_bundle_file(ledger: Ledger, path: Path, logs: Mapping[PublicKey, int], *, whole: bool = False) -> int:
+    """`write_bundle` into a file, mode 0600, in place of an older bundle, wholly or not at all; durable then.
+
+    Raises LocalError: the disk, or a file of another kind at `path`; StorageError: the store is damaged, and
+    what can be read of it would replace a bundle.
+    """
+    check_target(path, "bundle")
+    try:
+        with written_file(path) as file:
+            count = write_bundle(ledger, file.write, logs, whole=whole)
+            if ledger.damage and path.exists():
+                raise StorageError(
+                    "{path} stays as it is, since not all can be read; take another name. {damage}",
+                    path=path,
+                    damage=ledger.damage,
+                )
+    except OSError as error:
+        raise LocalError("{path} cannot be written: {strerror}", path=path, strerror=error) from None
+    return count

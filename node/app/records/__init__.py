@@ -1,0 +1,1 @@
+"""Finds, writes, corrects, links, retracts and erases records."""

@@ -1,0 +1,1 @@
+"""Decides who may read a record, and encrypts it for them."""

@@ -1,0 +1,132 @@
+"""Fills a new file on a stick: words, entries and fork proofs, then attached files, small ones first, as there is room.
+
+Memory: one frame or one chunk, and the names of the files.
+"""
+
+from collections.abc import Callable, Collection, Iterable
+from dataclasses import dataclass, field
+from typing import Final
+
+from keys.signing import PublicKey
+from ledger.entries.ledger import Ledger
+from node.app.stick.attached import Attached
+from node.app.stick.needs import Needs, Stretch
+from node.files.store import FileStore
+from protocol.frame import Run, encode_frame
+from protocol.limits import FRAME_BYTES_TARGET, FRAME_ENTRIES_MAX, FRAME_RUNS_MAX
+from protocol.message import encode_message
+from protocol.stick import PART_HEAD_BYTES, PartKind, StickWriter
+from protocol.stick_word import hashes_in
+
+_RUN_BYTES: Final = 128  # of a run beside its rows, generously
+_ROW_BYTES: Final = 5  # of a row beside its content
+
+
+@dataclass(slots=True)
+class Load:
+    """What went on the stick of that which others lack, and what did not."""
+
+    entries: int = 0
+    files: int = 0
+    entries_over: int = 0  # no room
+    files_over: int = 0
+    files_elsewhere: int = 0  # this node lacks them, too
+    lacking: set[PublicKey] = field(default_factory=set)  # the nodes for which it is
+
+    @property
+    def is_cut(self) -> bool:
+        """Whether something found no room."""
+        return bool(self.entries_over or self.files_over)
+
+
+class Loader:
+    """Writes one file's parts after its words. progress: called with how many entries or files are done, of all."""
+
+    def __init__(self, writer: StickWriter, ledger: Ledger, needs: Needs, progress: Callable[[int, int], None]) -> None:
+        self.load = Load(lacking=set(needs.lacking))
+        self._writer = writer
+        self._ledger = ledger
+        self._needs = needs
+        self._progress = progress
+        self._runs: list[Run] = []  # of the next frame
+        self._size_bytes = self._count = 0  # of them
+
+    def put_entries(self, urgent: Collection[PublicKey], *, layered: bool) -> None:
+        """Write entries until there is no more room; see `Needs.stretches`."""
+        whole = all(map(self._put_stretch, self._needs.stretches(urgent, layered=layered))) and self._flush()
+        self.load.entries_over = 0 if whole else self._needs.entries - self.load.entries
+        for _key, _seq, proof in self._ledger.forks():
+            self._writer.add(PartKind.FORK, encode_message(proof))
+
+    def _put_stretch(self, stretch: Stretch) -> bool:
+        key, first, end = stretch
+        while first < end:
+            room = min(FRAME_BYTES_TARGET, self._writer.room_bytes) - self._size_bytes - _RUN_BYTES
+            run = self._ledger.run(key, first, end, bytes_max=room, entries_max=FRAME_ENTRIES_MAX - self._count)
+            if run is None:
+                return True  # the store is damaged here, and `Ledger.damage` says so
+            size_bytes = _RUN_BYTES + sum(map(len, run.rows)) + _ROW_BYTES * len(run.rows)
+            if size_bytes > room and self._runs:  # in a frame of its own it may fit, compressed
+                if not self._flush():
+                    return False
+                continue
+            self._runs.append(run)
+            self._size_bytes += size_bytes
+            self._count += len(run.rows)
+            first = run.end
+            is_full = first < end or self._count == FRAME_ENTRIES_MAX or len(self._runs) == FRAME_RUNS_MAX
+            if is_full and not self._flush():
+                return False
+        return True
+
+    def _flush(self) -> bool:
+        runs, self._runs, self._size_bytes, self._count = self._runs, [], 0, 0
+        if runs and not self._writer.add(PartKind.FRAME, encode_frame(runs)):
+            return False
+        for run in runs:
+            self.load.entries += max(0, run.end - max(run.seq, self._needs.starts.get(run.key, run.end)))
+        self._progress(self.load.entries, self._needs.entries)
+        return True
+
+    def put_files(self, store: FileStore, attached: Attached, offered: set[bytes], *, partly: bool) -> None:
+        """Write the files that some node lacks, each whole or not at all.
+
+        offered: the sealed ones that any node offers, this one included.
+        partly: write some where not all fit.
+        """
+        wanted = {
+            node: (attached.keys() & hashes_in(word.wants)) | (offered - hashes_in(word.took + word.offers))
+            for node, word in self._needs.words.items()
+        } | dict.fromkeys(self._needs.unknown, offered)
+        starts = self._needs.starts
+        due = {known for known, (key, seq) in attached.items() if seq >= starts.get(key, seq + 1)}
+        due.update(*wanted.values())
+        sizes = {known: _size_on_stick(store, known) for known in due}
+        here = sorted((known for known in due if sizes[known]), key=lambda known: (sizes[known], known))
+        self.load.files_elsewhere = len(due) - len(here)
+        self.load.lacking.update(node for node, files in wanted.items() if not files.isdisjoint(here))
+        begins = not self.load.entries_over and (partly or sum(sizes.values()) <= self._writer.room_bytes)
+        for done, known in enumerate(here):
+            if not begins or sizes[known] - PART_HEAD_BYTES > self._writer.room_bytes:
+                self.load.files_over = len(here) - done
+                return
+            if self._put_file(store, store.chunk_sizes(known)):
+                self.load.files += 1
+            else:
+                self.load.files_elsewhere += 1
+            self._progress(done + 1, len(here))
+
+    def _put_file(self, store: FileStore, chunks: Iterable[bytes]) -> bool:
+        """Write a list and its chunks; False if one of them is damaged here, or was erased meanwhile."""
+        kind = PartKind.FILE
+        for known in chunks:
+            content = store.read(known)
+            if content is None or not self._writer.add(kind, content):
+                return False
+            kind = PartKind.CHUNK
+        return kind == PartKind.CHUNK
+
+
+def _size_on_stick(store: FileStore, list_hash: bytes) -> int:
+    """The bytes that a file's parts take; 0 unless all of it is here."""
+    return sum(size + PART_HEAD_BYTES for size in store.chunk_sizes(list_hash).values())

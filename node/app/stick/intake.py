@@ -1,0 +1,164 @@
+"""Takes a file on a stick into a node: its entries first, then its words and attached files, which rest on them.
+
+Entries go in as bundles of a few megabytes, so memory does not grow with the file, and officers write in between.
+What stands before damage is taken.
+"""
+
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from dataclasses import dataclass, field
+from hashlib import sha256
+from itertools import chain
+from pathlib import Path
+from typing import Any, Final, cast
+
+from keys.errors import FormatError, HamkorError, LocalError, RemoteError, StorageError
+from keys.files import owned_file
+from keys.translatable import told
+from ledger.entries.ledger import Ledger
+from node.app.stick.attached import Attached
+from node.app.stick.statements import KnownWords
+from node.client import Node
+from node.files.store import FileStore
+from node.home import Home
+from protocol.bundle import BundleWriter
+from protocol.entry import open_row
+from protocol.frame import decode_frame, encode_frame
+from protocol.limits import CHUNK_BYTES_MAX
+from protocol.message import Fork, Frame, decode_message
+from protocol.stick import OpenedStick, PartKind
+from protocol.stick_word import hashes_in, unpack_words
+
+LAYERS_MAX: Final = 16  # a log stands in a file in at most so many stretches, the later entries first (`needs.py`)
+_BUNDLE_BYTES: Final = 8 * 1024 * 1024
+_FOR_OTHERS: Final = ("gap", "room", "damaged")  # why entries are left out here that another node may take
+
+
+@dataclass(slots=True)
+class Intake:
+    """One file on the stick, and what became of it."""
+
+    path: Path
+    opened: OpenedStick
+    entries: int = 0  # new here
+    files: int = 0
+    damage: str = ""  # what is wrong with the file
+    left_out: set[str] = field(default_factory=set)  # of _FOR_OTHERS: it has something that this node could not take
+    has_erased_file: bool = False
+
+    def parts(self) -> Iterator[tuple[int, bytes]]:
+        """The parts up to any damage."""
+        try:
+            yield from self.opened.parts()
+        except FormatError as error:
+            self.damage = error.told
+        except OSError as error:
+            self.damage = told("it cannot be read: {strerror}", strerror=error)
+
+
+def take_entries(intake: Intake, home: Home, node: Node, network_id: bytes, progress: Callable[[], None]) -> None:
+    """Hand the entries and fork proofs of a file to the node. Raises BusyError where that stops meanwhile."""
+    for _ in range(LAYERS_MAX + 1):
+        before, intake.left_out = intake.entries, set()
+        messages = _messages(intake)
+        try:
+            for first in messages:
+                _hand_in(intake, home, node, network_id, chain([first], messages))
+                progress()
+        except RemoteError as error:
+            intake.damage = error.told
+        except (StorageError, OSError):  # the disk is full: what was written here can still leave
+            intake.left_out.add("room")
+        finally:
+            home.intake_path.unlink(missing_ok=True)
+        if "gap" not in intake.left_out or intake.entries == before:
+            return
+
+
+def _messages(intake: Intake) -> Iterator[Frame | Fork]:
+    for kind, content in intake.parts():
+        if kind == PartKind.FILE:
+            return
+        if kind == PartKind.FRAME:  # plain, since the node reserves room in its store by the size of a bundle
+            yield Frame(0, encode_frame(decode_frame(content), compress=False))
+        elif kind == PartKind.FORK and isinstance(message := decode_message(content), Fork):
+            yield message
+
+
+def _hand_in(intake: Intake, home: Home, node: Node, network_id: bytes, messages: Iterator[Frame | Fork]) -> None:
+    """Import the next messages, as many as make one bundle."""
+    owned_file(home.intake_path)
+    with home.intake_path.open("wb") as file:
+        bundle = BundleWriter(file.write, network_id)
+        for message in messages:
+            bundle.add(message)
+            if file.tell() >= _BUNDLE_BYTES:
+                break
+        bundle.close()
+    answer = cast("dict[str, Any]", node.ask("import", path=str(home.intake_path.resolve())))
+    intake.entries += answer["admitted"]
+    intake.left_out.update(reason for reason in _FOR_OTHERS if answer["set_aside"].get(reason))
+
+
+def take_words(intake: Intake, words: KnownWords, ledger: Ledger) -> None:
+    """Hear the words in a file. They stand first in it."""
+    try:
+        for kind, content in intake.parts():
+            if kind in (PartKind.FRAME, PartKind.FILE):
+                return
+            if kind == PartKind.WORDS:
+                words.hear(unpack_words(content), ledger)
+    except FormatError as error:
+        intake.damage = error.told
+
+
+def take_files(
+    intake: Intake, store: FileStore, words: KnownWords, attached: Attached, progress: Callable[[], None]
+) -> None:
+    """Keep the files that an entry here attaches, or that a node offers and this one never had."""
+    offered, listed = words.offered(), b""
+    awaited: set[bytes] = set()  # chunks of the file whose list came last
+    try:
+        for kind, content in intake.parts():
+            if kind not in (PartKind.FILE, PartKind.CHUNK) or len(content) > CHUNK_BYTES_MAX:
+                continue
+            known = sha256(content).digest()
+            if kind == PartKind.FILE:
+                listed, awaited = known, set()
+                if store.is_whole(known):
+                    words.took |= {known} & offered
+                    continue
+                if known not in attached and (known not in offered or known in words.took):
+                    intake.has_erased_file = not intake.left_out
+                    continue
+                if not store.has_room():
+                    intake.left_out.add("room")
+                    continue
+                store.save(content, known)  # first: an erasure finds the chunks by it
+                awaited = {chunk for chunk in hashes_in(content) if not store.has(chunk)}
+            elif known in awaited:
+                store.save(content, known)
+                awaited.remove(known)
+                progress()
+            else:
+                continue
+            if not awaited:
+                intake.files += 1
+                words.took |= {listed} & offered
+    except (LocalError, OSError):
+        intake.left_out.add("room")
+
+
+def has_erased_text(intake: Intake, ledger: Ledger) -> bool:
+    """Whether a file has a text that was erased here. Cost: nothing before the first erasure, then 10 us an entry."""
+    if not ledger.emptied():
+        return False
+    with suppress(HamkorError):  # what cannot be read here cannot be read anywhere
+        for run in (run for kind, raw in intake.parts() if kind == PartKind.FRAME for run in decode_frame(raw)):
+            place = run.place
+            for row in run.rows:
+                entry = open_row(row, place)
+                if entry.body is not None and ledger.text_state(entry) == "erased":
+                    return True
+                place = entry.after
+    return intake.has_erased_file

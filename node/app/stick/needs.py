@@ -1,0 +1,81 @@
+"""Who lacks what, as far as words and checkpoints tell. A node of which nothing is known lacks everything."""
+
+from collections.abc import Collection, Iterator, Mapping
+from contextlib import suppress
+from typing import TypeAlias
+
+from keys.errors import FormatError, StorageError
+from keys.signing import PublicKey
+from ledger.entries.checkpoint_store import latest
+from ledger.entries.ledger import Ledger
+from node.app.stick.intake import LAYERS_MAX
+from protocol.stick_word import PRINT_BYTES, Holding, Word
+
+Stretch: TypeAlias = tuple[PublicKey, int, int]  # log, first seq, end
+
+
+class Needs:
+    """What the nodes in `readers` lack of a ledger. Memory: O(logs + nodes). Cost: O(logs x nodes)."""
+
+    def __init__(self, ledger: Ledger, readers: Collection[PublicKey], words: Mapping[PublicKey, Word]) -> None:
+        self._ledger = ledger
+        self.words = {node: word for node, word in words.items() if node in readers}
+        self.lacking: dict[PublicKey, int] = {}  # node -> how many entries, if any
+        self.unknown: set[PublicKey] = set()  # nodes without a word or a checkpoint
+        self.starts: dict[PublicKey, int] = {}  # log -> the first entry that any node lacks
+        for node in readers:
+            starts = self._starts_of(node)
+            if starts:
+                self.lacking[node] = sum(ledger.heads.get(key).size - start for key, start in starts.items())
+            for key, start in starts.items():
+                self.starts[key] = min(start, self.starts.get(key, start))
+
+    @property
+    def entries(self) -> int:
+        """How many entries some node lacks."""
+        return sum(self._ledger.heads.get(key).size - start for key, start in self.starts.items())
+
+    def stretches(self, urgent: Collection[PublicKey], *, layered: bool) -> Iterator[Stretch]:
+        """What goes on a stick, the most important first. urgent: logs with a recent alert, request or procedure.
+
+        The logs that certify go whole: without them a node that lost its store could not answer.
+        layered: there is no room for all. Then the nodes that lack least are served first; else one that lacks much and
+        never comes would fill every stick with the same old entries.
+        """
+        heads, authority = self._ledger.heads, self._ledger.authority
+        acting = [head for head in heads if authority.certifies(head.key) or authority.speaks(head.key)]
+        acting.sort(key=lambda head: len(authority.chain(head.key)))
+        yield from ((head.key, 0, head.size) for head in acting)
+        ends = {head.key: head.size for head in heads} | {head.key: 0 for head in acting}
+        nodes = sorted(self.lacking, key=lambda node: (self.lacking[node], node))[: LAYERS_MAX - 1] if layered else []
+        for starts in (*map(self._starts_of, nodes), self.starts):
+            layer = [(key, start, ends[key]) for key, start in starts.items() if start < ends[key]]
+            yield from sorted(layer, key=lambda one: (one[0] not in urgent, one[2] - one[1], one[0]))
+            ends.update((key, start) for key, start, _ in layer)
+        for key, first, end in sorted({span for word in self.words.values() for span in word.spans()}):
+            if first < ends.get(key, 0):
+                yield key, first, min(end, ends[key])
+
+    def _starts_of(self, node: PublicKey) -> dict[PublicKey, int]:
+        """Where a node's lack begins in each log. If it has another branch, at 0: so it finds where the two part."""
+        holding, starts = self._holding_of(node), {}
+        for head in self._ledger.heads:
+            size, last = holding.get(head.key, (0, b""))
+            if 0 < size <= head.size:
+                ids = [(size - 1, head.id)] if size == head.size else self._ledger.ids_at(head.key, [size - 1])
+                size = size if all(known is None or known.startswith(last) for _, known in ids) else 0
+            if size < head.size:
+                starts[head.key] = size
+        return starts
+
+    def _holding_of(self, node: PublicKey) -> Holding:
+        """What a node said last, in a word or in a checkpoint."""
+        word, said = self.words.get(node), None
+        with suppress(FormatError, StorageError), self._ledger.storage.read() as view:  # an audit tells of these
+            said = latest(view, node)
+        if said is None or (word is not None and (said.seq < word.signed or said.time_ms <= word.time_ms)):
+            self.unknown |= {node} if word is None else set()
+            return {} if word is None else word.holding()
+        holding = {key: (size, (known or b"")[:PRINT_BYTES]) for key, (size, known) in said.state.items()}
+        own = self._ledger.heads.get(node)  # it has all that it wrote, the checkpoint too
+        return holding | {node: (own.size, (own.id or b"")[:PRINT_BYTES])}

@@ -1,0 +1,89 @@
+"""Whom a stick reached has met another node: it may sign, and its receipts leave with the same stick."""
+
+from collections.abc import Iterable, Mapping
+from contextlib import closing
+
+from keys.errors import ClockError
+from keys.signing import PublicKey, SigningKey
+from ledger.entries.causal_past import acts_to_name
+from ledger.entries.clock_check import doubt
+from ledger.entries.ledger import Ledger
+from node.api.submit import BATCH_MAX, naming, pending_runs, sign_batch, submit_answer
+from node.app.stick.statements import KnownWords
+from node.client.offline import open_direct
+from node.home import Home
+from node.home.lost_store import complete
+from node.requests.handlers.stick import leave_met_note
+from node.requests.views.boards import receipts_due
+from node.system.clock import wall_ms
+from node.text.clock_warnings import told
+from protocol.body import encode_step
+from protocol.codec import Value
+from protocol.entry import Place
+from protocol.frame import Draft, Run, dated
+from protocol.stick_word import Word
+
+
+def has_met(ledger: Ledger, me: PublicKey, words: KnownWords, new: Iterable[Word], *, awaited: bool) -> bool:
+    """Whether another node's word is `new` here, and no word names more of this node's log than is here.
+
+    awaited: the store was lost, so it must also hold all that one of them held.
+    """
+    size = ledger.heads.get
+    return words.own_log_size() <= size(me).size and any(
+        not awaited or all(size(key).size >= held for key, (held, _) in word.holding().items()) for word in new
+    )
+
+
+def words_request(ledger: Ledger, words: Mapping[PublicKey, Word]) -> dict[str, Value]:
+    """What a node is told of others' words: when each was heard, and how far any holds the logs that are here."""
+    held: dict[PublicKey, int] = {}
+    for word in words.values():
+        for key, (size, _) in word.holding().items():
+            held[key] = max(held.get(key, 0), min(size, ledger.heads.get(key).size))
+    return {"heard": _packed({node: word.time_ms for node, word in words.items()}), "held": _packed(held)}
+
+
+def _packed(numbers: Mapping[PublicKey, int]) -> bytes:
+    return b"".join(key + number.to_bytes(8, "big") for key, number in numbers.items() if number)
+
+
+def write_receipts(home: Home, signer: SigningKey) -> None:
+    """Sign, for a stopped node that has met another, the receipts for what came in plain. Raises HamkorError, OSError.
+
+    The node writes the others when it is started, so that is noted for it.
+    """
+    with closing(open_direct(home)) as direct:  # no daemon starts meanwhile
+        ledger, me = direct.ledger, signer.public
+        complete(home)
+        leave_met_note(home)
+        direct.answer({"op": "status"})  # fills the index
+        unit = ledger.authority.unit_of(me)
+        due = receipts_due(ledger, direct.desk.index, me, -1)[0] if ledger.authority.is_node(me) else []
+        drafts: list[Draft] = [("step", encode_step(record, "receipt", {"unit": unit}), (record,)) for record in due]
+        for start in range(0, len(drafts), BATCH_MAX):
+            _sign(home, ledger, signer, drafts[start : start + BATCH_MAX])
+
+
+def _sign(home: Home, ledger: Ledger, signer: SigningKey, drafts: list[Draft]) -> None:
+    me, now_ms = signer.public, wall_ms()
+    mark = home.open_mark(me)
+    mark.refuse_lost()
+    against = doubt(ledger, me, now_ms)
+    if against is not None and against.sure:
+        raise ClockError(told(against._asdict(), now_ms))
+    for run in pending_runs(mark):
+        if run.end > ledger.heads.get(me).size:
+            _commit(ledger, run)  # signed before a crash, never admitted
+    log = ledger.log(me)
+    place = Place(me, 0, None) if log is None else Place(me, log.size, log.id)
+    mark.check(place.seq, place.prev)
+    at_ms = max(now_ms, 0 if log is None else log.time_ms)
+    batch = naming(dated(drafts, now_ms, at_ms), acts_to_name(ledger, me))
+    _commit(ledger, sign_batch(signer, ledger.network_id, mark, place, batch, at_ms)[0])
+
+
+def _commit(ledger: Ledger, run: Run) -> None:
+    result = ledger.commit([(run,)], written=(0,))
+    ledger.apply(result)
+    submit_answer(result.outcomes[0])

@@ -1,0 +1,1 @@
+"""Imports records from tables, and exports them to tables."""

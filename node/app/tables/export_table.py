@@ -1,0 +1,172 @@
+"""Exports records as CSV, JSON lines or GeoJSON, each with its mark. `write_workbook.py` has the office formats."""
+
+import csv
+import json
+from collections.abc import Container, Iterator
+from dataclasses import replace
+from pathlib import Path
+from typing import IO, Any, Final, TextIO
+
+from keys.errors import LocalError
+from keys.files import written_file
+from ledger.entries.ledger import Ledger
+from ledger.records.handling import document_mark, strictest
+from ledger.records.view import author_view, document_view
+from ledger.records.workflow import position
+from ledger.search.query import Query, parse_query, wanted_authors
+from ledger.search.sqlite.sqlite_index import Search
+from node.app.core.files import check_target
+from node.app.core.session import Session
+from node.app.reading.purpose import consult
+from node.app.reading.store import open_reader, told_damage
+from node.app.tables.cells import cell_text
+from node.app.tables.write_workbook import HEAD, columned, text_into, write_excel, write_i2, write_i2_xlsx, write_xlsx
+from node.cli.terminal.output import note, print_json, say
+from node.cli.views.gaps import tell_left_out
+from node.client.offline import up_to_date
+from node.system.clock import wall_ms
+from node.text.formatting import bytes_as_hex
+from node.text.i18n import _
+from protocol.entry import EntryId
+
+ROWS_MAX: Final = 1_000_000
+
+
+def export_table(session: Session, *, file: Path, words: list[str], format_: str) -> int:
+    """`export --format` for tables: the current state of the records that match the query.
+
+    Marked records have no content unless a purpose is given. With one, the node first logs the reading.
+    """
+    home = session.home
+    check_target(file)
+    write = write_i2_xlsx if (format_, file.suffix.lower()) == ("i2", ".xlsx") else _WRITERS[format_]
+    text, now_ms = " ".join(words), wall_ms()
+    query = replace(parse_query(text, now_ms), marked=bool(session.purpose())) if text.strip() else None
+    with open_reader(home) as ledger:
+        search = up_to_date(home, ledger)
+        marked = _marked(ledger, search, _matching_records(ledger, search, query, now_ms)) if session.purpose() else []
+        closed = search.marked() if query is not None and query.asks_content and not query.marked else 0
+    consult(session, marked)
+    with open_reader(home) as ledger:
+        try:
+            with written_file(file, mode=0o600 if marked else 0o666) as stream:
+                rows = _standing(ledger, search, _matching_records(ledger, search, query, now_ms), frozenset(marked))
+                count, left_out = write(rows, stream, file.resolve().parent)
+        except OSError as error:
+            raise LocalError("{file} cannot be written: {why}", file=file, why=error) from None
+    if count + left_out >= ROWS_MAX:
+        note(_("only the newest {count} records were taken; export the others with until:").format(count=ROWS_MAX))
+    if session.json:
+        print_json({"file": str(file), "records": count, "left_out": left_out})
+    else:
+        say(_("{file}: {count} records").format(file=file, count=count))
+        if left_out:
+            note(_("{count} records without a position are not on the map").format(count=left_out))
+        tell_left_out({"marked_left_out": closed})
+    return told_damage(ledger, file) or (0 if count else 1)
+
+
+def _matching_records(ledger: Ledger, search: Search, query: Query | None, now_ms: int) -> list[EntryId]:
+    """The records that fit, newest first."""
+    if query is None:
+        return [listed.record for listed in search.listed(limit=ROWS_MAX, retracted=True)]
+    authors = wanted_authors(query, ledger.authority)
+    return [hit.id for hit in search.find(query, ROWS_MAX, now_ms=now_ms, authors=authors)]
+
+
+def _marked(ledger: Ledger, search: Search, records: list[EntryId]) -> list[EntryId]:
+    """Those of `records` that are marked."""
+    found = search.documents(ledger, records)
+    return [entry.id for _type, entry, document in found if document_mark(document)]
+
+
+def _standing(
+    ledger: Ledger, search: Search, records: list[EntryId], may_show: Container[EntryId]
+) -> Iterator[dict[str, Any]]:
+    """Yield each record's current state. may_show: the marked records whose content may be shown."""
+    for type_name, entry, document in search.documents(ledger, records):
+        author = author_view(ledger.authority, entry.key)
+        view = document_view(ledger, document)
+        row: dict[str, Any] = {
+            "id": entry.id.hex(),
+            "type": type_name,
+            "time_ms": document.time_ms,
+            "agency": author["agency"],
+            "unit": author["unit"],
+            "author": author["name"],
+            "retracted": view["retracted"],
+            "conflicts": view["conflicts"],
+            "tags": view["tags"],
+            "links": view["links"],
+            "fields": document.fields(),
+            "marked": view["marked"],
+        }
+        if row["marked"] and entry.id not in may_show:
+            row |= {"retracted": None, "conflicts": {}, "tags": [], "links": [], "fields": {}, "masked": True}
+        if ledger.charter.exercise:  # the table's later readers must see that it is from an exercise
+            row["fields"] = {"exercise": ledger.charter.exercise} | row["fields"]
+        yield row
+
+
+def _csv(rows: Iterator[dict[str, Any]], out: IO[bytes], folder: Path) -> tuple[int, int]:
+    """Fields as columns with dotted names."""
+    with text_into(out) as file:
+        writer = csv.writer(file)
+
+        def put(columns: list[str], found: Iterator[tuple[list[Any], dict[str, str]]]) -> None:
+            writer.writerow(map(cell_text, columns))
+            for head, fields in found:
+                rest = (fields.get(name, "") for name in columns[len(HEAD) :])
+                writer.writerow([cell_text(cell) for cell in [*head, *rest]])
+
+        return columned(rows, folder, put), 0
+
+
+def _jsonl(rows: Iterator[dict[str, Any]], out: IO[bytes], _folder: Path) -> tuple[int, int]:
+    count = 0
+    with text_into(out) as file:
+        for row in rows:
+            count += 1
+            file.write(json.dumps(row, ensure_ascii=False, sort_keys=True, default=bytes_as_hex) + "\n")
+    return count, 0
+
+
+def _geojson(rows: Iterator[dict[str, Any]], out: IO[bytes], _folder: Path) -> tuple[int, int]:
+    """RFC 7946: one feature a record that has a position. "marked" beside them: the strictest mark of any."""
+    with text_into(out) as file:
+        return _features(rows, file)
+
+
+def _features(rows: Iterator[dict[str, Any]], out: TextIO) -> tuple[int, int]:
+    count = left_out = 0
+    mark = ""
+    out.write('{"type": "FeatureCollection", "features": [')
+    for row in rows:
+        fields = row.pop("fields")
+        area = fields.get("area")
+        place = position(fields.get("position") or (area.get("point") if isinstance(area, dict) else None))
+        if place is None:
+            left_out += 1
+            continue
+        feature = {
+            "type": "Feature",
+            "id": row["id"],
+            "geometry": {"type": "Point", "coordinates": [place[1], place[0]]},
+            "properties": fields | row,  # a record's fields cannot override its author or mark
+        }
+        text = json.dumps(feature, ensure_ascii=False, sort_keys=True, default=bytes_as_hex)
+        out.write((",\n" if count else "\n") + text)
+        count += 1
+        mark = strictest(mark, row["marked"])
+    out.write(f'\n], "marked": {json.dumps(mark)}}}\n')
+    return count, left_out
+
+
+_WRITERS: Final = {
+    "csv": _csv,
+    "jsonl": _jsonl,
+    "geojson": _geojson,
+    "xlsx": write_xlsx,
+    "excel": write_excel,
+    "i2": write_i2,
+}

@@ -1,0 +1,1 @@
+"""Work between units: alerts, requests, operations, exhibits, news and reviews."""

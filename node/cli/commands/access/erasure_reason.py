@@ -1,0 +1,1 @@
+"""Keeps the names in an erased text out of the reason for erasing it, which stays in plain for ever."""

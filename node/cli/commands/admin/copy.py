@@ -1,0 +1,73 @@
+"""`hamkor copy`: copy this home as it is now, without its key; the node may run."""
+
+from contextlib import suppress
+from pathlib import Path
+from shutil import copyfile, rmtree
+
+from keys.errors import LocalError
+from keys.files import owned_folder, replace_file, sync_disk, sync_folder
+from node.app.core.session import Session
+from node.app.reading.bundles import write_down
+from node.app.reading.settled_store import settled_view
+from node.app.reading.store import open_reader
+from node.cli.parsing.arguments import Parser, add_why, runs
+from node.cli.terminal.output import note, print_json, say
+from node.home import Home
+from node.home.layout import SETTINGS
+from node.text.i18n import _
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `copy`."""
+    runs(parser, copy, "hamkor copy /media/stick/hq-copy")
+    parser.add_argument("folder", type=Path, help=_("a new folder: to audit, to search, or to keep"))
+    add_why(parser)
+
+
+def copy(session: Session, *, folder: Path) -> int:
+    """`copy`: the node may run meanwhile."""
+    home = session.home
+    if folder.exists():
+        raise LocalError("{path} exists already; nothing was changed", path=folder)
+    with open_reader(home) as ledger:
+        logs = {head.key: 0 for head in ledger.heads}
+    write_down(session, logs)
+    try:
+        settled = _copy(home, folder)
+    except OSError as error:
+        rmtree(folder, ignore_errors=True)
+        raise LocalError("{path} cannot be written: {strerror}", path=folder, strerror=error) from None
+    except BaseException:
+        rmtree(folder, ignore_errors=True)
+        raise
+    with open_reader(Home(folder)) as ledger:
+        entries, root = ledger.entries, ledger.root()
+    if session.json:
+        print_json({"folder": str(folder), "entries": entries, "root": root})
+    else:
+        held = _("{folder}: {entries} entries, ledger root {root}; it has no key, and is not a node")
+        say(held.format(folder=folder, entries=entries, root=root.hex()[:16]))
+    if not settled:
+        note(_("other nodes attest entries that have not arrived here; an audit of the copy says which"))
+    return 0
+
+
+def _copy(home: Home, folder: Path) -> bool:
+    """Copy the home. Returns whether the copy has every entry that its checkpoints attest."""
+    owned_folder(folder)
+    storage = home.open_store(readonly=True)
+    try:
+        with settled_view(home, storage) as (view, settled):
+            storage.copy_to(folder / "store", view)
+    finally:
+        storage.close()
+    for chunk in home.files_path.glob("??/[!.]*"):  # not what is being written; and no modes, which a stick refuses
+        target = folder / "files" / chunk.parent.name
+        owned_folder(target)
+        with suppress(FileNotFoundError):  # erased meanwhile
+            copyfile(chunk, target / chunk.name)
+    sync_disk(folder)  # before the settings, which make it a home
+    replace_file(folder / "charter", home.charter_file())
+    replace_file(folder / SETTINGS, (home.path / SETTINGS).read_bytes())
+    sync_folder(folder.parent)
+    return settled

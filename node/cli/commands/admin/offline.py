@@ -1,0 +1,15 @@
+"""`hamkor offline`: close every link until 'online' or a restart."""
+
+from node.app.core.session import Session
+from node.cli.commands.admin.online import set_links
+from node.cli.parsing.arguments import Parser, runs
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `offline`."""
+    runs(parser, offline, "hamkor offline")
+
+
+def offline(session: Session) -> int:
+    """`offline`."""
+    return set_links(session, up=False)

@@ -1,0 +1,26 @@
+"""`hamkor online`: open links again."""
+
+from node.app.core.session import Session
+from node.cli.parsing.arguments import Parser, runs
+from node.cli.terminal.output import print_json, say
+from node.text.i18n import _
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `online`."""
+    runs(parser, online, "hamkor online")
+
+
+def online(session: Session) -> int:
+    """`online`."""
+    return set_links(session, up=True)
+
+
+def set_links(session: Session, *, up: bool) -> int:
+    """Have the node open or close all its links."""
+    answer = session.ask("links", up=up)
+    if session.json:
+        print_json(answer)
+    else:
+        say(_("links are open") if up else _("offline: every link is closed until 'hamkor online' or a restart"))
+    return 0

@@ -1,0 +1,142 @@
+"""`hamkor peers`: the other nodes: what each runs, whether it is linked, what it lacks, what is wrong with it."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from decimal import Decimal
+from typing import Any, Final
+
+from node.api.errors import not_understood
+from node.app.core.session import Session
+from node.app.reading.bundles import counts_text
+from node.cli.parsing.arguments import Parser, runs
+from node.cli.terminal.output import hanging, print_json, say, say_lines, table
+from node.system.clock import wall_ms
+from node.text.formatting import moment
+from node.text.i18n import _, noted
+from node.text.transfers import SLOW_RATE, megabytes
+
+Row = Mapping[str, Any]  # a node of an older program sends fewer keys
+
+_PURPOSES: Final = ("entries", "files", "comparing", "upkeep")
+_TROUBLES: Final = {
+    "disk": noted("its disk is full or failing"),
+    "store": noted("its store is damaged, or is being filled again"),
+    "index": noted("its search index does not work"),
+    "signing": noted("its key cannot sign"),
+    "clock": noted("its clock is wrong"),
+    "program": noted("it must be upgraded"),
+    "other": noted("hamkor status there names a further fault"),
+}
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `peers`."""
+    runs(parser, peers, "hamkor peers")
+    parser.add_argument("-v", "--verbose", action="store_true", help=_("what came over each link, too"))
+
+
+def peers(session: Session, *, verbose: bool = False) -> int:
+    """`peers`: exit 0 when there is any link, else 1."""
+    answer = session.ask("peers")
+    if not isinstance(answer, dict) or not isinstance(answer["peers"], list):
+        raise not_understood()
+    listed = [peer for peer in answer["peers"] if isinstance(peer, dict)]
+    if session.json:
+        print_json(answer)
+    else:
+        by_name = sorted(listed, key=lambda peer: (bool(peer.get("ended")), str(peer["name"])))
+        _fleet_table(by_name)
+        if verbose:
+            say()
+            _traffic_table(by_name)
+        if verbose or answer.get("metered") or any(map(_is_slow, listed)):
+            _month_table(by_name)
+        say_lines([line for text in _remarks(by_name, answer) for line in hanging("", text, 2)])
+    return 0 if any(peer["up"] for peer in listed) else 1
+
+
+def _fleet_table(listed: Sequence[Row]) -> None:
+    now_ms, rows = wall_ms(), []
+    for peer in listed:
+        lacks = peer.get("lacks") or {}
+        rows.append(
+            (
+                peer["name"],
+                peer["unit"],
+                _program(peer),
+                _link_word(peer),
+                moment(peer["heard_ms"], now_ms),
+                lacks.get("entries"),
+                moment(lacks["since_ms"], now_ms) if lacks.get("entries") else "",
+                _state_word(peer),
+            )
+        )
+    table((_("node"), _("unit"), _("program"), _("link"), _("heard"), _("lacks"), _("since"), _("state")), rows)
+
+
+def _traffic_table(listed: Sequence[Row]) -> None:
+    rows = [(peer["name"], peer.get("admitted"), peer.get("duplicates")) for peer in listed if peer["up"]]
+    table((_("node"), _("new"), _("again")), rows)
+
+
+def _is_slow(peer: Row) -> bool:
+    return 0 < (peer.get("rate") or 0) < SLOW_RATE
+
+
+def _month_table(listed: Sequence[Row]) -> None:
+    """What each link has cost this month, and for what."""
+    rows: list[tuple[object, ...]] = []
+    used = [peer for peer in listed if any((peer.get("month_bytes") or {}).values())]
+    for peer in used:
+        parts = [peer["month_bytes"][purpose] for purpose in _PURPOSES]
+        kbit_s = round(Decimal(peer["rate"]) / 125, 1) if peer["rate"] else None
+        rows.append((peer["name"], kbit_s, *map(megabytes, (sum(parts), *parts))))
+    if len(rows) > 1:
+        parts = [sum(peer["month_bytes"][purpose] for peer in used) for purpose in _PURPOSES]
+        rows.append((_("all together"), None, *map(megabytes, (sum(parts), *parts))))
+    if rows:
+        say()
+        say(_("Megabytes this month, both ways:"))
+        table((_("node"), _("kbit/s"), _("in all"), _("entries"), _("files"), _("comparing"), _("upkeep")), rows)
+
+
+def _program(peer: Row) -> str:
+    """Its version; nothing for a node that is revoked, or may never have run."""
+    is_known = (peer["heard_ms"] or peer.get("has_run")) and not peer.get("ended")
+    return str(peer.get("program") or "").removeprefix("hamkor ") if is_known else ""
+
+
+def _link_word(peer: Row) -> str:
+    if peer.get("unlinked"):
+        return _("unlinked")
+    if peer.get("through") and not peer["banned"]:
+        return _("via {node}").format(node=peer["through"])
+    return _("banned") if peer["banned"] else _("up") if peer["up"] else _("no")
+
+
+def _state_word(peer: Row) -> str:
+    if peer.get("ended"):
+        return _("revoked")
+    if peer.get("troubles"):
+        return _("FAULT")
+    return _("well") if peer["up"] and peer.get("troubles") is not None else "?"
+
+
+def _remarks(listed: Sequence[Row], answer: Row) -> Iterator[str]:
+    """The lines below the table: troubles, what was not taken from a node, and who was refused."""
+    for peer in listed:
+        if troubles := peer.get("troubles"):
+            text = _("{node}: {troubles}") if peer["up"] else _("{node}, when last heard: {troubles}")
+            words = (_(_TROUBLES[word]) if word in _TROUBLES else word for word in troubles)
+            yield text.format(node=peer["name"], troubles="; ".join(words))
+    for peer in listed:
+        waiting = peer.get("waiting") or {"entries": 0, "bytes": 0}
+        if waiting["entries"] or waiting["bytes"] >= 1000:
+            text = _("waiting for {node}: {count} entries, behind {size} KB that are on their way")
+            yield text.format(node=peer["name"], count=waiting["entries"], size=waiting["bytes"] // 1000)
+    for peer in listed:
+        if peer["refused"]:
+            yield _("not taken from {node}: {counts}").format(node=peer["name"], counts=counts_text(peer["refused"]))
+    for stranger in answer.get("strangers") or ():
+        message = _("refused at the door: {key}, {times} times, from {addresses}")
+        addresses = ", ".join(map(str, stranger.get("addresses") or ())) or "?"
+        yield message.format(key=str(stranger["key"])[:16], times=stranger["times"], addresses=addresses)

@@ -1,0 +1,69 @@
+"""`hamkor reindex`: rebuild the search index; may be interrupted."""
+
+import time
+
+from keys.errors import LocalError
+from keys.files import owned_file
+from ledger.search.sqlite.projection import Projection
+from node.app.core.session import Session
+from node.app.reading.store import open_reader
+from node.cli.parsing.arguments import Parser, runs
+from node.cli.terminal.output import print_json, say
+from node.cli.terminal.progress import ProgressBar
+from node.client import open_node
+from node.home import Home
+from node.home.layout import is_alive
+from node.home.write_check import why_closed
+from node.text.i18n import _
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `reindex`."""
+    runs(parser, reindex, "hamkor reindex")
+
+
+def reindex(session: Session) -> int:
+    """`reindex`: rebuild the search index. After an interruption it resumes."""
+    home = session.home
+    if why := why_closed(home.path):  # before the index that is there is gone
+        raise LocalError(why)
+    if is_alive(home):
+        entries, counts = _reindex_running(home)
+    else:
+        entries, counts = _reindex_stopped(home)
+    malformed = counts.pop("")
+    if session.json:
+        print_json({"entries": entries, "records": sum(counts.values()), "malformed": malformed})
+    else:
+        message = _("{entries} entries indexed: {records} records, {malformed} malformed")
+        say(message.format(entries=entries, records=sum(counts.values()), malformed=malformed))
+    return 0
+
+
+def _reindex_running(home: Home) -> tuple[int, dict[str, int]]:
+    """The node does it; this waits."""
+    with open_node(home) as node, ProgressBar() as bar:
+        asked = node.ask("reindex")
+        entries = int(str(asked["entries"])) if isinstance(asked, dict) else 0
+        done = -1
+        while done < entries:
+            time.sleep(0.05)
+            status = node.ask("status")
+            if isinstance(status, dict):
+                done = int(str(status["projected"]))
+            bar.count(done, entries)
+    return entries, Projection(home.search_path).counts()
+
+
+def _reindex_stopped(home: Home) -> tuple[int, dict[str, int]]:
+    started = home.path / "reindexing"  # exists while the index is being rebuilt
+    projection = Projection(home.search_path)
+    if not started.exists():
+        owned_file(started)
+        projection.start_again()
+    with open_reader(home) as ledger, ProgressBar() as bar:
+        entries = ledger.arrival()
+        while projection.catch_up(ledger):
+            bar.count(projection.cursor(), entries)
+    started.unlink(missing_ok=True)
+    return entries, projection.counts()

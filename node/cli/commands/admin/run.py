@@ -1,0 +1,114 @@
+"""`hamkor run`: run the node until it is told to stop."""
+
+import sys
+from functools import partial
+
+from keys.errors import HamkorError, LocalError, PassphraseError, UsageError
+from keys.keyfile import load_key_file
+from keys.signing import SigningKey
+from keys.translatable import told
+from node.app.core.passphrase import read_passphrase
+from node.app.core.session import Session
+from node.cli.commands.enrol.new_node import NO_PASSPHRASE_COST
+from node.cli.parsing.arguments import Parser, add_signing, runs
+from node.cli.terminal.output import note
+from node.home import Home
+from node.home.write_check import is_read_only, why_closed
+from node.system.systemd import (
+    is_service_home,
+    is_supervised,
+    passphrase_file,
+    passphrase_lines,
+    systemctl_line,
+    tell_systemd,
+)
+from node.text.i18n import _, spoken
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `run`."""
+    runs(parser, run, "hamkor --home /srv/hamkor run", printing=False)
+    add_signing(parser)
+
+
+def run(session: Session) -> int:
+    """`run`. Where systemd has started it, `systemctl status` shows why it failed."""
+    try:
+        return _run(session)
+    except HamkorError as error:
+        tell_systemd(spoken(error.told))
+        raise
+
+
+def _run(session: Session) -> int:
+    home = session.home
+    if session.found_machine_home and is_service_home(home.path) and not is_supervised():
+        raise UsageError("systemd runs this machine's node; start it with: {command}", command=systemctl_line("start"))
+    home.charter()
+    if is_read_only(home.path):
+        raise LocalError(why_closed(home.path))
+    signer, secret = _unlock_node(session, home)
+    import trio
+
+    from keys.locked_memory import close_to_others
+    from node.daemon.main import run as run_daemon
+    from node.home.restart import begin_again_where_unreadable
+
+    if secret:
+        close_to_others()  # this process holds the key and sealed texts
+    begin_again_where_unreadable(home, secret, ("--clock-is-right",) if session.clock_is_right else ())
+    if sys.stderr.isatty():
+        note(_("The node runs as long as this window is open. Work in another one; Ctrl-C stops the node."))
+    try:
+        trio.run(partial(run_daemon, home, signer, clock_is_right=session.clock_is_right))
+    except BaseExceptionGroup as group:
+        raise _only_error(group) from None
+    return 0
+
+
+def _unlock_node(session: Session, home: Home) -> tuple[SigningKey, bytes]:
+    """The node's key, and its passphrase."""
+    from keys.errors import KeyFileError
+    from keys.keyfile import read_cost
+
+    if session.passphrase_fd is None and read_cost(home.key_path) == NO_PASSPHRASE_COST:
+        return load_key_file(home.key_path, b"")[0], b""
+    if session.passphrase_fd is None and (passphrase_file() or (is_supervised() and is_service_home(home.path))):
+        secret = _passphrase_from_systemd()
+        try:
+            signer, owner = load_key_file(home.key_path, secret)
+        except PassphraseError:
+            raise PassphraseError(
+                "the passphrase that systemd has does not open the node's key; hand it the right one: {command}",
+                command=" ".join(passphrase_lines()),
+            ) from None
+    else:
+        secret = session.passphrase(told("the node in {path}", path=home.path))
+        signer, owner = load_key_file(home.key_path, secret)
+    if owner.rank != "node":
+        raise KeyFileError(
+            "{key_path} holds the key of {rank} {name}, not of a node",
+            key_path=home.key_path,
+            rank=owner.rank,
+            name=owner.name,
+        )
+    return signer, secret
+
+
+def _passphrase_from_systemd() -> bytes:
+    path = passphrase_file()
+    if path is None:
+        raise UsageError(
+            "the node's key has a passphrase; hand it to systemd: {command}", command=" ".join(passphrase_lines())
+        )
+    with path.open("rb", buffering=0) as file:
+        return read_passphrase(file.fileno())
+
+
+def _only_error(group: BaseExceptionGroup[BaseException]) -> BaseException:
+    """The error to report from a group of failed tasks: our own if there is one, else the only one."""
+    ours, _ = group.split(HamkorError)
+    found: BaseException = ours or group
+    while isinstance(found, BaseExceptionGroup) and (ours is not None or len(found.exceptions) == 1):
+        found = found.exceptions[0]
+    return found

@@ -1,0 +1,29 @@
+"""`hamkor unlink`: block links with an agency's nodes, even after a restart."""
+
+from node.app.core.session import Session
+from node.cli.parsing.arguments import Parser, runs
+from node.cli.terminal.output import print_json, say
+from node.text.i18n import _
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `unlink`."""
+    runs(parser, unlink, "hamkor unlink scc")
+    parser.add_argument("agency")
+    parser.add_argument("--undo", action="store_true", help=_("link with them again"))
+
+
+def unlink(session: Session, *, agency: str, undo: bool) -> int:
+    """`unlink`."""
+    answer = session.ask("unlink", agency=agency, undo=undo)
+    if session.json:
+        print_json(answer)
+    elif undo:
+        say(_("links with the nodes of {agency} are open to both sides again").format(agency=agency))
+    else:
+        message = _(
+            "no links with the nodes of {agency} until: hamkor unlink {agency} --undo\n"
+            "What its people write still comes by way of others; hamkor revoke ends a key."
+        )
+        say(message.format(agency=agency))
+    return 0

@@ -1,0 +1,1 @@
+"""Commands for auditors: audits, proofs and checkpoints."""

@@ -1,0 +1,296 @@
+"""`hamkor audit`: check every signature chain, trusting only the charter."""
+
+import subprocess
+from collections.abc import Sequence
+from contextlib import ExitStack, suppress
+from dataclasses import replace
+from pathlib import Path
+from time import perf_counter
+from typing import Final
+
+from keys.errors import FormatError, HamkorError, KeyFileError, LocalError, StorageError
+from keys.files import replace_file
+from keys.keyfile import load_key_file, read_owner
+from keys.signing import SigningKey
+from keys.translatable import told
+from ledger.audit import audit_source
+from ledger.audit.compare import Compared, Comparison, compare
+from ledger.audit.earlier_audit import CheckpointName
+from ledger.audit.finding import Finding
+from ledger.audit.resume_file import JOURNAL_BYTES_MAX, Journal, read_journal
+from ledger.audit.resume_file import MAGIC as JOURNAL_MAGIC
+from ledger.audit.source import BundleSource, StoreSource
+from ledger.audit.state import Options
+from ledger.entries.ledger import other_layout
+from ledger.storage.layout import FORMAT, FORMAT_ERASED
+from ledger.storage.lmdb_store import open_lmdb, was_copied_open
+from node.app.core.file_input import handed, read_file
+from node.app.core.files import write_new
+from node.app.core.session import Session
+from node.app.reading.settled_store import settled_view
+from node.cli.commands.audit.worker_processes import on_all_cores
+from node.cli.parsing.arguments import Parser, add_passphrase, list_of, runs
+from node.cli.terminal.output import note, print_json
+from node.cli.terminal.progress import ProgressBar
+from node.home import Home
+from node.home.bundle_import import DAMAGED
+from node.home.layout import SETTINGS
+from node.reports.audit import audit_csv, audit_page, print_audit
+from node.system.subprocesses import python
+from node.text.i18n import _, noted, spoken
+from protocol.bundle import is_bundle, is_damaged
+from protocol.charter import Charter, decode_charter_file, verify_charter
+from protocol.checkpoint import NOTE_BYTES_MAX, read_note
+
+UNREADABLE: Final = 2
+INTERRUPTED: Final = 130
+_SAVE_EVERY_S: Final = 30.0
+_COPIED: Final = noted(
+    "this home was copied while its node wrote to it, so it holds parts of several moments, which says nothing about"
+    " anybody: copy it again with hamkor copy"
+)
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `audit`."""
+    runs(parser, audit, "hamkor audit ledger.bundle --charter charter")
+    list_of(parser, "sources", Path, "FILE_OR_HOME", text=_("several are audited one by one, then compared"))
+    parser.add_argument("--charter", type=Path, required=True, metavar="FILE")
+    parser.add_argument(
+        "--since", metavar="CHECKPOINT", help=_("the checkpoint of an earlier audit: its id, or its note's file")
+    )
+    parser.add_argument("--resume", metavar="FILE", type=Path, help=_("go on with an audit that was interrupted"))
+    parser.add_argument("--csv", metavar="FILE", type=Path, help=_("write the findings as a table"))
+    parser.add_argument("--html", metavar="FILE", type=Path, help=_("write a page to print"))
+    parser.add_argument(
+        "--key",
+        metavar="FILE",
+        type=Path,
+        help=_("a reader's key file: open its sealed entries, and report those that fail"),
+    )
+    add_passphrase(parser)
+
+
+def audit(
+    session: Session,
+    *,
+    sources: list[Path],
+    charter: Path,
+    since: str | None,
+    resume: Path | None,
+    csv: Path | None,
+    html: Path | None,
+    key: Path | None,
+) -> int:
+    """`audit`: exit 0 sound, 1 faulty, 2 unreadable, 130 when it was interrupted."""
+    try:
+        trusted = verify_charter(decode_charter_file(handed(charter, "charter")))
+        for path in (csv, html):
+            if path is not None and path.exists():
+                raise LocalError("{path} exists already; nothing was changed", path=path)
+        work = _Work(session, trusted, sources=sources, resume=resume, key=key, since=since)
+    except HamkorError as error:
+        return _unreadable(session, error)
+    try:
+        report = work.run()
+        if csv is not None:
+            write_new(csv, audit_csv(report))
+        if html is not None:
+            write_new(html, audit_page(report, trusted.network))
+    except KeyboardInterrupt:
+        return work.interrupted()
+    except HamkorError as error:
+        work.save()
+        return _unreadable(session, error)
+    if session.json:
+        print_json(report)
+    else:
+        print_audit(report, trusted.network)
+    return 0 if report["verdict"] == "sound" else 1
+
+
+def _unreadable(session: Session, error: HamkorError) -> int:
+    if session.json:
+        print_json({"verdict": "unreadable", "why": str(error)})
+    note(f"hamkor: {_('unreadable: {why}').format(why=' '.join(spoken(error.told).split()))}")
+    return UNREADABLE
+
+
+class _Work:
+    """One audit, of one source or several, that may be interrupted."""
+
+    def __init__(
+        self,
+        session: Session,
+        charter: Charter,
+        *,
+        sources: list[Path],
+        since: str | None,
+        resume: Path | None,
+        key: Path | None,
+    ) -> None:
+        self._sources: list[Path] = sources
+        self._resume: Path = resume or Path(f"{sources[0].name or 'ledger'}.resume")
+        self._charter = charter
+        self._journal = Journal(charter.network_id)
+        if resume is not None and resume.exists():
+            self._journal = read_journal(
+                read_file(resume, JOURNAL_BYTES_MAX, "what an interrupted audit left"), charter.network_id
+            )
+        self._bar, self._name = ProgressBar(), ""
+        self._damaged: dict[str, str] = {}  # source -> how it came to be so, where that is nobody's fault
+        self._saved = perf_counter()
+        reader = None if key is None else _readers_key(session, key=key)
+        self._options = Options(on_all_cores, self._journal, _mark(since), self._tell, reader)
+
+    def run(self) -> dict[str, object]:
+        """The report, as it is printed with --json."""
+        with ExitStack() as stack:
+            compared: list[Compared] = []
+            for path in self._sources:
+                self._bar.clear()
+                self._bar, self._name = ProgressBar(), f"{path.name}: " if len(self._sources) > 1 else ""
+                if path.is_dir() and was_copied_open(_store(path)) and not _can_be_read(_store(path)):
+                    raise StorageError(_COPIED)
+                source = _open_source(path, self._charter, stack)
+                try:
+                    audited = audit_source(source, self._charter, self._options)
+                except OSError as error:
+                    raise LocalError("{path} cannot be read: {strerror}", path=path, strerror=error) from None
+                compared.append(Compared(str(path), audited, source.ids_at))
+                if not audited.report.sound and (why := _why_damaged(path)):
+                    self._damaged[str(path)] = why
+            whole = [source for source in compared if source.name not in self._damaged]  # what others lack is no fault
+            together = compare(whole) if len(whole) > 1 else Comparison((), (), 0, 0)
+        self._bar.clear()
+        if self._is_ours():
+            with suppress(OSError):
+                self._resume.unlink(missing_ok=True)  # the audit is complete
+        found = _as_json(compared, together, self._resume_notes())
+        reports = found["sources"] if len(compared) > 1 else [found]
+        assert isinstance(reports, list)
+        for report in reports:
+            if report["source"] in self._damaged:
+                report["damaged"] = self._damaged[report["source"]]
+        return found
+
+    def interrupted(self) -> int:
+        """Save the progress, and say how to resume."""
+        self._bar.clear()
+        if self.save():
+            message = _("interrupted; what was checked is kept: give --resume {file} to go on")
+            note(f"hamkor: {message.format(file=self._resume)}")
+        return INTERRUPTED
+
+    def save(self) -> bool:
+        """Save the progress. A full disk does not stop the audit."""
+        if not self._journal.met:
+            return False
+        if self._resume.exists() and not self._is_ours():
+            note("hamkor: " + _("{file} is another file, and stays as it is").format(file=self._resume))
+            return False
+        try:
+            replace_file(self._resume, self._journal.encode())
+        except OSError as error:
+            message = _("{file} cannot be written: {why}").format(file=self._resume, why=error.strerror)
+            note(f"hamkor: {message}")
+            return False
+        return True
+
+    def _is_ours(self) -> bool:
+        with suppress(OSError), self._resume.open("rb") as file:
+            return file.read(len(JOURNAL_MAGIC)) == JOURNAL_MAGIC
+        return False
+
+    def _tell(self, entries: int, part: float) -> None:
+        self._bar.show(part, f"{self._name}{entries} {_('entries')}")
+        if perf_counter() - self._saved > _SAVE_EVERY_S:
+            self._saved = perf_counter()
+            self.save()
+
+    def _resume_notes(self) -> tuple[Finding, ...]:
+        lost = self._journal.lost()
+        if not lost:
+            return ()
+        found = told(
+            "{lost} of the {count} stretches that were checked before are not here as they were",
+            lost=lost,
+            count=len(self._journal.known),
+        )
+        means = told("the source has grown, or was changed since; what is here was checked anew")
+        return (Finding("resumed", None, None, None, found, "", means),)
+
+
+def _readers_key(session: Session, *, key: Path) -> SigningKey:
+    """The key in --key. That of a node may have no passphrase, and then none is asked for."""
+    if read_owner(key).rank == "node" and session.passphrase_fd is None:
+        with suppress(KeyFileError):
+            return load_key_file(key, b"")[0]
+    return session.unlock(key, "officer", "node", "admin")[0]
+
+
+def _mark(since: str | None) -> CheckpointName | None:
+    """Parse --since: the beginning of an id, or a file with a signed note."""
+    if since is None or (not Path(since).is_file() and set(since) <= set("0123456789abcdef")):
+        return since
+    return read_note(read_file(Path(since), NOTE_BYTES_MAX, "a signed note"))
+
+
+def _store(path: Path) -> Path:
+    """The store of a home, or the folder itself."""
+    return path / "store" if (path / SETTINGS).exists() else path
+
+
+def _can_be_read(store: Path) -> bool:
+    command, environment = python("ledger.storage.read_check", str(store))
+    done = subprocess.run(command, env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False)
+    return done.returncode == 0
+
+
+def _why_damaged(path: Path) -> str:
+    """A known innocent cause of a source's faults, such as a bad copy; else ""."""
+    if path.is_dir():
+        return _COPIED if was_copied_open(_store(path)) else ""
+    with path.open("rb") as file:
+        return DAMAGED if is_damaged(file) else ""
+
+
+def _open_source(path: Path, charter: Charter, stack: ExitStack) -> BundleSource | StoreSource:
+    """A home, the folder of a store, or a bundle. Raises LocalError, FormatError or HomeError."""
+    if path.is_dir():
+        storage = open_lmdb(_store(path), readonly=True)
+        stack.callback(storage.close)
+        view, _settled = stack.enter_context(settled_view(Home(path), storage))  # a home whose node runs may be behind
+        layout = view.get("meta", b"format") or b""
+        if layout.isdigit() and layout not in (FORMAT, FORMAT_ERASED):
+            raise other_layout(layout)  # it would look damaged
+        return StoreSource(view, charter)
+    try:
+        file = stack.enter_context(path.open("rb"))
+        known = is_bundle(file)
+        file.seek(0)
+    except OSError as error:
+        raise LocalError("{path} cannot be read: {strerror}", path=path, strerror=error) from None
+    if not known:
+        raise FormatError("{path} is neither a hamkor bundle nor a home", path=path)
+    return BundleSource(file, charter)
+
+
+def _as_json(compared: Sequence[Compared], together: Comparison, more: tuple[Finding, ...]) -> dict[str, object]:
+    """The JSON result: one source's report, or each source's report and the findings of their comparison."""
+    if len(compared) == 1:
+        report = compared[0].audited.report
+        report = replace(report, notes=(*report.notes, *more), note_count=report.note_count + len(more))
+        return {"source": compared[0].name, **report.to_json()}
+    reports = [source.audited.report for source in compared]
+    sound = all(report.sound for report in reports) and together.fault_count == 0
+    notes = (*together.notes, *more)
+    return {
+        "verdict": "sound" if sound else "faulty",
+        "network": reports[0].network.hex(),
+        "sources": [{"source": source.name, **source.audited.report.to_json()} for source in compared],
+        "faults": [fault.to_json() for fault in together.faults],
+        "fault_count": together.fault_count,
+        "notes": [item.to_json() for item in notes],
+        "note_count": together.note_count + len(more),
+    }

@@ -1,0 +1,152 @@
+"""`hamkor checkpoint`: what nodes attest that they hold."""
+
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from keys.errors import LocalError, UsageError
+from keys.files import replace_file
+from node.app.core.session import Session
+from node.app.reading.reader import answer_map, answer_rows
+from node.cli.parsing.arguments import Parser, command, subcommands
+from node.cli.terminal.output import note, print_json, say, table
+from node.requests.status.checkpoint_lines import verdict_text
+from node.text.formatting import when
+from node.text.i18n import _
+
+
+def declare(parser: Parser) -> None:
+    """The subcommands of `checkpoint`."""
+    commands = subcommands(parser)
+
+    sub = command(
+        commands, "show", show, _("the last checkpoint of every node, or one in full"), "hamkor checkpoint show imt-4"
+    )
+    sub.add_argument(
+        "name", nargs="?", metavar="NODE_OR_ID", help=_("a node's name, unit or key, or a checkpoint's id")
+    )
+
+    sub = command(
+        commands,
+        "export",
+        export,
+        _("write a checkpoint as a signed note, which others can verify"),
+        "hamkor checkpoint export -o imt-4.note",
+    )
+    sub.add_argument("name", nargs="?", metavar="NODE_OR_ID", help=_("whose, or which (default: this node's last)"))
+    sub.add_argument("-o", "--output", type=Path, metavar="FILE", help=_("instead of printing it"))
+    sub.add_argument(
+        "--old",
+        type=int,
+        metavar="SIZE",
+        help=_("write the request for a witness that last saw this node's log at that size (C2SP tlog-witness)"),
+    )
+    sub.add_argument(
+        "--key", dest="key_only", action="store_true", help=_("print the key that verifies it, and no more")
+    )
+
+
+def show(session: Session, *, name: str | None) -> int:
+    """`checkpoint show`: the last of every node, or one in full; exit 1 when there is none."""
+    if not name:
+        return _show_all(session)
+    answer = session.ask("checkpoint", name=name)
+    if session.json:
+        print_json(answer)
+    elif answer is None:
+        note(_("no checkpoint of {name} is here").format(name=name))
+    else:
+        _show_one(answer_map(answer))
+    return 0 if answer is not None else 1
+
+
+def _show_all(session: Session) -> int:
+    rows = answer_rows(session.ask("checkpoints"))
+    if session.json:
+        print_json(rows)
+    else:
+        table(
+            (_("node"), _("unit"), _("checkpoint"), _("written"), _("entries"), _("here")),
+            [
+                (
+                    row["name"],
+                    row["unit"],
+                    str(last["id"])[:12],
+                    when(last["time_ms"]),
+                    last["entries"],
+                    verdict_text(last),
+                )
+                if (last := row["checkpoint"]) is not None
+                else (row["name"], row["unit"], _("none"), "", None, "")
+                for row in rows
+            ],
+        )
+    return 0 if any(row["checkpoint"] for row in rows) else 1
+
+
+def _show_one(found: Mapping[str, Any]) -> None:
+    author = found["author"]
+    status = str(found["status"])
+    verdict = _(status) if status != "ok" else verdict_text(found)
+    told = [
+        (_("checkpoint"), str(found["id"])),
+        (_("node"), f"{author['name'] or author['key']} ({author['agency'] or _('uncertified')})"),
+        (_("written"), when(found["time_ms"])),
+    ]
+    if found["note"] is not None:
+        what = _("{entries} entries in {logs} logs").format(entries=found["entries"], logs=found["logs"])
+        told += [(_("attests"), what), (_("root"), found["root"])]
+    told.append((_("here"), verdict))
+    if found["here"] is not None and found["here"] != found.get("root"):
+        told.append((_("root here"), found["here"]))
+    if found["fault"]:
+        told.append((_("fault"), found["fault"]))
+    told.append((_("note key"), found["vkey"]))
+    _say_pairs(told)
+    heads = found["heads"]
+    if heads:
+        say()
+        table(
+            (_("log"), _("name"), _("size"), _("last entry")),
+            [(row["key"][:12], row["name"], row["size"], (row["id"] or "")[:12]) for row in heads],
+        )
+
+
+def _say_pairs(pairs: list[tuple[str, str]]) -> None:
+    width = max(len(label) for label, _text in pairs) + 2
+    for label, text in pairs:
+        say(label.ljust(width) + text)
+
+
+def export(session: Session, *, name: str | None, output: Path | None, old: int | None, key_only: bool) -> int:
+    """`checkpoint export`: a signed note; exit 1 when there is none."""
+    with session.node() as node:
+        answer = node.ask("checkpoint", name=name or "")
+        followed = None
+        if isinstance(answer, dict) and answer["note"] is not None and not key_only:
+            followed = node.ask("note", id=answer["id"], old=old)
+    if not isinstance(answer, dict) or answer["note"] is None:
+        note(_("no checkpoint of {name} is here").format(name=name or _("this node")))
+        return 1
+    if key_only:
+        say(str(answer["vkey"]))
+        return 0
+    if followed is None and old is not None:
+        raise UsageError("only the running node can sign a note for a witness: ask at that node")
+    text = str(answer["note"] if followed is None else followed)
+    if output is not None:
+        try:
+            replace_file(output, text.encode())
+        except OSError as error:
+            raise LocalError("{output} cannot be written: {strerror}", output=output, strerror=error) from None
+    if session.json:
+        print_json({"id": answer["id"], "vkey": answer["vkey"], "note": text})
+    elif output is None:
+        say(text.removesuffix("\n"))
+    else:
+        say(_("{file}: the note of checkpoint {id}").format(file=output, id=str(answer["short"])))
+    if not session.json:
+        if followed is None:
+            note(_("witnesses cannot follow this note; for them, export it at the node itself while it runs"))
+        note(_("its key, for any verifier of signed notes: {key}").format(key=answer["vkey"]))
+    return 0

@@ -1,0 +1,192 @@
+"""`hamkor prove`: write a proof of a record: a file that can be checked without a node."""
+
+from collections.abc import Collection
+from pathlib import Path
+from typing import Any
+
+from keys.errors import FormatError, LocalError, UsageError
+from keys.files import replace_file
+from ledger.entries.eraser import Closed, is_erased
+from ledger.entries.ledger import Ledger
+from ledger.proof.build import build_erased, build_proof
+from ledger.proof.summary import proof_view
+from ledger.proof.verdict import PROVEN, REFUSED, Verdict, verify_file, verify_proof
+from ledger.search.index import HISTORY_MAX
+from ledger.search.marked_records import record_marks
+from node.app.core.files import check_target
+from node.app.core.input_errors import digits
+from node.app.core.interaction import can_ask
+from node.app.core.session import Session
+from node.app.reading.purpose import consult
+from node.app.reading.store import open_reader
+from node.cli.commands.audit.await_proof import WAIT_S, await_proof
+from node.cli.commands.audit.sealed_proof import Shown, shown_by_key
+from node.cli.parsing.arguments import Parser, add_own_key, add_why, runs
+from node.cli.terminal.output import note, print_json, say
+from node.client.offline import up_to_date
+from node.reports.proof import attested_by, erased_by, render_proof, shortfall
+from node.text.i18n import _, language
+from protocol.body import parse_step
+from protocol.charter import Charter
+from protocol.entry import EntryId
+from protocol.proof import Proof, write_proof
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `prove`."""
+    runs(parser, prove, "hamkor prove 3fa9c1d -o proof.html")
+    parser.add_argument("id", metavar="ID", help=_("the first digits of an id are enough"))
+    parser.add_argument("-o", "--output", type=Path, required=True, metavar="FILE")
+    parser.add_argument("--partial", action="store_true", help=_("also when too few agencies attest it so far"))
+    parser.add_argument("--force", action="store_true", help=_("write over a file that is there"))
+    parser.add_argument(
+        "--steps",
+        metavar="IDS",
+        help=_("only these steps on it, by the first digits of their ids, with commas; none: the record alone"),
+    )
+    parser.add_argument(
+        "--wait",
+        type=int,
+        metavar="SECONDS",
+        help=_("call on other nodes to attest it now, and wait so long (default: 60 at a terminal, else 0)"),
+    )
+    add_why(parser)
+    add_own_key(parser)
+
+
+def prove(
+    session: Session, *, id_: str, output: Path, partial: bool, force: bool, steps: str | None, wait: int | None = None
+) -> int:
+    """`prove`: exit 1, with nothing written, when it would not be proven; see --partial."""
+    home = session.home
+    if output.exists() and not force:
+        raise LocalError("{output} exists already; nothing was changed", output=output)
+    check_target(output)
+    with open_reader(home) as ledger:
+        known, is_sealed = _find_record(ledger, digits(id_))
+        erased = _is_erased(ledger, known)
+    # `shown_by_key` asks the node, which needs the store for itself where it is not running
+    shown = shown_by_key(session, known) if is_sealed and not erased else Shown(known, {})
+
+    def build() -> tuple[Proof, Charter, str, Verdict]:
+        with open_reader(home) as ledger:
+            if erased:
+                _asked_for(steps, ())
+                proof, charter, mark = build_erased(ledger, known), ledger.charter, ""
+            else:
+                proof, charter, mark = _build(session, ledger, shown, steps=steps)
+        return proof, charter, mark, _sound(verify_proof(proof, charter))
+
+    proof, charter, mark, verdict = build()
+    wait_s = wait if wait is not None else WAIT_S if can_ask() and not partial else 0
+    if verdict.verdict != PROVEN and wait_s > 0:
+        await_proof(session, verdict, lambda: build()[-1], wait_s)
+        proof, charter, mark, verdict = build()
+    seals = sum(item.seal is not None for item in proof.entries)
+    view: dict[str, Any] = proof_view(verdict, charter)
+    proven = verdict.verdict == PROVEN
+    if not proven and not partial:
+        if session.json:
+            print_json({"file": None, **verdict.to_json()})
+        note(shortfall(view, _))
+        note(_("nothing was written: wait until nodes of more agencies attest it, or write it now with --partial"))
+        return 1
+    if mark:
+        consult(session, [proof.record], mark)  # anybody with the file can read the record
+    raw = write_proof(render_proof(view, output.name, _, language()), proof)
+    _sound(verify_file(raw, charter))
+    _write(output, raw)
+    if session.json:
+        print_json({"file": str(output), "bytes": len(raw), **verdict.to_json()})
+        return 0
+    count = len(verdict.entries)
+    say(_("{file}: {count} entries, {size} bytes").format(file=output, count=count, size=len(raw)))
+    say(attested_by(view, _) if proven else shortfall(view, _))
+    if view["erased"]:
+        say(erased_by(view, _))
+    if seals and view["opens_files"]:
+        text = _(
+            "whoever has this file reads the sealed texts in it ({count}), and can open these attached files:"
+            " {names}. To leave them out, choose the steps with --steps"
+        )
+        say(text.format(count=seals, names=", ".join(view["opens_files"])))
+    elif seals:
+        say(
+            _("whoever has this file reads the sealed texts in it ({count}), and nothing else that is sealed").format(
+                count=seals
+            )
+        )
+    say(_("check it with: {command}").format(command=f"hamkor verify {output} --charter CHARTER"))
+    return 0
+
+
+def _build(session: Session, ledger: Ledger, shown: Shown, *, steps: str | None) -> tuple[Proof, Charter, str]:
+    """The proof without its page, and the record's mark."""
+    search, record = up_to_date(session.home, ledger), shown.record
+    chosen = _asked_for(steps, {*search.steps_of(record, HISTORY_MAX), *shown.seals} - {record})
+    seals = {one: seal for one, seal in shown.seals.items() if one in chosen or one == record}
+    return build_proof(ledger, record, chosen, seals), ledger.charter, record_marks(ledger, search, [record])[record]
+
+
+def _find_record(ledger: Ledger, prefix: str) -> tuple[EntryId, bool]:
+    """The record with this id prefix, or of the step that has it. For a sealed entry: that entry, and True."""
+    ids = ledger.ids_with(prefix)
+    if not ids:
+        raise LocalError("no entry here has an id that begins with {prefix}", prefix=prefix)
+    if len(ids) > 1:
+        listed = ", ".join(known.hex()[: len(prefix) + 6] for known in ids)
+        raise UsageError(
+            "{prefix} is the beginning of several ids: {listed}; give more digits", prefix=prefix, listed=listed
+        )
+    entry = ledger.entry(ids[0])
+    if entry is not None and entry.kind == "step" and entry.body is not None:
+        try:
+            return parse_step(entry.body).record, False
+        except FormatError:
+            return entry.id, False  # reported later as not being a record
+    return ids[0], entry is not None and entry.kind == "sealed"
+
+
+def _is_erased(ledger: Ledger, known: EntryId) -> bool:
+    """Whether the text of an entry was erased. Raises LocalError where it is to be."""
+    entry = ledger.entry(known)
+    if entry is None:
+        return False
+    with ledger.storage.read() as view:
+        erased = is_erased(view, known)
+        closed = Closed(view).hides(known, entry.kind, entry.refs)
+    if closed and not erased:
+        raise LocalError(
+            "the text of {id} is closed and is to be erased, so it cannot be proved; see who ordered that: hamkor "
+            "erased {id}",
+            id=known.hex()[:12],
+        )
+    return erased
+
+
+def _asked_for(given: str | None, steps: Collection[EntryId]) -> Collection[EntryId]:
+    """The steps that --steps names, by the beginnings of their ids; all without it. Raises UsageError."""
+    if given is None or given == "none":
+        return steps if given is None else ()
+    found = []
+    for word in given.split(","):
+        prefix = digits(word)
+        meant = [step for step in steps if step.hex().startswith(prefix)]
+        if len(meant) != 1:
+            raise UsageError("{id} names no single step on this record; see: hamkor history", id=prefix)
+        found += meant
+    return found
+
+
+def _sound(verdict: Verdict) -> Verdict:
+    """Check the verdict on a fresh proof. Raises LocalError if it is refused, which means a damaged store."""
+    if verdict.verdict == REFUSED:
+        raise LocalError("the proof does not hold ({detail}); run hamkor audit on this home", detail=verdict.detail)
+    return verdict
+
+
+def _write(path: Path, raw: bytes) -> None:
+    try:
+        replace_file(path, raw)
+    except OSError as error:
+        raise LocalError("{file} cannot be written: {why}", file=path, why=error) from None

@@ -1,0 +1,61 @@
+"""`hamkor receipts`: which nodes attest that they hold a record, and since when."""
+
+from collections.abc import Mapping
+from typing import Any
+
+from node.app.core.input_errors import digits
+from node.app.core.session import Session
+from node.app.reading.reader import answer_rows
+from node.cli.parsing.arguments import Parser, runs
+from node.cli.terminal.output import note, print_json, say, table
+from node.requests.status.checkpoint_lines import verdict_text
+from node.text.formatting import when
+from node.text.i18n import _
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `receipts`."""
+    runs(parser, receipts, "hamkor receipts 4f5a9c1")
+    parser.add_argument("id")
+    parser.add_argument("--all", action="store_true", help=_("each step on the record, too"))
+
+
+def receipts(session: Session, *, id_: str, all_: bool) -> int:
+    """`receipts`: by which checkpoint each node first attested an entry; exit 1 when nothing is known."""
+    found = session.ask("receipts", prefix=digits(id_), all=all_)
+    if found is None:
+        note(_("nothing is known here of {id}").format(id=id_))
+        return 1
+    rows = answer_rows(found)
+    if session.json:
+        print_json(rows)
+        return 0
+    for number, row in enumerate(rows):
+        if number:
+            say()
+        _say_receipts(row)
+    return 0
+
+
+def _say_receipts(row: Mapping[str, Any]) -> None:
+    nodes = row["nodes"]
+    attested = [known for known in nodes if known["checkpoint"] is not None]
+    head = _("{id} ({kind}) of {time}: attested by {count} of {all} nodes")
+    kind, time = _(row["kind"]), when(row["time_ms"])
+    say(head.format(id=row["short"], kind=kind, time=time, count=len(attested), all=len(nodes)))
+    table(
+        (_("unit"), _("node"), _("agency"), _("held by"), _("checkpoint"), _("here")),
+        [
+            (
+                known["unit"],
+                known["name"],
+                known["agency"],
+                when(last["time_ms"]),
+                str(last["id"])[:12],
+                verdict_text(last),
+            )
+            if (last := known["checkpoint"]) is not None
+            else (known["unit"], known["name"], known["agency"], _("not yet"), "", "")
+            for known in nodes
+        ],
+    )

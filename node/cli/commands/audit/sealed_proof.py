@@ -1,0 +1,46 @@
+"""Gets the keys of a sealed record's bodies for a proof, using a reader's key (SPEC.md 16)."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+from keys.errors import FormatError, UsageError
+from ledger.compartments.proof_keys import seal_of
+from node.app.core.session import Session
+from node.app.reading.sealed import closed, open_mine
+from node.client.sealed_access import fetch
+from protocol.body import parse_step
+from protocol.entry import Entry, EntryId
+from protocol.proof import Seal
+
+
+@dataclass(frozen=True)
+class Shown:
+    """A record, and the keys that open its sealed entries and nothing else."""
+
+    record: EntryId
+    seals: Mapping[EntryId, Seal]
+
+
+def shown_by_key(session: Session, known: EntryId) -> Shown:
+    """The seals of the record that has this id or step, opened with the officer's key. Raises LocalError."""
+    with session.node() as node:
+        sealed = fetch(session.home, node)
+    mine = open_mine(session, sealed, known)
+    if mine is None or mine.opened.ledger.entry(known) is None:
+        raise closed(known.hex())
+    about = {item.entry.id: _record_of(mine.opened.ledger.entry(item.entry.id)) for item in sealed.entries}
+    record = about[known] or known
+    if record in mine.opened.hidden:
+        raise UsageError("{id} was taken back by its agency, so it is not handed on", id=record.hex()[:7])
+    own = [item.entry for item in sealed.entries if about[item.entry.id] == record]
+    return Shown(record, {entry.id: seal_of(sealed.held, mine.ring, entry) for entry in own})
+
+
+def _record_of(entry: Entry | None) -> EntryId | None:
+    """The record that an entry creates or is a step on; None: it does neither, or is not opened here."""
+    if entry is None or entry.kind != "step":
+        return None if entry is None else entry.id
+    try:
+        return parse_step(entry.body or b"").record
+    except FormatError:
+        return None

@@ -1,0 +1,151 @@
+"""`hamkor verify`: check a proof, trusting only the charter."""
+
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any, Final
+
+from keys.errors import HamkorError, LocalError
+from ledger.proof.summary import proof_view
+from ledger.proof.verdict import PROVEN, REFUSED, Verdict, verify_file
+from node.app.core.file_input import handed
+from node.app.core.session import Session
+from node.cli.parsing.arguments import Parser, runs
+from node.cli.terminal.output import note, print_json, red, say
+from node.reports.proof import attested_by, chain_lines, sealed_lines, shortfall, step_name, step_text, text_line, who
+from node.text.formatting import when
+from node.text.i18n import _, noted, spoken
+from node.text.labels import label, page_lines, type_label
+from protocol.charter import Charter, decode_charter_file, verify_charter
+from protocol.limits import PROOF_BYTES_MAX
+from protocol.sentences import GROUNDS_TOLD
+
+UNREADABLE: Final = 2
+_WHY: Final = {  # why a proof is refused
+    "form": noted("this is not a proof, or it was damaged"),
+    "page": noted("the page was changed after the proof was made; what it says may be false"),
+    "network": noted("it belongs to a different network than the charter"),
+    "entry": noted("an entry in it is malformed, or was changed"),
+    "signature": noted("a signature in it is invalid"),
+    "act": noted("an act in it has no effect at its position"),
+    "standing": noted("somebody in it lacks a certificate, or signed after the end of their log"),
+    "sealed": noted("a key in it does not open its sealed text, or the text has other readers than it says"),
+    "record": noted("its entries are not one record and steps on it, or the erasures of its text"),
+    "checkpoint": noted("an attestation in it is not a checkpoint of that node"),
+    "path": noted("an entry in it is not covered by the checkpoint"),
+}
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `verify`."""
+    runs(parser, verify, "hamkor verify proof.html --charter charter")
+    parser.add_argument("file", type=Path, metavar="FILE")
+    parser.add_argument("--charter", type=Path, required=True, metavar="FILE")
+
+
+def verify(session: Session, *, file: Path, charter: Path) -> int:
+    """`verify`: exit 0 proven, 1 unproven or refused, 2 no proof, or no good charter."""
+    try:
+        with file.open("rb") as stream:
+            raw = stream.read(PROOF_BYTES_MAX + 1)  # a larger one is refused by its size, like any that is no proof
+    except OSError as error:
+        raise LocalError("{file} cannot be read: {strerror}", file=file, strerror=error) from None
+    try:
+        trusted = verify_charter(decode_charter_file(handed(charter, "charter")))
+    except HamkorError as error:
+        if session.json:
+            print_json({"verdict": REFUSED, "reason": "charter"})
+        note(f"hamkor: {charter}: {spoken(error.told)}")
+        return UNREADABLE
+    verdict = verify_file(raw, trusted)
+    if session.json:
+        print_json(verdict.to_json())
+    else:
+        _tell(file, verdict, trusted)
+    if verdict.reason == "form":
+        return UNREADABLE
+    return 0 if verdict.verdict == PROVEN else 1
+
+
+def _tell(path: Path, verdict: Verdict, charter: Charter) -> None:
+    if verdict.verdict == REFUSED:
+        say(f"{path}: " + red(_("REFUSED")))
+        why = _WHY.get(str(verdict.reason), "")
+        say(_(why))
+        say(f"({verdict.reason}: {spoken(verdict.detail)})")
+        return
+    view: dict[str, Any] = proof_view(verdict, charter)
+    proven = verdict.verdict == PROVEN
+    outcome = f"{path}: " + (_("PROVEN") if proven else red(_("UNPROVEN")))
+    say(outcome)
+    say(_("network {name}, {id}").format(name=view["network"], id=view["network_id"]))
+    say()
+    _tell_record(view)
+    say()
+    for person in view["people"]:
+        say(f"{who(person, _)}  {person['key'][:16]}")
+        for line in chain_lines(person, _)[1:]:
+            say("    " + _("under {who}").format(who=line))
+        if person["ended"] is not None and person["ended"]["seq"] is not None:
+            say("    " + _("its log counts up to entry {seq}").format(seq=person["ended"]["seq"]))
+    if view["attested"]:
+        say()
+    for item in view["attested"]:
+        message = _("attested by {who}, by its clock on {time}: {covers} of {total} entries, checkpoint {id}")
+        say(
+            message.format(
+                who=who(item, _),
+                time=when(item["time_ms"]),
+                covers=item["covers"],
+                total=item["of"],
+                id=item["id"][:12],
+            )
+        )
+    say()
+    say(_("It cannot show that there is nothing else: a revocation or a step that is left out. An audit shows that."))
+    say()
+    say(outcome)  # again: the first line has left the screen
+    say(attested_by(view, _) if proven else shortfall(view, _))
+
+
+def _tell_record(view: Mapping[str, Any]) -> None:
+    created = view["created"]
+    if view["erased"]:
+        _tell_erased(view)
+        return
+    written = _("written by {who} on {time}, in the network {network}")
+    say(f"{type_label(view['type'])} {view['record']}")
+    say("  " + written.format(who=who(created, _), time=when(created["time_ms"]), network=view["network"]))
+    for line in sealed_lines(view, _):
+        say(f"  {line}")
+    if view["retracted"] is not None:
+        say("  " + red(_("The record was retracted: {reason}").format(reason=view["retracted"])))
+    for item in view["fields"]:
+        for said in item["values"]:
+            by = f"  ({who(said, _)}, {when(said['time_ms'])})" if said["entry"] != view["record"] else ""
+            first, *more = page_lines(item["field"], said["value"]).split("\n")
+            for line in (f"{label(item['field'])}: {first}", *(f"  {line}" for line in more)):
+                say(f"  {line}{by}")
+    for step in view["steps"]:
+        state = f" [{_(step['state'])}]" if step["state"] else ""
+        say(f"  {when(step['time_ms'])}  {who(step, _)}  {step_name(step, _)}{state}")
+        for line in step_text(step, _).split("\n"):
+            say(f"      {line}" if line else "")
+
+
+def _tell_erased(view: Mapping[str, Any]) -> None:
+    """Print the author, time and erasures of an erased text."""
+    created = view["created"]
+    say(f"{_('erased text')} {view['record']}")
+    message = _("signed by {who} on {time}, in the network {network}")
+    say("  " + message.format(who=who(created, _), time=when(created["time_ms"]), network=view["network"]))
+    say(f"  {text_line(view, _)}")
+    for step in view["steps"]:
+        say(f"  {when(step['time_ms'])}  {who(step, _)}  {step_text(step, _)}")
+    for item in view["erased"]:
+        ground = spoken(GROUNDS_TOLD[item["ground"]])
+        say(
+            "  "
+            + _("erased on {time} by {who}, {ground}: {reason}").format(
+                time=when(item["time_ms"]), who=who(item, _), ground=ground, reason=item["reason"]
+            )
+        )

@@ -1,0 +1,1 @@
+"""Commands that create a network and add nodes and officers to it."""

@@ -1,0 +1,36 @@
+"""`hamkor agency`: an agency's root key and card."""
+
+from pathlib import Path
+
+from node.app.core.session import Session
+from node.cli.commands.enrol.cards import add_card, new_key
+from node.cli.parsing.arguments import Parser, add_passphrase, command, subcommands
+from node.text.i18n import _
+
+
+def declare(parser: Parser) -> None:
+    """The subcommands of `agency`."""
+    commands = subcommands(parser)
+
+    sub = command(
+        commands,
+        "new",
+        new_agency,
+        _("make an agency's root key, and its card beside it"),
+        "hamkor agency new scc --title 'State Customs Committee' --key scc.key",
+    )
+    sub.add_argument("name", help=_("short name: a-z, 0-9, '-'"))
+    sub.add_argument("--title", required=True, help=_("full name"))
+    one_of = sub.add_mutually_exclusive_group(required=True)
+    one_of.add_argument("--key", metavar="FILE", type=Path, help=_("the key file to make"))
+    one_of.add_argument(
+        "-o", "--output", metavar="DIR", type=Path, help=_("the folder to make NAME.key and NAME.card in")
+    )
+    add_passphrase(sub, creates=True)
+    add_card(commands, "hamkor agency card scc.key")
+
+
+def new_agency(session: Session, *, name: str, title: str, key: Path | None, output: Path | None, kdf: str) -> int:
+    """`agency new`."""
+    path = key or (output or Path()) / f"{name}.key"
+    return new_key(session, path, "agency", title, name, kdf=kdf)

@@ -1,0 +1,121 @@
+"""New keys and their cards: what `agency` and `officer` share."""
+
+from collections.abc import Iterable
+from pathlib import Path
+
+from keys.entropy import system_entropy
+from keys.errors import KeyFileError
+from keys.keyfile import COSTS, MAGIC, load_key_file, read_owner
+from keys.signing import SEED_BYTES, SigningKey
+from keys.translatable import told
+from node.app.core.file_input import begins
+from node.app.core.files import card_path, read_card, write_key, write_new
+from node.app.core.input_errors import misuse
+from node.app.core.interaction import can_ask
+from node.app.core.session import Session
+from node.cli.parsing.arguments import Commands, add_passphrase, command
+from node.cli.terminal.output import note, print_json, say
+from node.text.i18n import _
+from protocol.card import Card, encode_card_file
+from protocol.text_form import to_text
+
+
+def new_key(
+    session: Session,
+    path: Path,
+    rank: str,
+    name: str,
+    agency: str,
+    unit: str = "",
+    roles: tuple[str, ...] = (),
+    *,
+    kdf: str,
+) -> int:
+    """Make a key file and its card, and say where they are."""
+    card = make_key(session, path, rank, name, agency, unit, roles, kdf=kdf)
+    if session.json:
+        print_json({"key": card.key.hex(), "key_file": str(path), "card": str(card_path(path))})
+    else:
+        say_card(path)
+    return 0
+
+
+def make_key(
+    session: Session, path: Path, rank: str, name: str, agency: str, unit: str, roles: tuple[str, ...], *, kdf: str
+) -> Card:
+    """Make a key file and its card, and say where the key is."""
+    signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
+    card = Card(rank, signer.public, name, agency, unit, roles)
+    with misuse():
+        encode_card_file(card, signer)  # refuses bad names before a passphrase is asked for
+    for taken in (path, card_path(path)):
+        if taken.exists():
+            raise KeyFileError("{taken} exists already; nothing was changed: choose another name", taken=taken)
+    write_key(path, signer, session.passphrase(name, new=True), card, card_path(path), COSTS[kdf])
+    if not session.json:
+        say(_("key of {name}: {path} (keep it; it is never copied)").format(name=card.name, path=path))
+    return card
+
+
+def say_card(key_path: Path) -> None:
+    """Print a key's card as text; at a terminal also the command of whoever certifies it."""
+    path = card_path(key_path)
+    card = read_card(path)
+    whom = _("the other founders") if card.rank == "agency" else card.agency
+    say(_("its card: {path} (hand it to {whom}; or send this text)").format(path=path, whom=whom))
+    say(f"\n{to_text(path.read_bytes())}")
+    if card.rank != "agency" and can_ask():
+        note(_("The key cannot write until {agency} types this, and pastes the text:").format(agency=card.agency))
+        note(f"  hamkor certify --key {card.agency}.key")
+
+
+def card_text(card: Card) -> str:
+    """Whose card it is and what it asks for, as its certifier must see it."""
+    text = _("{rank} {name} of {agency}, unit {unit}").format(
+        rank=_(card.rank), name=card.name, agency=card.agency, unit=card.unit or "-"
+    )
+    roles = ", ".join(_(role) for role in card.roles if role != card.rank)
+    return f"{text}; {_('asks for the roles {roles}').format(roles=roles)}" if roles else text
+
+
+def add_card(named: Commands, example: str) -> None:
+    """Add the subcommand `card`."""
+    summary = _("show a card; recreate it if it is lost")
+    parser = command(named, "card", show_card, summary, example)
+    parser.add_argument("card", type=Path, metavar="FILE", help=_("a card, or its key file"))
+    add_passphrase(parser)
+
+
+def show_card(session: Session, *, card: Path) -> int:
+    """`agency card`, `officer card`: show a card, given its file or the key file. Recreates a lost card."""
+    path: Path = card
+    if begins(path, MAGIC):
+        if not card_path(path).exists():
+            _make_card_again(session, path)
+        path = card_path(path)
+    content = read_card(path)
+    if session.json:
+        print_json(
+            {name: getattr(content, name) for name in ("rank", "key", "name", "agency", "unit", "roles", "addresses")}
+        )
+    else:
+        say(f"{content.rank} {content.name}, {content.agency}{', ' + content.unit if content.unit else ''}")
+        say(f"key {content.key.hex()}")
+        if content.roles:
+            say(_("asks for the roles {roles}").format(roles=", ".join(content.roles)))
+    return 0
+
+
+def _make_card_again(session: Session, path: Path) -> None:
+    """Recreate a card from the key file, which lacks only the requested roles and a node's addresses."""
+    owner = read_owner(path)
+    signer, _ = load_key_file(
+        path, session.passphrase(told("{name} ({path}), to make its card again", name=owner.name, path=path))
+    )
+    card = Card(owner.rank, signer.public, owner.name, owner.agency, owner.unit, roles_of(owner.rank, ()))
+    write_new(card_path(path), encode_card_file(card, signer))
+
+
+def roles_of(rank: str, roles: Iterable[str]) -> tuple[str, ...]:
+    """The roles that a rank has beside those asked for."""
+    return tuple(sorted({*{"admin": ("admin", "officer"), "officer": ("officer",)}.get(rank, ()), *roles}))

@@ -1,0 +1,139 @@
+"""`hamkor certify`: certify nodes, officers or admins of your agency by their cards."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from keys.errors import KeyFileError, UsageError
+from keys.keyfile import KeyOwner, read_owner
+from keys.signing import PublicKey, SigningKey
+from node.app.core.files import read_card, read_cards
+from node.app.core.input_errors import misuse
+from node.app.core.interaction import can_ask
+from node.app.core.session import Session
+from node.cli.commands.enrol.cards import card_text, roles_of
+from node.cli.commands.enrol.namesakes import with_own_names
+from node.cli.parsing.arguments import Parser, add_signing, list_of, runs
+from node.cli.terminal.output import note, print_json, say
+from node.client import open_node
+from node.client.sealed_access import fetch_people
+from node.home import Home
+from node.text.i18n import _
+from protocol.acts import Certify, encode_act
+from protocol.card import Card
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `certify`."""
+    runs(parser, certify, "hamkor certify imt-4.card tosheva.card --key scc.key")
+    text = _("a card's file; without one, or with -, you paste the card's text")
+    list_of(parser, "cards", Path, "CARD", nargs="*" if can_ask() else "+", text=text)
+    parser.add_argument(
+        "--key", metavar="FILE", type=Path, required=True, help=_("the agency's root key, or an admin's")
+    )
+    parser.add_argument("--rank", choices=("admin", "node", "officer"), help=_("instead of what the cards ask for"))
+    parser.add_argument("--unit", help=_("instead of what the cards say; '' for none"))
+    parser.add_argument(
+        "--role",
+        action="append",
+        choices=("officer", "coordinator", "auditor", "admin"),
+        help=_("instead of what the cards ask for; may be repeated"),
+    )
+    parser.add_argument("--name", help=_("instead of the name on the one card, where somebody else has or had it"))
+    parser.add_argument("--same-person", action="store_true", help=_("a name that was used is the same person's"))
+    add_signing(parser)
+
+
+def certify(
+    session: Session,
+    *,
+    cards: list[Path],
+    key: Path,
+    rank: str | None,
+    unit: str | None,
+    role: list[str] | None,
+    name: str | None = None,
+    same_person: bool = False,
+) -> int:
+    """`certify`: one act a card, in the certifier's log in this home."""
+    if not cards:
+        note(_("By telephone, without a text: hamkor invite --key {key}").format(key=key))
+    applicants = read_cards(cards or [Path("-")])
+    if name is not None and len(applicants) != 1:
+        raise UsageError("--name is for one card")
+    applicants = applicants if name is None else [replace(applicants[0], name=name)]
+    home = session.home
+    for card in applicants if can_ask() else ():
+        note(_("To be certified: {card}").format(card=card_text(card)))
+    signer, owner = session.unlock(key, "agency", "admin")
+    acts = [certificate(card, owner, rank, unit, role) for card in applicants]
+    with open_node(home) as node:
+        who = fetch_people(home.charter(), node)
+    acts = with_own_names(who, owner.public, acts, same_person=same_person)
+    with misuse():
+        drafts = [("act", encode_act(act), ()) for act in acts]
+    with open_node(home) as node:
+        ids = session.sign(node, signer, key, "act", drafts)
+    if session.json:
+        print_json({"ids": ids, "certified": [act.subject for act in acts]})
+    else:
+        for act, known in zip(acts, ids, strict=True):
+            say(
+                f"{known.hex()[:10]}  "
+                + _("{agency} certifies {name}: {roles}").format(
+                    agency=owner.agency, name=act.name, roles=", ".join(map(_, act.roles or (act.rank,)))
+                )
+            )
+        if any(act.subject == _own_node(home) for act in acts):
+            say(
+                _(
+                    "other nodes let this one in once they have its certificate: type hamkor invite -o FILE here, and "
+                    "hamkor join FILE at one of them"
+                )
+            )
+        if any(act.rank == "node" for act in acts):
+            say(_("new nodes need an invitation: hamkor invite"))
+    return 0
+
+
+def certify_own_node(session: Session, home: Home, signer: SigningKey, owner: KeyOwner, key_path: Path) -> None:
+    """Certify the node of a new home, in that home."""
+    with misuse():
+        body = encode_act(certificate(read_card(home.card_path), owner))
+    with open_node(home) as node:
+        session.sign(node, signer, key_path, "act", [("act", body, ())])
+
+
+def _own_node(home: Home) -> PublicKey | None:
+    try:
+        return read_owner(home.key_path).public
+    except KeyFileError:  # a copy, or the home of another account
+        return None
+
+
+def certificate(
+    card: Card,
+    owner: KeyOwner,
+    other_rank: str | None = None,
+    unit: str | None = None,
+    roles: Sequence[str] | None = None,
+) -> Certify:
+    """The certificate that a card asks for, with the options' overrides. Raises UsageError if it has no effect."""
+    if card.rank == "agency":
+        raise UsageError("{name} is an agency; agencies are named in the charter", name=card.name)
+    if card.agency != owner.agency:
+        raise UsageError(
+            "{name} is of {agency}; {own} certifies its own people and nodes only",
+            name=card.name,
+            agency=card.agency,
+            own=owner.agency,
+        )
+    rank = other_rank or card.rank
+    if owner.rank == "admin" and rank == "admin":
+        raise UsageError(
+            "{owner} is an admin; {name} can be made one with the agency's root key only",
+            owner=owner.name,
+            name=card.name,
+        )
+    asked = card.roles if roles is None and rank == card.rank else roles_of(rank, roles or ())
+    return Certify(card.key, rank, card.name, card.agency, card.unit if unit is None else unit, asked, card.consent)

@@ -1,0 +1,170 @@
+"""`hamkor charter`: the root of trust that the founding agencies sign."""
+
+from pathlib import Path
+
+from keys.entropy import system_entropy
+from keys.errors import AdmissionError
+from node.app.core.file_input import begins, handed
+from node.app.core.files import read_cards, rewrite, write_new
+from node.app.core.input_errors import misuse
+from node.app.core.session import Session
+from node.cli.parsing.arguments import Parser, add_clock, add_signing, command, list_of, subcommands
+from node.cli.terminal.output import print_json, say, table
+from node.system.clock import wall_ms
+from node.text.clock_warnings import hold_founding
+from node.text.formatting import when
+from node.text.i18n import _, spoken
+from protocol.charter import (
+    NONCE_BYTES,
+    SignedCharter,
+    decode_charter_file,
+    draft_charter,
+    encode_charter_file,
+    merge_charters,
+    sign_charter,
+    verify_charter,
+)
+from protocol.spoken_words import WORDS_BYTES, to_words
+from protocol.text_form import to_text
+
+
+def declare(parser: Parser) -> None:
+    """The subcommands of `charter`."""
+    commands = subcommands(parser)
+
+    sub = command(
+        commands,
+        "draft",
+        draft,
+        _("draft a charter from the agencies' cards"),
+        "hamkor charter draft mia.card scc.card sss.card --network demo --threshold 2 -o charter",
+    )
+    list_of(sub, "cards", Path, "CARD")
+    sub.add_argument("--network", required=True, help=_("the network's name"))
+    sub.add_argument("--threshold", type=int, required=True, help=_("how many agencies the council needs"))
+    sub.add_argument("-o", "--output", type=Path, required=True, metavar="FILE")
+    add_clock(sub)
+
+    sub = command(
+        commands,
+        "sign",
+        sign,
+        _("sign a charter with an agency's root key"),
+        "hamkor charter sign charter --key scc.key",
+    )
+    sub.add_argument("charter", type=Path)
+    sub.add_argument("--key", metavar="FILE", type=Path, required=True)
+    sub.add_argument("-o", "--output", type=Path, metavar="FILE", help=_("write a signed copy (default: in place)"))
+    add_signing(sub)
+
+    sub = command(
+        commands,
+        "merge",
+        merge,
+        _("merge copies of a charter that were signed separately"),
+        "hamkor charter merge from-mia from-scc -o charter",
+    )
+    list_of(sub, "charters", Path, "CHARTER")
+    sub.add_argument("-o", "--output", type=Path, required=True, metavar="FILE")
+
+    sub = command(commands, "show", show_charter, _("show what a charter says"), "hamkor charter show charter")
+    sub.add_argument("charter", type=Path)
+
+    sub = command(
+        commands, "verify", verify, _("check that every founding agency has signed"), "hamkor charter verify charter"
+    )
+    sub.add_argument("charter", type=Path)
+
+
+def draft(session: Session, *, cards: list[Path], network: str, threshold: int, output: Path) -> int:
+    """`charter draft`."""
+    founders = read_cards(cards)
+    nonce = system_entropy(NONCE_BYTES)
+    now_ms = wall_ms()
+    hold_founding(now_ms, now_ms, insisted=session.clock_is_right)
+    with misuse():
+        signed = draft_charter(founders, network=network, threshold=threshold, founded_ms=now_ms, nonce=nonce)
+    write_new(output, encode_charter_file(signed))
+    return _show(session, signed)
+
+
+def sign(session: Session, *, charter: Path, key: Path, output: Path | None) -> int:
+    """`charter sign`: adds a signature to the file, or to a copy of it."""
+    signed = _read_charter(charter)
+    hold_founding(signed.charter.founded_ms, wall_ms(), insisted=session.clock_is_right)
+    signer, _ = session.unlock(key, "agency")
+    signed = sign_charter(signed, signer)
+    if output is None and not begins(charter, b"hamkor "):  # it came by mail, and goes back so
+        return _show(session, signed, to_text(encode_charter_file(signed)))
+    rewrite(output or charter, encode_charter_file(signed))
+    return _show(session, signed)
+
+
+def merge(session: Session, *, charters: list[Path], output: Path) -> int:
+    """`charter merge`."""
+    first, *others = [_read_charter(path) for path in charters]
+    for other in others:
+        first = merge_charters(first, other)
+    write_new(output, encode_charter_file(first))
+    return _show(session, first)
+
+
+def show_charter(session: Session, *, charter: Path) -> int:
+    """`charter show`."""
+    return _show(session, _read_charter(charter))
+
+
+def verify(session: Session, *, charter: Path) -> int:
+    """`charter verify`: exit 0 when all have signed, 1 when a signature is missing or wrong."""
+    signed = _read_charter(charter)
+    try:
+        trusted = verify_charter(signed)
+    except AdmissionError as error:
+        if session.json:
+            print_json({"valid": False, "why": str(error), "missing": list(signed.missing)})
+        else:
+            say(spoken(error.told))
+        return 1
+    if session.json:
+        print_json({"valid": True, "network_id": trusted.network_id.hex()})
+    else:
+        valid = _("valid: {network}, signed by all {count} agencies; id {id}")
+        say(valid.format(network=trusted.network, count=len(trusted.agencies), id=trusted.network_id.hex()))
+    return 0
+
+
+def _show(session: Session, signed: SignedCharter, text: str = "") -> int:
+    """Print a charter. text: its text form, for sending."""
+    charter = signed.charter
+    if session.json:
+        print_json(
+            {
+                "network": charter.network,
+                "network_id": charter.network_id.hex(),
+                "threshold": charter.threshold,
+                "founded_ms": charter.founded_ms,
+                "missing": list(signed.missing),
+                "agencies": [{"name": a.name, "title": a.title, "key": a.key} for a in charter.agencies],
+                "words": to_words(charter.network_id[:WORDS_BYTES]),
+                **({"text": text} if text else {}),
+            }
+        )
+        return 0
+    say(f"{charter.network}: founded {when(charter.founded_ms)}, network {charter.network_id.hex()[:16]}")
+    needs = _("the council needs {threshold} of {count} agencies")
+    say(needs.format(threshold=charter.threshold, count=len(charter.agencies)))
+    table(
+        ("agency", "title", "root key", "signed"),
+        [
+            (agency.name, agency.title, agency.key.hex()[:16], "yes" if agency.name in signed.signatures else "no")
+            for agency in charter.agencies
+        ],
+    )
+    say(_("its words, the same for every founder: {words}").format(words=to_words(charter.network_id[:WORDS_BYTES])))
+    if text:
+        say(f"\n{text}")
+    return 0
+
+
+def _read_charter(path: Path) -> SignedCharter:
+    return decode_charter_file(handed(path, "charter"))

@@ -1,0 +1,532 @@
+"""`hamkor found`: found a network with other agencies, over a call or by mail.
+
+One of them is the *host*. Each other founder brings a card, compares the network's words with the others, signs the
+charter, makes a node and certifies it; the host puts together what all bring (SPEC.md 19.3).
+
+    guest -> host    card        charter, signed       invitation with its certificate
+    host -> guests       charter               invitation                     invitation with all certificates
+
+Over a call the machines talk to each other; by mail people carry the same files as texts.
+"""
+
+import os
+import time
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass, replace
+from pathlib import Path
+from threading import Lock
+from typing import Final, Protocol
+
+from keys.entropy import system_entropy
+from keys.errors import FormatError, HamkorError, HomeError, LocalError, NetworkMismatchError, UsageError
+from keys.keyfile import COSTS, KeyOwner, read_owner
+from keys.mark import Mark, mark_path
+from keys.signing import SEED_BYTES, PublicKey, SigningKey
+from keys.translatable import told
+from node.api.submit import other_network_error, refuse_other_network
+from node.app.core.file_input import all_handed
+from node.app.core.files import card_path, write_key
+from node.app.core.input_errors import misuse
+from node.app.core.interaction import agreed, can_ask
+from node.app.core.session import Session
+from node.cli.commands.enrol.certify import certify_own_node
+from node.cli.commands.enrol.invite import invitation_of
+from node.cli.commands.enrol.new_node import (
+    NodePlan,
+    add_node_options,
+    confirm_own_node,
+    listen_addresses,
+    new_home,
+    own_key,
+    refuse_home,
+    say_where_it_listens,
+    take_in,
+)
+from node.cli.commands.enrol.setup import ask_names, ask_option, say_how_to_run, say_words
+from node.cli.commands.enrol.visit import Visit
+from node.cli.parsing.arguments import Parser, add_clock, list_of, runs
+from node.cli.terminal.output import note, print_json, say
+from node.client.enrolment import hosting
+from node.client.writing import alone_with
+from node.daemon.links.enrolment_host import Meeting
+from node.home import Home, open_home
+from node.home.addresses import address_of, as_typed, host_and_port, reachable_at
+from node.home.layout import whole_address
+from node.system.clock import wall_ms
+from node.system.interfaces import machine_hosts
+from node.text.clock_warnings import hold_founding
+from node.text.i18n import _, spoken
+from protocol.card import Card, decode_card_file, encode_card_file
+from protocol.charter import (
+    NONCE_BYTES,
+    SignedCharter,
+    decode_charter_file,
+    draft_charter,
+    encode_charter_file,
+    merge_charters,
+    sign_charter,
+    verify_charter,
+)
+from protocol.invitation import decode_invitation, encode_invitation
+from protocol.limits import AGENCIES_MAX, INVITATION_ADDRESSES_MAX
+from protocol.spoken_words import to_words
+from protocol.text_form import to_text
+from protocol.visit import SECRET_BYTES
+
+_LOOK_S: Final = 0.5
+_LAST_S: Final = 30  # for the guests to hear that all is done
+_NO: Final = b""  # sent by a guest who sees different words
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `found`."""
+    runs(parser, found, "hamkor found")
+    list_of(parser, "code", str, "CODE", nargs="*", text=_("address and words that the first agency was shown"))
+    parser.add_argument("--mail", action="store_true", help=_("by texts that you send one another, without a link"))
+    parser.add_argument("--join", action="store_true", help=_("by mail: another agency gathers the texts"))
+    parser.add_argument("--agency", metavar="NAME", help=_("your agency's short name: a-z, 0-9, '-'"))
+    parser.add_argument("--title", help=_("its full name"))
+    parser.add_argument("--network", metavar="NAME", help=_("the network's name"))
+    parser.add_argument("--count", metavar="N", help=_("how many agencies found it, yours included"))
+    parser.add_argument("--threshold", type=int, metavar="N", help=_("how many the council needs (default: most)"))
+    parser.add_argument("--key", metavar="FILE", type=Path, help=_("your root key file; it is created if missing"))
+    parser.add_argument("--yes", action="store_true", help=_("the words were compared by other means"))
+    add_node_options(parser)
+    add_clock(parser)
+
+
+class Guests(Protocol):
+    """All other founders, as the host has to do with them."""
+
+    def gather(self, kind: str, count: int) -> list[bytes]:
+        """A file of that kind from each. Raises LocalError where one says no."""
+
+    def tell(self, file: bytes, *, node: PublicKey | None = None, last: bool = False) -> None:
+        """Give them a file. node: the host's, once there is one."""
+
+
+class Host(Protocol):
+    """The host, as a guest has to do with it."""
+
+    def exchange(self, file: bytes, kind: str) -> bytes:
+        """Bring a file, and wait for one of that kind."""
+
+    def finish(self, file: bytes) -> bytes | None:
+        """Send the last file. Returns the merged result, if the host sends one."""
+
+
+@dataclass
+class FoundingPlan(NodePlan):
+    """An agency's first node, the agency itself, and for the host the network."""
+
+    title: str | None = None
+    key: Path | None = None
+    network: str | None = None
+    count: str | None = None  # of agencies, as it was typed
+    threshold: int | None = None
+
+    @property
+    def guests(self) -> int:
+        """How many other agencies the host waits for."""
+        return int(self.count or 1) - 1
+
+
+def found(session: Session, *, code: list[str], mail: bool, join: bool, plan: FoundingPlan) -> int:
+    """`found`: exit 1 where the words were not the same for all."""
+    refuse_home(session, plan=plan)
+    confirm_own_node(session)
+    visit = Visit(code) if code else None
+    _ask_agency(hosts=visit is None and not (mail and join), plan=plan)
+    _check_plan(session, plan, hosts=visit is None and not (mail and join))
+    signer, owner, key_path = _root_key(session, plan=plan)
+    card = encode_card_file(Card("agency", signer.public, owner.name, owner.agency), signer)
+    me = _Founder(session, signer, owner, key_path, plan=plan)
+    if visit is not None:
+        home = me.join(card, _Called(visit))
+    elif mail and join:
+        home = me.join(card, _Mailed())
+    elif mail:
+        home = me.lead(card, _Mails())
+    else:
+        with _calls(session, plan=plan) as guests:
+            home = me.lead(card, guests)
+    if home is None:
+        return 1
+    if session.json:
+        print_json({"home": str(home.path), "key": own_key(home), "network_id": home.charter().network_id.hex()})
+    else:
+        say(_("The network is founded, and this node is in it."))
+        say(
+            _("Keep {key} safe from theft, and keep a copy of {charter}.").format(
+                key=key_path, charter=home.charter_path
+            )
+        )
+        say_where_it_listens(home, plan)
+        say(_("Run the node:"))
+        say_how_to_run(session, plan)
+    return 0
+
+
+class _Founder:
+    """One agency, with its root key at hand."""
+
+    def __init__(
+        self, session: Session, signer: SigningKey, owner: KeyOwner, key_path: Path, *, plan: FoundingPlan
+    ) -> None:
+        self._session = session
+        self._plan = plan
+        self._signer = signer
+        self._owner = owner
+        self._key_path = key_path
+
+    def lead(self, card: bytes, guests: Guests) -> Home | None:
+        """The host's part."""
+        plan, others = self._plan, self._plan.guests
+        cards = [decode_card_file(raw) for raw in (card, *(guests.gather("card", others) if others else ()))]
+        now_ms = wall_ms()
+        hold_founding(now_ms, now_ms, insisted=self._session.clock_is_right)
+        with misuse():
+            signed = draft_charter(
+                cards,
+                network=plan.network or "",
+                threshold=plan.threshold or (others + 1) // 2 + 1,
+                founded_ms=now_ms,
+                nonce=system_entropy(NONCE_BYTES),
+            )
+        guests.tell(encode_charter_file(signed))
+        if others and not self._compare_words(signed):
+            return None
+        signed = sign_charter(signed, self._signer)
+        for raw in guests.gather("charter", others) if others else ():
+            signed = merge_charters(signed, decode_charter_file(raw))
+        verify_charter(signed)
+        home = self._node(encode_charter_file(signed))
+        if others:
+            with _last_exchange(home):
+                guests.tell(_invitation(home), node=own_key(home))
+                for raw in guests.gather("invitation", others):
+                    take_in(home, decode_invitation(raw))
+            guests.tell(_invitation(open_home(home.path)), last=True)
+        return home
+
+    def join(self, card: bytes, host: Host) -> Home | None:
+        """A guest's part."""
+        signed = decode_charter_file(host.exchange(card, "charter"))
+        if all(agency.key != self._signer.public for agency in signed.charter.agencies):
+            raise LocalError("this charter does not include your agency: it is an old one, or of another network")
+        hold_founding(signed.charter.founded_ms, wall_ms(), insisted=self._session.clock_is_right)
+        if not self._compare_words(signed):
+            host.finish(_NO)
+            return None
+        signed = sign_charter(signed, self._signer)
+        invitation = decode_invitation(host.exchange(encode_charter_file(signed), "invitation"))
+        if verify_charter(decode_charter_file(invitation.charter_file)).network_id != signed.charter.network_id:
+            raise NetworkMismatchError("this invitation is to another network than the one whose charter was signed")
+        also = host.visit.addresses() if isinstance(host, _Called) else []
+        home = self._node(invitation.charter_file)
+        with _last_exchange(home):
+            take_in(home, invitation, also)
+            seen_as = [host.visit.own_host] if isinstance(host, _Called) else []
+            seen_at = [] if self._plan.announce else reachable_at(home.settings.listen, seen_as)
+            ours = _invitation(home, [whole_address(address, own_key(home)) for address in seen_at])
+            if (raw := host.finish(ours)) is not None:
+                take_in(home, decode_invitation(raw))
+            elif isinstance(host, _Called):
+                _say_how_to_finish(home)
+        return home
+
+    def _compare_words(self, signed: SignedCharter) -> bool:
+        """Whether all founders see the same network. Without that somebody in between could found two."""
+        charter = signed.charter
+        if self._session.yes:
+            return True
+        say()
+        for agency in charter.agencies:
+            say(f"  {agency.name:<12} {agency.title}")
+        needs = _("the council needs {threshold} of {count} agencies")
+        say("  " + needs.format(threshold=charter.threshold, count=len(charter.agencies)))
+        say_words(charter)
+        return agreed(_("Read the words to one another. Are they the same for all?"), default=False)
+
+    def _node(self, charter_file: bytes) -> Home:
+        """This agency's first node, certified by it. If that fails, no home stays and the key can found again."""
+        with new_home(self._session, charter_file, self._plan, keeps_files=True) as home:
+            try:
+                certify_own_node(self._session, home, self._signer, self._owner, self._key_path)
+            except BaseException:
+                self._forget_certificate(home)
+                raise
+        return home
+
+    def _forget_certificate(self, home: Home) -> None:
+        """Set the key's mark back. The certificate has reached nothing but the home, which is about to be removed."""
+        with suppress(HamkorError), alone_with(self._key_path):  # the error that led here is the one to tell
+            mark = Mark.open(mark_path(self._key_path), self._signer.public)
+            if mark.seq == 0:
+                refuse_other_network(mark, home.charter().network_id)
+                mark.pending = ()
+                mark.adopt(0, None)
+
+
+def _invitation(home: Home, addresses: Sequence[str] = ()) -> bytes:
+    """The home's invitation with more addresses: no node has run and published its own yet."""
+    invitation = invitation_of(home)[0]
+    joined = tuple(dict.fromkeys((*invitation.addresses, *addresses)))
+    return encode_invitation(replace(invitation, addresses=joined[:INVITATION_ADDRESSES_MAX]))
+
+
+@contextmanager
+def _last_exchange(home: Home) -> Iterator[None]:
+    """The swap of certificates. The home stays if it fails: others may hold what the root key has signed."""
+    try:
+        yield
+    except BaseException:
+        _say_how_to_finish(home)
+        raise
+
+
+def _say_how_to_finish(home: Home) -> None:
+    note(
+        _(
+            "The charter is signed and the node in {path} is ready, but the founders may lack one another's "
+            "certificates. Do not found again: each types hamkor invite -o FILE, and the others hamkor join FILE. "
+            "A founder without a node types hamkor setup FILE --key KEY"
+        ).format(path=home.path)
+    )
+
+
+# -- over a call --------------------------------------------------------------------------------------------------
+
+
+class _Calls:
+    """Guests who come by a code."""
+
+    def __init__(self, meeting: Meeting) -> None:
+        self._meeting = meeting
+        self._lock = Lock()
+        self._seen: set[bytes] = set()
+
+    def answer(self, question: bytes, come_from: str) -> bytes:
+        """The answer to a visitor."""
+        with self._lock:
+            return self._meeting.answer(question, come_from, system_entropy) or b""
+
+    def gather(self, kind: str, count: int) -> list[bytes]:
+        """See `Guests`. Prints who has arrived."""
+        if kind != "card":
+            note(_("Waiting for the others ..."))
+        while True:
+            with self._lock:
+                brought = dict(self._meeting.brought)
+            if any(one.file == _NO for one in brought.values()):
+                self._meeting.state = "refused"
+                time.sleep(_LAST_S / 10)
+                raise LocalError("one of the founders sees other words: nothing was founded; start again")
+            files = {guest: one.file for guest, one in brought.items() if _is(one.file, kind)}
+            for guest in files.keys() - self._seen if kind == "card" else ():
+                self._seen.add(guest)
+                card = decode_card_file(files[guest])
+                note(f"  {card.agency:<12} {card.name}  ({brought[guest].come_from})")
+            if len(files) == count:
+                return list(files.values())
+            time.sleep(_LOOK_S)
+
+    def tell(self, file: bytes, *, node: PublicKey | None = None, last: bool = False) -> None:
+        """See `Guests`. The last call waits until every guest has the answer."""
+        with self._lock:
+            self._meeting.file = file
+            self._meeting.node = self._meeting.node or node
+            if last:
+                self._meeting.state = "done"
+        for _look in range(int(_LAST_S / _LOOK_S) if last else 0):
+            with self._lock:
+                if len(self._meeting.done) == len(self._meeting.brought):
+                    return
+            time.sleep(_LOOK_S)
+
+
+@contextmanager
+def _calls(session: Session, *, plan: FoundingPlan) -> Iterator[_Calls]:
+    secret = system_entropy(SECRET_BYTES)
+    guests = _Calls(Meeting(secret, float("inf"), seats=plan.guests))
+    if not plan.guests:
+        yield guests
+        return
+    places = [host_and_port(address) for address in listen_addresses(plan)]
+    bound = [host for host, port in places if port == places[0][1]]
+    with hosting(places[0][1], guests.answer, bound) as port:
+        own = reachable_at([address_of(host, port) for host in bound], machine_hosts())
+        named = [address for address in plan.announce if host_and_port(address)[1]]
+        hosts = list(dict.fromkeys(map(as_typed, [*named, *own])))
+        words = to_words(secret)
+        if session.json:
+            print_json({"code": words, "hosts": hosts})
+        else:
+            say(_("The other {count} type on their machines:").format(count=plan.guests))
+            say()
+            say(f"  hamkor found {(hosts or ['ADDRESS'])[0]} {words}")
+            say()
+            if len(hosts) > 1:
+                say(_("This machine has other addresses too: {hosts}").format(hosts=", ".join(hosts[1:])))
+        yield guests
+
+
+class _Called:
+    """A host that is reached by its code."""
+
+    def __init__(self, visit: Visit) -> None:
+        self.visit = visit
+
+    def exchange(self, file: bytes, kind: str) -> bytes:
+        """See `Host`."""
+        note(_("Waiting for the others ..."))
+        while True:
+            answer = self.visit.again(file)
+            if answer.state == "refused":
+                raise LocalError("one of the founders sees other words: nothing was founded; start again")
+            if answer.file is not None and _is(answer.file, kind):
+                return answer.file
+            time.sleep(_LOOK_S)
+
+    def finish(self, file: bytes) -> bytes | None:
+        """See `Host`."""
+        answer = self.visit.wait(file) if file != _NO else self.visit.ask(file)
+        return answer.file if answer.state == "done" else None
+
+
+# -- by mail ------------------------------------------------------------------------------------------------------
+
+
+class _Mails:
+    """Guests who send texts."""
+
+    def gather(self, kind: str, count: int) -> list[bytes]:
+        """See `Guests`."""
+        found: dict[bytes, None] = {}
+        while len(found) < count:
+            note(_("{count} of {all} are here.").format(count=len(found), all=count))
+            found |= dict.fromkeys(_pasted(kind))
+        return list(found)
+
+    def tell(self, file: bytes, *, node: PublicKey | None = None, last: bool = False) -> None:
+        """See `Guests`. The last file is not sent: the nodes sync it."""
+        if not last:
+            _send(file, _("Send this to the other founders, who paste it:"))
+
+
+class _Mailed:
+    """The host, to whom texts are sent."""
+
+    def exchange(self, file: bytes, kind: str) -> bytes:
+        """See `Host`."""
+        _send(file, _("Send this to the agency that gathers, and leave this window open:"))
+        while len(found := _pasted(kind)) != 1:
+            note(_("One text is needed here."))
+        return found[0]
+
+    def finish(self, file: bytes) -> bytes | None:
+        """See `Host`."""
+        if file == _NO:
+            note(_("Tell the others: nothing is founded; start again."))
+        else:
+            _send(file, _("Send this to the agency that gathers; it is the last:"))
+        return None
+
+
+def _pasted(kind: str) -> Sequence[bytes]:
+    """Read a pasted text. After a bad paste it asks again, since other founders are waiting."""
+    while True:
+        try:
+            return all_handed(Path("-"), kind)
+        except (FormatError, LocalError) as error:
+            if not can_ask():
+                raise
+            note(f"hamkor: {spoken(error.told)}")
+
+
+def _send(file: bytes, told: str) -> None:
+    say(f"\n{told}\n")
+    say(to_text(file))
+
+
+# -- what is asked for --------------------------------------------------------------------------------------------
+
+
+def _ask_agency(*, hosts: bool, plan: FoundingPlan) -> None:
+    if plan.agency is None:
+        plan.agency = ask_option("agency", _("Your agency in short, such as scc?"))
+    if plan.title is None and not (plan.key or Path(f"{plan.agency}.key")).exists():  # else the key knows it
+        plan.title = ask_option("title", _("Its full name?"))
+    if hosts:
+        if plan.network is None:
+            plan.network = ask_option("network", _("What is the network called?"))
+        if plan.count is None:
+            plan.count = ask_option("count", _("How many agencies found it, yours included?"))
+        count = str(plan.count)
+        if not (count.isascii() and count.isdigit() and 1 <= int(count[:4]) <= AGENCIES_MAX):
+            raise UsageError(
+                "a network is founded by 1 to {most} agencies, not {count}", most=AGENCIES_MAX, count=count
+            )
+    ask_names(plan=plan)
+
+
+def _check_plan(session: Session, plan: FoundingPlan, *, hosts: bool) -> None:
+    """Raise now what would else end the call after all have signed."""
+    for address in (*listen_addresses(plan), *plan.announce):
+        host_and_port(address)
+    trial, agency = SigningKey.from_seed(bytes(SEED_BYTES)), plan.agency or ""
+    with misuse():
+        encode_card_file(Card("node", trial.public, plan.name or "", agency, plan.unit or ""), trial)
+        if hosts:
+            cards = [Card("agency", trial.public, agency, agency)]
+            draft_charter(cards, network=plan.network or "", threshold=1, founded_ms=1, nonce=bytes(NONCE_BYTES))
+    if hosts and not 0 <= (plan.threshold or 0) <= plan.guests + 1:
+        raise UsageError("--threshold must be from 1 to {count}, the number of agencies", count=plan.guests + 1)
+    path = session.new_home_path.absolute()
+    folder = next(one for one in (path, *path.parents) if os.path.lexists(one))
+    if not folder.is_dir() or not os.access(folder, os.W_OK | os.X_OK):
+        raise HomeError("{path} cannot be made a home: this account cannot write in {folder}", path=path, folder=folder)
+
+
+def _check_root_key(path: Path, plan: FoundingPlan) -> None:
+    """Raise where a key that is there already could not certify the first node."""
+    owner = read_owner(path)
+    if owner.rank != "agency":
+        return  # `unlock` says so
+    if owner.agency != plan.agency:
+        raise LocalError("{path} is the key of {own}, not of {agency}", path=path, own=owner.agency, agency=plan.agency)
+    mark = Mark.open(mark_path(path), owner.public)
+    if mark.seq is not None:
+        why = told(
+            "{path} has signed in another network, and a key serves only one. Nothing was changed. To found a new "
+            "network, name a file for a new root key: --key {new}",
+            path=path,
+            new=path.with_stem(f"{path.stem}-2"),
+        )
+        raise other_network_error(mark, 0, why)
+    mark.check(0, None)
+
+
+def _root_key(session: Session, *, plan: FoundingPlan) -> tuple[SigningKey, KeyOwner, Path]:
+    """The agency's root key: made, or the one that is there already."""
+    path: Path = plan.key or Path(f"{plan.agency}.key")
+    if path.exists():
+        _check_root_key(path, plan)
+        return *session.unlock(path, "agency"), path
+    signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
+    card = Card("agency", signer.public, plan.title or "", plan.agency or "")
+    with misuse():
+        encode_card_file(card, signer)
+    if not session.json:
+        say(
+            _("{path} will be the root key of {agency}: all its certificates rest on it.").format(
+                path=path, agency=plan.agency
+            )
+        )
+    write_key(path, signer, session.passphrase(card.name, new=True), card, card_path(path), COSTS[plan.kdf])
+    return signer, KeyOwner(signer.public, "agency", card.name, card.agency, ""), path
+
+
+def _is(file: bytes, kind: str) -> bool:
+    return file.startswith(f"hamkor {kind} ".encode())

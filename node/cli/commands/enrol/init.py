@@ -1,0 +1,46 @@
+"""`hamkor init`: make a node's home from a charter: its key and card."""
+
+from pathlib import Path
+
+from node.app.core.file_input import handed
+from node.app.core.session import Session
+from node.cli.commands.enrol.new_node import (
+    NodePlan,
+    confirm_own_node,
+    make_node,
+    own_key,
+    refuse_home,
+    say_where_it_listens,
+)
+from node.cli.parsing.arguments import Parser, add_passphrase, runs
+from node.cli.terminal.output import print_json, say
+from node.text.i18n import _
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `init`."""
+    runs(parser, init, "hamkor --home /srv/hamkor init --charter charter --name imt-4 --agency scc --unit imt-4")
+    parser.add_argument("--charter", type=Path, required=True, metavar="FILE")
+    parser.add_argument("--name", required=True, help=_("the node's name"))
+    parser.add_argument("--agency", required=True, help=_("who will certify it"))
+    parser.add_argument("--unit", default="", help=_("where it serves"))
+    parser.add_argument(
+        "--listen", action="append", metavar="ADDRESS", help=_("such as /ip4/0.0.0.0/tcp/4090 (the default)")
+    )
+    parser.add_argument("--announce", action="append", default=[], metavar="ADDRESS", help=_("what others should dial"))
+    parser.add_argument("--no-passphrase", action="store_true", help=_("for a machine that must start unattended"))
+    add_passphrase(parser, creates=True)
+
+
+def init(session: Session, *, charter: Path, plan: NodePlan) -> int:
+    """`init`."""
+    refuse_home(session, plan=plan)
+    confirm_own_node(session)
+    home = make_node(session, handed(charter, "charter"), plan=plan)
+    if session.json:
+        print_json({"home": str(home.path), "key": own_key(home), "card": str(home.card_path)})
+    else:
+        say(_("home of node {name}: {path}").format(name=plan.name, path=home.path))
+        say(_("its card, for {agency} to certify: {path}").format(agency=plan.agency, path=home.card_path))
+        say_where_it_listens(home, plan)
+    return 0

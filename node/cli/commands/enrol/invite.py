@@ -1,0 +1,265 @@
+"""`hamkor invite`: invite a new node: by a code for the telephone, or by a file or text.
+
+A code is good for one machine and ten minutes. The running node answers whoever types it there (`hamkor setup`); here
+one sees who it is, and certifies it with the agency's key (SPEC.md 19.3).
+"""
+
+import io
+import time
+from collections.abc import Iterator
+from contextlib import suppress
+from pathlib import Path
+from typing import Any, Final
+
+from keys.errors import BusyError, HamkorError, UsageError
+from keys.keyfile import KeyOwner
+from keys.signing import SigningKey
+from node.app.core.files import read_card, rewrite, write_new
+from node.app.core.input_errors import misuse
+from node.app.core.interaction import agreed, can_ask
+from node.app.core.session import Session
+from node.app.reading.bundles import say_imported
+from node.app.reading.store import open_reader, write_bundle
+from node.cli.commands.enrol.cards import card_text
+from node.cli.commands.enrol.certify import certificate
+from node.cli.commands.enrol.namesakes import with_own_names
+from node.cli.commands.enrol.new_node import import_invitation
+from node.cli.parsing.arguments import Parser, add_signing, runs
+from node.cli.terminal.output import note, print_json, say
+from node.client import Node, open_node
+from node.client.sealed_access import fetch_people
+from node.home import Home
+from node.home.addresses import announced, as_typed, host_and_port, reachable_at
+from node.home.layout import peer_id, whole_address
+from node.system.interfaces import machine_hosts
+from node.text.i18n import _
+from protocol.acts import encode_act
+from protocol.card import Card, decode_card_file
+from protocol.invitation import Invitation, decode_invitation, encode_invitation
+from protocol.limits import INVITATION_ADDRESSES_MAX
+from protocol.spoken_words import to_words
+from protocol.text_form import to_text
+
+_LOOK_S: Final = 0.5
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `invite`."""
+    runs(parser, invite, "hamkor invite --key scc.key")
+    one_of = parser.add_mutually_exclusive_group()
+    one_of.add_argument("-o", "--output", type=Path, metavar="FILE", help=_("write a file instead"))
+    one_of.add_argument("--text", action="store_true", help=_("print a text for a mail instead"))
+    parser.add_argument("--key", metavar="FILE", type=Path, help=_("certify the node that comes with this key"))
+    parser.add_argument("--yes", action="store_true", help=_("certify it without asking whether it is the right one"))
+    add_signing(parser)
+
+
+def invite(session: Session, *, output: Path | None, text: bool, key: Path | None) -> int:
+    """`invite`: with -o a file, with --text a text, else a code; exit 1 where nobody came with that in time."""
+    home = session.home
+    _warn_of_foreign_address(home)
+    if output is None and not text:
+        return invite_by_code(session, home, key=key)
+    invitation, logs = invitation_of(home)
+    content = encode_invitation(invitation)
+    about = {"bytes": len(content), "logs": logs, "addresses": list(invitation.addresses)}
+    if output is None:
+        if session.json:
+            print_json({"text": to_text(content), **about})
+        else:
+            say(to_text(content).rstrip("\n"))
+            note(_("send this text to the new node's steward, who types: hamkor setup -"))
+        return 0
+    rewrite(output, content)
+    if session.json:
+        print_json({"file": str(output), **about})
+    else:
+        say(f"{output}: {len(content)} bytes, {logs} logs, {len(invitation.addresses)} addresses")
+        say(_("hand it to the new node's steward, who types: hamkor setup FILE"))
+    return 0
+
+
+def invitation_of(home: Home) -> tuple[Invitation, int]:
+    """The charter, the logs that certify and those of nodes, and the addresses known here; and how many logs."""
+    with open_reader(home) as ledger:
+        logs = {act.key for act in ledger.acts} | set(ledger.addresses())
+        buffer = io.BytesIO()
+        write_bundle(ledger, buffer.write, dict.fromkeys(logs, 0))
+        published, authority = ledger.addresses(), ledger.authority
+    silent = tuple(peer_id(key) for key in authority.standings if authority.is_node(key) and not published.get(key))
+    own = read_card(home.card_path).key
+    addresses = [whole_address(address, own) for address in own_addresses(home) or published.get(own, ())]
+    addresses += [whole_address(address, key) for key, known in published.items() if key != own for address in known]
+    addresses += [address for address in home.settings.peers if address.endswith(silent)]
+    chosen = tuple(sorted(set(addresses[:INVITATION_ADDRESSES_MAX])))
+    return Invitation(home.charter_file(), buffer.getvalue(), chosen), len(logs)
+
+
+def invite_by_code(session: Session, home: Home, *, key: Path | None, for_officer: bool = False) -> int:
+    """Show a code and wait for the machine that types it. The key is opened before anybody is called."""
+    certifier = None
+    if key is not None:
+        unlocked = session.memory.unlocked
+        certifier = unlocked[key] = unlocked.get(key) or session.unlock(key, "agency", "admin")
+    with open_node(home) as node:
+        if not node.running:
+            raise BusyError("a code needs a running node: hamkor run; or make a file: hamkor invite -o FILE")
+        view: Any = node.ask("visit", state="open", file=encode_invitation(invitation_of(home)[0]))
+        try:
+            _tell_code(session, home, view, for_officer=for_officer)
+            brought = _guest(node, view["secret"])
+            if brought is None:
+                note(_("nobody came; the code has expired"))
+                return 1
+            if brought["file"].startswith(b"hamkor invitation "):
+                return _take_certificate(session, home, node, view["secret"], brought)
+            status = _settle(session, home, node, view["secret"], brought, certifier, key=key)
+        except BaseException:
+            with suppress(HamkorError):
+                node.ask("visit", secret=view["secret"], state="refused")
+            raise
+    card = decode_card_file(brought["file"])
+    is_new_node = not status and card.rank == "node" and certifier is not None and certifier[1].agency == card.agency
+    if is_new_node and can_ask() and not (session.yes or session.json):
+        with suppress(EOFError, KeyboardInterrupt):  # the node stays certified
+            if agreed(_("Stay on the telephone: a second code, for the key of its officer?")):
+                invite_by_code(session, home, key=key, for_officer=True)
+    return status
+
+
+def _tell_code(session: Session, home: Home, view: Any, *, for_officer: bool) -> None:
+    words = to_words(view["secret"])
+    hosts = list(own_hosts(home))
+    if session.json:
+        print_json({"code": words, "hosts": hosts, "left_s": view["left_s"]})
+        return
+    text = _("On the new machine, type within {minutes} minutes:")
+    if for_officer:
+        text = _("The officer types this when asked for it, within {minutes} minutes:")
+    say(text.format(minutes=-(-view["left_s"] // 60)))
+    say()
+    say(f"  {'' if for_officer else 'hamkor setup '}{(hosts or ['ADDRESS'])[0]} {words}")
+    say()
+    if not for_officer and can_ask():
+        say(_("For an officer's key, type hamkor officer new there, and then this address and these words."))
+    if len(hosts) > 1:
+        say(_("This machine has other addresses too: {hosts}").format(hosts=", ".join(hosts[1:])))
+    say(_("Waiting for it ..."))
+
+
+def _guest(node: Node, secret: bytes) -> Any:
+    """Wait for the guest's file; None on timeout. Reports attempts with a wrong code."""
+    wrong = None
+    while True:
+        try:
+            view: Any = node.ask("visit", secret=secret)
+        except BusyError:
+            raise
+        except HamkorError:
+            return None
+        if view["brought"]:
+            return view["brought"][0]
+        if wrong is not None and view["wrong"] > wrong:
+            note(_("somebody typed a wrong code: are the words right?"))
+        wrong = view["wrong"]
+        time.sleep(_LOOK_S)
+
+
+def _settle(
+    session: Session,
+    home: Home,
+    node: Node,
+    secret: bytes,
+    brought: Any,
+    certifier: tuple[SigningKey, KeyOwner] | None,
+    *,
+    key: Path | None,
+) -> int:
+    """Show who came, and certify them where that is wanted and can be done here."""
+    card = decode_card_file(brought["file"])
+    if not session.json:
+        say(_("It is here, from {host}: {card}").format(host=brought["from"], card=card_text(card)))
+    if key is None or certifier is None or certifier[1].agency != card.agency:
+        return _leave(session, node, secret, card)
+    signer, owner = certifier
+    if card.rank != "node" and session.yes:
+        raise UsageError("--yes certifies nodes only, and this is the card of a person; repeat it without --yes")
+    if not session.yes:
+        if not can_ask():
+            raise UsageError("there is no terminal to confirm the new node on: add --yes")
+        if not agreed(_("Certify it?"), default=set(card.roles) <= {"officer"} and card.rank in ("node", "officer")):
+            node.ask("visit", secret=secret, state="refused")
+            return 1
+    act = certificate(card, owner)
+    if card.rank != "node":
+        (act,) = with_own_names(fetch_people(home.charter(), node), owner.public, [act], same_person=False)
+    with misuse():
+        body = encode_act(act)
+    ids = session.sign(node, signer, key, "act", [("act", body, ())])
+    with suppress(HamkorError):  # its time was over meanwhile: the certificate counts all the same
+        node.ask("visit", secret=secret, state="done", file=encode_invitation(invitation_of(home)[0]))
+    if session.json:
+        print_json({"certified": card.key, "name": card.name, "ids": ids})
+    elif card.rank != "node":
+        say(_("{agency} has certified the key of {name}.").format(agency=card.agency, name=act.name))
+    else:
+        say(
+            _("{agency} has certified {name}; it is let in as soon as it runs").format(
+                agency=card.agency, name=card.name
+            )
+        )
+    return 0
+
+
+def _take_certificate(session: Session, home: Home, node: Node, secret: bytes, brought: Any) -> int:
+    """Admit the certificate of a guest that had its agency's key at hand (`setup --key`). Nobody here need agree."""
+    imported = import_invitation(home, decode_invitation(brought["file"]))
+    node.ask("visit", secret=secret, state="done")
+    if session.json:
+        print_json({"imported": imported})
+    else:
+        say(_("It is here, from {host}, with a certificate of its own agency.").format(host=brought["from"]))
+        say_imported(imported)
+    return 0
+
+
+def _leave(session: Session, node: Node, secret: bytes, card: Card) -> int:
+    """Keep the card for its agency, whose key is not here."""
+    view: Any = node.ask("visit", secret=secret, state="waits")
+    path = Path(f"{card.name}.card".replace("/", "-"))
+    write_new(path, view["brought"][0]["file"])
+    if session.json:
+        print_json({"card": str(path), "name": card.name, "agency": card.agency})
+    else:
+        say(_("{agency} certifies it, where its key is:").format(agency=card.agency))
+        say(f"  hamkor certify '{path}' --key {card.agency}.key")
+    return 0
+
+
+def own_addresses(home: Home) -> list[str]:
+    """Where this machine's node can be reached now, without its id. What it last published may be older."""
+    hosts = machine_hosts()
+    named = announced(home, hosts)
+    return [one for one in named if host_and_port(one)[1]] if named else reachable_at(home.settings.listen, hosts)
+
+
+def own_hosts(home: Home) -> Iterator[str]:
+    """`own_addresses`, as people type them."""
+    return map(as_typed, own_addresses(home))
+
+
+def _warn_of_foreign_address(home: Home) -> None:
+    hosts = machine_hosts()
+    for address in announced(home, hosts):
+        host = host_and_port(address)[0]
+        if hosts and address.startswith("/ip") and host not in hosts:
+            text = _(
+                "announce in {path} names {host}, but this machine is at {own}. Unless a router forwards from "
+                "there, empty announce and restart the node"
+            )
+            note(text.format(path=home.settings_path, host=host, own=hosts[0]))
+
+
+def interfaces() -> Iterator[str]:
+    """The IPv4 addresses at which other machines may reach this one."""
+    return (host for host in machine_hosts() if ":" not in host)

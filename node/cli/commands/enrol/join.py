@@ -1,0 +1,33 @@
+"""`hamkor join`: take in an invitation."""
+
+from pathlib import Path
+
+from node.app.core.file_input import handed
+from node.app.core.session import Session
+from node.app.reading.bundles import say_imported
+from node.cli.commands.enrol.new_node import take_in
+from node.cli.parsing.arguments import Parser, runs
+from node.cli.terminal.output import print_json, say
+from node.home.layout import SETTINGS, is_alive
+from node.text.i18n import _
+from protocol.invitation import decode_invitation
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `join`."""
+    runs(parser, join, "hamkor --home /srv/hamkor join scc.invitation")
+    parser.add_argument("invitation", type=Path)
+
+
+def join(session: Session, *, invitation: Path) -> int:
+    """`join`: the invitation's bundle goes through admission; its addresses into the settings."""
+    home = session.home
+    answer, peers = take_in(home, decode_invitation(handed(invitation, "invitation")))
+    if session.json:
+        print_json({"imported": answer, "peers": list(peers)})
+    else:
+        say_imported(answer)
+        say(_("{count} addresses to dial are in {path}").format(count=len(peers), path=home.path / SETTINGS))
+        if is_alive(home):
+            say(_("the running node reads them when it is started again"))
+    return 0

@@ -1,0 +1,61 @@
+"""`hamkor officer`: an officer's key and card."""
+
+from pathlib import Path
+
+from node.app.core.interaction import can_ask
+from node.app.core.session import Session
+from node.app.core.typed_text import text_of
+from node.cli.commands.enrol.cards import add_card, new_key, roles_of
+from node.cli.commands.enrol.officer_key import ask_for_key, new_key_path, node_place, send_card, waiting_key
+from node.cli.parsing.arguments import Parser, add_passphrase, command, subcommands
+from node.text.i18n import _
+
+
+def declare(parser: Parser) -> None:
+    """The subcommands of `officer`."""
+    commands = subcommands(parser)
+
+    sub = command(
+        commands,
+        "new",
+        new_officer,
+        _("make an officer's key, and the card to be certified beside it"),
+        "hamkor officer new --name 'Z. Tosheva' --agency scc --unit imt-4 -o tosheva.key",
+    )
+    sub.add_argument("--name", required=not can_ask(), help=_("without it, it is asked for"))
+    sub.add_argument("--agency", required=not can_ask(), help=_("at a terminal without -o: that of this node"))
+    sub.add_argument("--unit", help=_("at a terminal without -o: that of this node"))
+    sub.add_argument(
+        "--role",
+        action="append",
+        choices=("coordinator", "auditor", "admin"),
+        default=[],
+        help=_("beside writing records"),
+    )
+    sub.add_argument("-o", "--output", type=Path, required=not can_ask(), metavar="FILE")
+    add_passphrase(sub, creates=True)
+    add_card(commands, "hamkor officer card tosheva.key")
+
+
+def new_officer(
+    session: Session,
+    *,
+    name: str | None,
+    agency: str | None,
+    unit: str | None,
+    role: list[str],
+    output: Path | None,
+    kdf: str,
+) -> int:
+    """`officer new`. Without -o, at a terminal, it goes on to have the key certified."""
+    if output is None and name is None and not session.json and (waiting := waiting_key(session)):
+        return send_card(session, waiting)
+    if agency is None or output is None:
+        own_agency, own_unit = node_place(session)
+        agency = agency or own_agency or text_of([], _("Your agency in short, such as scc?"))
+        unit = own_unit if unit is None else unit
+    if output is None and not session.json:
+        return ask_for_key(session, agency, unit or "", kdf=kdf, name=name, roles=tuple(role))
+    name = text_of([] if name is None else [name], _("Your name?"))
+    rank = "admin" if "admin" in role else "officer"
+    return new_key(session, output or new_key_path(name), rank, name, agency, unit or "", roles_of(rank, role), kdf=kdf)

@@ -1,0 +1,128 @@
+"""An officer's key by questions, and its card to the agency by a code on the telephone (SPEC.md 19.3)."""
+
+import re
+from contextlib import suppress
+from pathlib import Path
+
+from keys.errors import HamkorError, LocalError
+from ledger.search.language.folding import fold
+from node.app.core.files import card_path, numbered_paths, read_card
+from node.app.core.interaction import agreed
+from node.app.core.session import Session
+from node.app.core.typed_text import text_of
+from node.cli.commands.enrol.cards import make_key, roles_of, say_card
+from node.cli.commands.enrol.new_node import import_invitation
+from node.cli.commands.enrol.visit import Visit
+from node.cli.terminal.output import alarm, note, say
+from node.cli.terminal.prompt import line
+from node.client.sealed_access import fetch_people
+from node.system.accounts import account_folder
+from node.text.i18n import _, spoken
+from protocol.charter import decode_charter_file, verify_charter
+from protocol.invitation import decode_invitation
+
+
+def node_place(session: Session) -> tuple[str, str]:
+    """The agency and the unit of this machine's node; both are empty where it has none."""
+    with suppress(HamkorError):  # no node, or one of another account
+        card = read_card(session.home.card_path)
+        return card.agency, card.unit
+    with suppress(HamkorError):
+        status = session.ask("status")
+        if isinstance(status, dict) and isinstance(node := status.get("node"), dict):
+            return str(node.get("agency") or ""), str(node.get("unit") or "")
+    return "", ""
+
+
+def new_key_path(name: str) -> Path:
+    """A free name for an officer's key in this account's folder, where commands at a terminal find it."""
+    stem = "-".join(re.findall("[a-z0-9]+", fold(name)))[:40] or "officer"
+    paths = numbered_paths(account_folder() / stem, ".key")
+    return next(path for path in paths if not path.exists() and not card_path(path).exists())
+
+
+def ask_for_key(
+    session: Session,
+    agency: str,
+    unit: str,
+    *,
+    kdf: str,
+    name: str | None = None,
+    roles: tuple[str, ...] = (),
+    in_call: bool = False,
+) -> int:
+    """Make the key of whoever types, and have it certified, as `send_card` does."""
+    note(_("The key will be of {agency}, unit {unit}.").format(agency=agency, unit=unit or "-"))
+    name = text_of([] if name is None else [name], _("Your name?"))
+    path, rank = new_key_path(name), "admin" if "admin" in roles else "officer"
+    make_key(session, path, rank, name, agency, unit, roles_of(rank, roles), kdf=kdf)
+    return send_card(session, path, in_call=in_call)
+
+
+def waiting_key(session: Session) -> Path | None:
+    """A key of this account that the node knows no certificate of, and whose card the person wants to send now."""
+    try:
+        with session.node() as node:
+            authority = fetch_people(session.home.charter(), node).authority
+    except HamkorError:  # no node here
+        return None
+    for path, owner in session.found_keys().items():
+        question = _("The key of {name} is here already, and is not certified yet. Send its card now?")
+        is_waiting = authority.of(owner.public) is None and card_path(path).exists()
+        if is_waiting and agreed(question.format(name=owner.name)):
+            return path
+    return None
+
+
+def send_card(session: Session, key_path: Path, *, in_call: bool = False) -> int:
+    """Bring a key's card to its agency by a code, else print it as text. Exit 1 if the agency says no.
+
+    in_call: the agency is on the telephone already.
+    """
+    card = read_card(card_path(key_path))
+    if in_call:
+        text = _("Now {agency} must certify the key. Ask them for the second code. If they have none, they type:")
+    else:
+        text = _("Now {agency} must certify the key. Telephone them; there they type:")
+    note(text.format(agency=card.agency))
+    note(f"  hamkor invite --key {card.agency}.key")
+    note(_("Type the address and the five words that they tell you. Enter alone: send a text instead."))
+    state = _by_code(session, card_path(key_path).read_bytes())
+    if state == "done":
+        say(
+            _("{agency} has certified the key of {name}. Commands in any window of this account find it.").format(
+                agency=card.agency, name=card.name
+            )
+        )
+    elif state == "refused":
+        alarm(_("The other side said no: the key is NOT certified. To try again: hamkor officer new"))
+    else:
+        say_card(key_path)
+    return int(state == "refused")
+
+
+def _by_code(session: Session, card_file: bytes) -> str:
+    """Ask for a code until one works; returns how the visit ended, or "" if the person has no code."""
+    typed = ""
+    with suppress(EOFError):
+        while typed := line("  > ", typed):
+            try:
+                return _visit(session, Visit(typed.removeprefix("hamkor setup").split() or [typed]), card_file)
+            except HamkorError as error:
+                alarm(spoken(error.told))
+    return ""
+
+
+def _visit(session: Session, visit: Visit, card_file: bytes) -> str:
+    offered = visit.ask().file
+    if offered is None or not offered.startswith(b"hamkor invitation "):
+        raise LocalError("this code is for founding a network: hamkor found")
+    network_id = verify_charter(decode_charter_file(decode_invitation(offered).charter_file)).network_id
+    if node_place(session)[0] and network_id != session.home.charter().network_id:
+        raise LocalError("this code is of another network than this machine's node")
+    say(_("Waiting for {host} to confirm ...").format(host=visit.host))
+    answer = visit.wait(card_file)
+    if answer.state == "done" and answer.file is not None:
+        with suppress(HamkorError, OSError):  # the node is another account's: its links bring the certificate
+            import_invitation(session.home, decode_invitation(answer.file))
+    return answer.state

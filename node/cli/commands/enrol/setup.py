@@ -1,0 +1,287 @@
+"""`hamkor setup`: create this machine's node from a code or an invitation.
+
+With a code nothing else need be sent: the node that invites gives what is needed, is shown this one's card, and tells
+when it is certified (SPEC.md 19.3). With --key the node is certified here and brings its certificate instead: so an
+agency whose only node has died comes back through any other.
+"""
+
+from io import BytesIO
+from pathlib import Path
+
+from keys.errors import FormatError, HamkorError, LocalError, UsageError
+from keys.keyfile import read_owner
+from keys.mark import Mark, mark_path
+from keys.signing import PublicKey
+from node.app.core.file_input import handed
+from node.app.core.interaction import Likeliest, Unranked, agreed, can_ask, choose
+from node.app.core.session import Session
+from node.app.reading.store import open_reader, write_bundle
+from node.cli.commands.enrol.certify import certify_own_node
+from node.cli.commands.enrol.new_node import (
+    NodePlan,
+    add_node_options,
+    authority_in,
+    confirm_own_node,
+    new_home,
+    own_key,
+    refuse_home,
+    say_where_it_listens,
+    take_in,
+)
+from node.cli.commands.enrol.officer_key import ask_for_key
+from node.cli.commands.enrol.visit import Visit
+from node.cli.parsing.arguments import Parser, add_clock, list_of, runs
+from node.cli.terminal.output import alarm, note, print_json, say
+from node.cli.terminal.prompt import line, needed
+from node.client.writing import alone_with
+from node.home import Home
+from node.home.addresses import address_of
+from node.system.systemd import is_service_home, passphrase_lines, systemctl_line
+from node.text.i18n import _, spoken
+from protocol.charter import Charter, decode_charter_file, verify_charter
+from protocol.invitation import Invitation, decode_invitation, encode_invitation
+from protocol.shape import code
+from protocol.spoken_words import WORDS_BYTES, to_words
+from protocol.text_form import to_text
+from protocol.visit import Answer
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `setup`."""
+    runs(parser, setup, "hamkor setup 192.0.2.7 lusab-gutuh-tobog-dufah-hapid")
+    list_of(parser, "invitation", str, "CODE_OR_FILE", text=_("address and words; or a file, - for a paste"))
+    parser.add_argument("--agency", help=_("who will certify it"))
+    parser.add_argument("--yes", action="store_true", help=_("do not ask whether it is the right network"))
+    parser.add_argument("--key", metavar="FILE", type=Path, help=_("certify it here, with your agency's key"))
+    parser.add_argument("--metered", action="store_true", help=_("each megabyte is paid for here: keep one link only"))
+    add_node_options(parser)
+    add_clock(parser)
+
+
+def setup(session: Session, *, invitation: list[str], plan: NodePlan) -> int:
+    """`setup`: asks for missing options. Exit 1 if it is the wrong network, or the host refuses."""
+    refuse_home(session, plan=plan)
+    confirm_own_node(session)
+    words: list[str] = invitation
+    if len(words) > 1:
+        return _by_code(session, Visit(words), plan=plan)
+    path = Path(words[0])
+    if path != Path("-") and not path.exists():
+        raise UsageError("{word} is not a file here; a code is an address and five words", word=words[0])
+    received = decode_invitation(handed(path, "invitation"))
+    charter = verify_charter(decode_charter_file(received.charter_file))
+    if not session.yes and can_ask() and not is_theirs(charter):
+        return 1
+    home, file = _create_node(session, received, plan=plan)
+    if session.json:
+        print_json({"home": str(home.path), "key": own_key(home), "card": str(home.card_path)})
+        return 0
+    _say_what_to_send(session, file, plan=plan)
+    return 0
+
+
+def _by_code(session: Session, visit: Visit, *, plan: NodePlan) -> int:
+    answer = visit.ask()
+    if answer.file is None:
+        raise LocalError("this code is for founding a network: hamkor found")
+    invitation = decode_invitation(answer.file)
+    charter = verify_charter(decode_charter_file(invitation.charter_file))
+    if not session.json:
+        say(_("Network {name}, of {agencies}").format(name=charter.network, agencies=_names(charter)))
+    home, file = _create_node(session, invitation, visit.addresses(), plan=plan, inviter=answer.node)
+    if not session.json:
+        say(_("Waiting for {host} to confirm ...").format(host=visit.host))
+    answer = _wait(visit, file)
+    if answer.state == "done" and answer.file is not None:
+        take_in(home, decode_invitation(answer.file))
+    if session.json:
+        print_json({"home": str(home.path), "key": own_key(home), "card": str(home.card_path), "state": answer.state})
+    elif answer.state == "done":
+        _offer_key(session, plan)
+    elif answer.state == "refused" and session.key_option is None:
+        note(_("the other side said no; the node in {path} is not certified").format(path=home.path))
+    else:
+        _say_what_to_send(session, file, plan=plan)
+    return int(answer.state == "refused")
+
+
+def _offer_key(session: Session, plan: NodePlan) -> None:
+    """Offer to make an officer's key while the agency is on the telephone, and say how to run the node."""
+    is_own = not is_service_home(session.home_path)  # else root is typing, and the key would be root's
+    if not can_ask() or session.yes or session.passphrase_fd is not None or session.key_option or not is_own:
+        say(_("{agency} has certified it. Run it:").format(agency=plan.agency))
+        say_how_to_run(session, plan)
+        return
+    say(_("{agency} has certified it.").format(agency=plan.agency))
+    has_key = False
+    try:
+        if agreed(_("To write, an officer needs a key of their own. Make yours now?")):
+            has_key = not ask_for_key(session, plan.agency or "", plan.unit or "", kdf=plan.kdf, in_call=True)
+    except (EOFError, KeyboardInterrupt):
+        note("")
+    except HamkorError as error:  # the node is made all the same
+        alarm(spoken(error.told))
+    if not has_key:
+        say(_("An officer's key, at any time: hamkor officer new"))
+    say(_("Now run the node:"))
+    say_how_to_run(session, plan)
+
+
+def _wait(visit: Visit, file: bytes) -> Answer:
+    """What the host decides. If it is gone, the node stays, and the file goes by mail."""
+    try:
+        return visit.wait(file)
+    except LocalError:
+        note(_("The node is made, but the call broke off. Send this text to whoever invited you:"))
+        note(to_text(file))
+        raise
+
+
+def announce(own_host: str, *, plan: NodePlan) -> None:
+    """Fix the address that a new node publishes, unless its options do. For programs: commands let it roam."""
+    port = (plan.listen or ["/ip4/0.0.0.0/tcp/4090"])[0].rpartition("/")[2]
+    if own_host and not plan.announce and (not plan.listen or "/0.0.0.0/" in plan.listen[0]):
+        plan.announce = [address_of(own_host, int(port))]
+
+
+def _create_node(
+    session: Session,
+    invitation: Invitation,
+    also: list[str] | None = None,
+    *,
+    plan: NodePlan,
+    inviter: PublicKey | None = None,
+) -> tuple[Home, bytes]:
+    """Ask for what is not given and make the node; returns it, and its card or, with --key, its certificate."""
+    authority, key_path = authority_in(invitation), session.key_option
+    names, host = sorted(authority.council.members), authority.of(inviter) if inviter else None
+    if key_path is not None:
+        plan.agency = plan.agency or read_owner(key_path).agency
+    plan.agency = plan.agency or _ask_agency(names, host.agency if host else "")
+    ask_names(plan=plan)
+    if not plan.metered and not session.yes and not session.json and can_ask():
+        plan.metered = agreed("  " + _("Is each megabyte paid for here?"), default=False)
+    with new_home(session, invitation.charter_file, plan, keeps_files=key_path is not None, members=names) as home:
+        take_in(home, invitation, also or ())
+        file = _certify(session, home, key_path, by_code=bool(also)) if key_path else home.card_path.read_bytes()
+    if not session.json:
+        say_where_it_listens(home, plan)
+    return home, file
+
+
+def _ask_agency(names: list[str], inviting: str) -> str:
+    """Enter takes the agency whose node gave the code; where that is unknown, none. Another one is asked about."""
+    offered = Likeliest(names, names.index(inviting)) if inviting in names else Unranked(names)
+    while True:
+        agency = names[choose(_("Which agency does this machine belong to?"), offered)]
+        if agency == inviting or inviting not in names:
+            return agency
+        alarm(
+            _(
+                "The code is from {inviting}, and only {agency} can certify a machine of {agency}. If you go "
+                "on, the code "
+                "is used up, and the machine cannot work until {agency} has certified it."
+            ).format(inviting=inviting, agency=agency)
+        )
+        if agreed("  " + _("Is it really a machine of {agency}?").format(agency=agency), default=False):
+            return agency
+
+
+def _certify(session: Session, home: Home, key_path: Path, *, by_code: bool) -> bytes:
+    """Certify the node; returns an invitation that holds only what the others lack, and so fits into a visit."""
+    signer, owner = session.unlock(key_path, "agency", "admin")
+    with open_reader(home) as ledger:
+        head = ledger.heads.get(signer.public)
+    with alone_with(key_path):
+        mark = Mark.open(mark_path(key_path), signer.public)
+        if mark.lost and by_code:  # the host has just given all that it holds of this log; a file may be old
+            mark.adopt(head.size, head.id)
+    certify_own_node(session, home, signer, owner, key_path)
+    bundle = BytesIO()
+    with open_reader(home) as ledger:
+        write_bundle(ledger, bundle.write, {signer.public: head.size})
+    return encode_invitation(Invitation(home.charter_file(), bundle.getvalue(), ()))
+
+
+def ask_names(*, plan: NodePlan) -> None:
+    """Ask for the node's name and unit, where they are not given. Raises UsageError where nobody can be asked."""
+    if plan.name is None:
+        plan.name = ask_option("name", _("What is the node called?"))
+    if plan.unit is None:
+        plan.unit = _ask_unit(plan.name)
+
+
+def _ask_unit(node_name: str) -> str:
+    """A unit's code. Enter takes the node's name: a node of no unit gets nothing that is sealed for its team."""
+    offered = node_name.lower() if _is_code(node_name.lower()) else ""
+    question = _("Which unit is this machine for?") + (f" [{offered}]" if offered and can_ask() else "")
+    while True:
+        unit = ask_option("unit", question, may_be_empty=True).lower() or offered
+        if unit == "-":
+            return ""
+        if _is_code(unit):
+            return unit
+        note("  " + _("write it in Latin letters and digits, such as imt-4; for no unit type -"))
+
+
+def _is_code(text: str) -> bool:
+    try:
+        code({"unit": text}, "unit")
+    except FormatError:
+        return False
+    return True
+
+
+def ask_option(name: str, question: str, *, may_be_empty: bool = False) -> str:
+    """Ask for an option that was not given. Raises UsageError where nobody can be asked."""
+    if not can_ask():
+        raise UsageError("{question} Say it with --{name}", question=question, name=name)
+    return line(f"  {question} > ") if may_be_empty else needed(question)
+
+
+def _say_what_to_send(session: Session, file: bytes, *, plan: NodePlan) -> None:
+    if session.key_option is None:
+        say(
+            _("The node {name} is made. Now send this to {agency}, where they type: {command}").format(
+                name=plan.name, agency=plan.agency, command=f"hamkor certify - --key {plan.agency}.key"
+            )
+        )
+    else:
+        text = _("The node {name} is made and certified. Now send this to whoever invited you, who types: {command}")
+        say(text.format(name=plan.name, command="hamkor join -"))
+    say()
+    say(to_text(file))
+    say(_("and run the node here; it is let in as soon as that is done:"))
+    say_how_to_run(session, plan)
+
+
+def say_how_to_run(session: Session, plan: NodePlan) -> None:
+    """Print the commands that start the new node, below a sentence that announces them."""
+    needs_passphrase = is_service_home(session.home_path) and not plan.no_passphrase
+    for text in (*(passphrase_lines() if needs_passphrase else ()), run_command(session)):
+        say(f"  {text}")
+    if needs_passphrase:
+        say(_("The first command asks for the node's passphrase, and hands it to systemd."))
+
+
+def run_command(session: Session) -> str:
+    """The command that starts the new node."""
+    if is_service_home(session.home_path):
+        return systemctl_line("enable --now")
+    return f"hamkor --home {session.home_path} run" if session.home_option else "hamkor run"
+
+
+def is_theirs(charter: Charter) -> bool:
+    """Whether this is the network that the others mean: its words are compared on the telephone."""
+    say_words(charter)
+    return agreed(_("Do the others have the same words?"), default=False)
+
+
+def say_words(charter: Charter) -> None:
+    """Print the words by which people confirm that they have the same network."""
+    say(_("Network {name}, of {agencies}. Its words:").format(name=charter.network, agencies=_names(charter)))
+    say(f"  {to_words(charter.network_id[:WORDS_BYTES])}")
+
+
+def _names(charter: Charter) -> str:
+    return ", ".join(agency.name for agency in charter.agencies)

@@ -1,0 +1,1 @@
+"""The commands `hit`, `hits` and `desk`."""

@@ -1,0 +1,1 @@
+"""Commands that import and export tables and bundles, and print reports."""

@@ -1,0 +1,96 @@
+"""`hamkor report`: the paper on a period's seizures, to print and sign."""
+
+import shlex
+import sys
+from pathlib import Path
+
+from keys.errors import LocalError, UsageError
+from keys.files import written_file
+from ledger.search.language.periods import period
+from node.app.core.files import check_target, numbered_paths
+from node.app.core.interaction import can_ask
+from node.app.core.session import Session
+from node.app.reading.freshness import tell_freshness
+from node.app.records.report import gather_report
+from node.cli.parsing.arguments import Parser, add_own_key, add_why, list_of, runs
+from node.cli.terminal.output import alarm, note, print_json, say
+from node.cli.terminal.prompt import line
+from node.cli.views.gaps import tell_masked
+from node.reports.paper import nothing_fits, paper_lines, render_paper
+from node.reports.seizures import render_report
+from node.system.clock import wall_ms
+from node.text.formatting import when
+from node.text.i18n import _, language
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `report`."""
+    runs(parser, report, _("hamkor report last month"))
+    text = _("a period, and words as for find; the annex lists seizures, or what type: names")
+    list_of(parser, "words", str, "QUERY", nargs="*", text=text)
+    parser.add_argument(
+        "-o", "--output", type=Path, metavar="FILE", help=_("the page (default: one named after the day and hour)")
+    )
+    parser.add_argument("--sealed", action="store_true", help=_("include what is sealed; each sheet says for whom"))
+    parser.add_argument("--full", action="store_true", help=_("the working page, with ids, conflicts and requests"))
+    add_why(parser)
+    add_own_key(parser)
+
+
+def report(session: Session, *, words: list[str], output: Path | None, sealed: bool = False, full: bool = False) -> int:
+    """`report`: one HTML file that needs nothing else."""
+    is_new, output = output is None, output or _free_name()
+    check_target(output)
+    query = _ask_period() if not words and can_ask() and not session.json else " ".join(words)
+    content = gather_report(session, query, sealed=sealed, full=full)
+    page = render_report(content, _, language()) if full else render_paper(content)
+    mode = 0o600 if content["marked"] or content["sealed"] else 0o666
+    try:
+        with written_file(output, mode=mode, fresh=is_new) as file:
+            file.write(page.encode())
+    except OSError as error:
+        raise LocalError("{file} cannot be written: {why}", file=output, why=error) from None
+    if session.json:
+        print_json({"file": str(output), "records": content["found"]})
+        return 0
+    is_paper_seen = sys.stdout.isatty() and not full
+    say(
+        "\n".join(paper_lines(content))
+        if is_paper_seen
+        else _("{file}: {count} records").format(file=output, count=content["found"])
+    )
+    tell_masked(content["masked"])
+    if content["cut"]:
+        note(content["cut"])
+    if sys.stdout.isatty():
+        say(_("Open it in a browser, and print it there with Ctrl-P:"))
+        say(f"  xdg-open {shlex.quote(str(output))}")
+    if warning := nothing_fits(content):
+        alarm(warning)
+        note(_("For all seizures of a period, type only: hamkor report"))
+    tell_freshness(session)
+    return 0
+
+
+def _free_name() -> Path:
+    stem = f"report-{when(wall_ms()).replace(' ', '-').replace(':', '')}"
+    return next(path for path in numbered_paths(Path(stem), ".html") if not path.exists())
+
+
+def _ask_period() -> str:
+    """The words of a period, chosen or typed; "" for all time."""
+    offered = (_("this month"), _("last month"), _("last week"), _("this year"), _("all time"))
+    note(_("For which period? Type a number, or say it: December, 2025, from 1 to 15 March"))
+    note("  " + "  ".join(f"{number} {words}" for number, words in enumerate(offered, 1)))
+    numbered = {str(number): words for number, words in enumerate(offered, 1)}
+    while True:
+        try:
+            typed = line("  [1] > ") or "1"
+        except EOFError:
+            raise UsageError("no text was given; nothing was done") from None
+        typed = numbered.get(typed, typed)
+        if typed.casefold() == offered[-1]:
+            return ""
+        if days := period(typed, wall_ms()):
+            return f"since:{days[0]} until:{days[1]}"
+        note("  " + _("{text} is no period that is known here; try: 01.03.2026 - 15.03.2026").format(text=repr(typed)))

@@ -1,0 +1,117 @@
+"""`hamkor watch`: print new hits as they arrive; without a query, what comes for the officer."""
+
+import sys
+import time
+from dataclasses import replace
+from typing import Any, Final, cast
+
+from keys.errors import LocalError
+from node.api.incomplete import told_behind
+from node.app.core.interaction import can_ask
+from node.app.core.session import Session
+from node.app.reading.freshness import freshness
+from node.app.reading.reader import answer_map, answer_rows, open_reading
+from node.app.records.find import with_saved
+from node.app.teamwork.inbox import Gathered, NewsRow, gathered
+from node.cli.parsing.arguments import Parser, add_why, list_of, runs
+from node.cli.terminal.output import alarm, height, note, print_json, say_lines
+from node.cli.views.news_lines import closed_sentence, news_line, news_lines, pressing_sections, say_sections
+from node.client import Node
+from node.system.clock import wall_ms
+from node.system.systemd import start_command
+from node.text.i18n import _
+
+_LOOK_S: Final = 1
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `watch`."""
+    runs(parser, watch, "hamkor watch plate:01A777BC")
+    text = _("without it, at a terminal: alerts, questions and answers for you")
+    list_of(parser, "words", str, "QUERY", nargs="*" if can_ask() else "+", text=text)
+    add_why(parser)
+
+
+def watch(session: Session, *, words: list[str]) -> int:
+    """`watch`: new hits as they arrive, until interrupted."""
+    if not words and not session.json:
+        return _watch_inbox(session)
+    home = session.home
+    query = with_saved(home, " ".join(words))
+    with open_reading(session) as node:
+        if sys.stderr.isatty() and not session.json and node.running:
+            note(_("new records that match {words} are shown here; Ctrl-C stops").format(words=query))
+        for hit in node.follow("watch", words=query, tell_behind=True, **session.purpose()):
+            if isinstance(hit, dict) and isinstance(behind := hit.get("behind"), dict):
+                note(told_behind(behind))
+            elif session.json:
+                print_json(hit)
+            elif isinstance(hit, dict):
+                _say_new(session, node, cast("dict[str, Any]", hit))
+    return 0
+
+
+def _watch_inbox(session: Session) -> int:
+    """Print what concerns the officer, and ring, as it comes. It stays news: nobody may be looking."""
+    session.memory.asks_to_open = False
+    told: set[str] = set()
+    cursor, closed = None, 0
+    with open_reading(session) as node:
+        if not node.running:
+            raise LocalError(
+                "the node is stopped, so nothing can come; start it: {command}",
+                command=start_command(session.home_path),
+            )
+        note(_("Leave this window open: it rings when something comes for you. Ctrl-C stops."))
+        if warning := freshness(session, node).warning:
+            alarm(warning)
+        status = answer_map(node.ask("status"))
+        while True:
+            if cursor is None or answer_map(node.ask("news", after=cursor, limit=1))["cursor"] != cursor:
+                inbox = gathered(session, node, status)
+                sections = pressing_sections(_untold(inbox, told))
+                say_sections(sections, height())
+                if inbox.closed > closed:
+                    alarm(f"{closed_sentence(inbox)} → hamkor news")
+                sys.stdout.flush()
+                if sections or inbox.closed > closed:
+                    sys.stderr.write("\a")
+                    sys.stderr.flush()
+                cursor, closed = inbox.answer["cursor"], inbox.closed
+            time.sleep(_LOOK_S)
+
+
+def _untold(inbox: Gathered, told: set[str]) -> Gathered:
+    """The rows of which the record or a step is not in `told`, to which they are added."""
+
+    def fresh(rows: list[NewsRow]) -> list[NewsRow]:
+        found = []
+        for row in rows:
+            ids = {one["id"] for one in (row, *(row.get("steps") or ()), *row.get("gives", ()))}
+            found += [] if ids <= told else [row]
+            told.update(ids)
+        return found
+
+    return replace(
+        inbox,
+        happens=fresh(inbox.happens),
+        alerts=fresh(inbox.alerts),
+        answers=fresh(inbox.answers),
+        questions=fresh(inbox.questions),
+        exhibits=fresh(inbox.exhibits),
+        mine=fresh(inbox.mine),
+        others=fresh(inbox.others),
+        watched=[(name, row) for name, row in inbox.watched if fresh([row])],
+        awaited=[],
+        same=[],
+        lost=[],
+    )
+
+
+def _say_new(session: Session, node: Node, hit: dict[str, Any]) -> None:
+    """A line as in `news`: a new record, or what was added to one."""
+    if hit["matched"] and not hit.get("masked"):
+        whole = node.ask("show", prefix=hit["id"], **session.purpose())
+        steps = answer_rows(whole.get("steps")) if isinstance(whole, dict) else []
+        hit["steps"] = [step for step in steps if step["id"] in hit["matched"]]
+    say_lines(news_lines(hit, wall_ms()) if sys.stdout.isatty() else [news_line(hit, wall_ms())])

@@ -1,0 +1,1 @@
+"""Commands for work between units: alerts, requests, operations, exhibits and news."""

@@ -1,0 +1,32 @@
+"""`hamkor ask`: ask another unit; its answer comes as news."""
+
+from node.app.core.interaction import can_ask
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
+from node.cli.commands.teamwork.rfi import rfi_new
+from node.cli.parsing.arguments import Parser, add_key, add_sealed, add_text, runs
+from node.text.i18n import _
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `ask`."""
+    runs(parser, ask, "hamkor ask scc-hq 'Owner of 01A777BC?' --urgent")
+    parser.add_argument("unit", nargs="?" if can_ask() else None, metavar="UNIT", help=_("several with commas between"))
+    add_text(parser, "question")
+    parser.add_argument("--urgent", action="store_true", help=_("within 8 hours, not 3 days"))
+    add_sealed(parser)
+    add_key(parser)
+
+
+def ask(session: Session, *, unit: str | None, question: list[str], urgent: bool, sealed: bool = False) -> WriteResult:
+    """`ask`: a request for information."""
+    if unit and question and can_ask():
+        from node.app.forms.unit_lookup import UnitNames  # not above: programs need none of it
+
+        with session.node() as node:
+            unit, question = UnitNames(node).split([unit, *question])
+    units = [name.strip().casefold() for name in (unit or "").split(",") if name.strip()]
+    urgency = "urgent" if urgent else "normal"
+    return rfi_new(
+        session, question=question, to=units, urgency=urgency, purpose=None, due=None, sealed=sealed, fields=[]
+    )

@@ -1,0 +1,57 @@
+"""`hamkor asset`: equipment, who holds it and its state."""
+
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
+from node.app.records.write import target_of, write_step
+from node.app.teamwork.boards import given_values
+from node.cli.commands.teamwork.boards import add_typed, listing
+from node.cli.parsing.arguments import Parser, add_id, add_key, add_more_fields, add_why, command, subcommands
+from node.text.i18n import _
+
+
+def declare(parser: Parser) -> None:
+    """The subcommands of `asset`."""
+    commands = subcommands(parser)
+
+    sub = command(commands, "add", add_typed, _("write one"), "hamkor asset add FIELD=VALUE")
+    sub.set_defaults(type="asset")
+    add_more_fields(sub)
+
+    sub = command(commands, "list", listing, _("list them"), "hamkor asset list")
+    sub.set_defaults(type="asset", columns=("serial", "kind", "holder_unit", "condition", "next_service"))
+    add_why(sub)
+
+    sub = command(commands, "move", asset_move, _("hand it to another unit"), "hamkor asset move 3fa9c1d --unit imt-2")
+    add_id(sub)
+    sub.add_argument("--unit", required=True)
+    sub.add_argument("--reason")
+    sub.set_defaults(fields=[])
+    add_key(sub)
+
+    sub = command(
+        commands,
+        "service",
+        asset_service,
+        _("say that it was serviced or checked"),
+        "hamkor asset service 3fa9c1d --condition good --next 2026-09-01",
+    )
+    add_id(sub)
+    sub.add_argument("--condition", required=True, choices=("good", "worn", "broken", "lost"))
+    sub.add_argument("--next", metavar="DAY")
+    sub.add_argument("--remark")
+    sub.set_defaults(fields=[])
+    add_key(sub)
+
+
+def asset_move(session: Session, *, id_: str, unit: str, reason: str | None, fields: list[str]) -> WriteResult:
+    """`asset move`."""
+    values = given_values(fields, holder_unit=unit, reason=reason)
+    return write_step(session, target_of(session, id_, "asset"), "move", values)
+
+
+def asset_service(
+    session: Session, *, id_: str, condition: str, next_: str | None, remark: str | None, fields: list[str]
+) -> WriteResult:
+    """`asset service`."""
+    values = given_values(fields, condition=condition, next_service=next_, remark=remark)
+    return write_step(session, target_of(session, id_, "asset"), "service", values)

@@ -1,0 +1,1 @@
+"""What `hamkor evidence` asks at a terminal: which exhibit, to whom, the seal and the mass."""

@@ -1,0 +1,28 @@
+"""`hamkor reply`: answer a question that another unit asked."""
+
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
+from node.cli.commands.teamwork.boards import chosen_id, waiting_rows
+from node.cli.commands.teamwork.rfi import rfi_reply
+from node.cli.parsing.arguments import Parser, add_id_or_choice, add_key, add_text, runs
+from node.text.i18n import _
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `reply`."""
+    runs(parser, reply, "hamkor reply 3fa9c1d 'A. Rahimov, Denov; crossed twice in January'")
+    add_id_or_choice(parser)
+    add_text(parser, "answer")
+    parser.add_argument(
+        "--sealed", action="store_true", help=_("only your unit and the one that asked read the answer")
+    )
+    parser.add_argument("--yes", action="store_true", help=_("do not ask whether these are the right readers"))
+    add_key(parser)
+
+
+def reply(session: Session, *, id_: str | None, answer: list[str], sealed: bool = False) -> WriteResult:
+    """`reply`."""
+    if id_ is None:
+        nothing = _("no question waits for your unit; to add to an earlier one: hamkor reply ID")
+        id_ = chosen_id(_("Which question?"), waiting_rows(session, "rfi"), nothing)
+    return rfi_reply(session, fields=[], id_=id_, answer=answer, sealed=sealed)

@@ -1,0 +1,1 @@
+"""Commands that unlock, revoke and replace keys, and those of the council."""

@@ -1,0 +1,26 @@
+"""`hamkor lock`: lock your key before the shift ends."""
+
+from keys.unlocked_key import opened
+from node.app.core.session import Session
+from node.cli.parsing.arguments import Parser, runs
+from node.cli.terminal.output import note, print_json, say
+from node.text.i18n import _
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `lock`."""
+    runs(parser, lock, "hamkor lock")
+
+
+def lock(session: Session) -> int:
+    """`lock`: forget the opened key; exit 1 where none was open."""
+    key = opened()
+    if key is not None:
+        key.forget()
+    if session.json:
+        print_json({"locked": key is not None})
+    elif key is None:
+        note(_("no key is open for this account"))
+    else:
+        say(_("the key of {name} is closed").format(name=key.owner.name))
+    return 0 if key is not None else 1

@@ -1,0 +1,132 @@
+"""`hamkor unlock`: open your key for a shift: no other command asks for its passphrase."""
+
+import json
+import re
+import subprocess
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any, Final
+
+from keys.errors import KeyFileError, UsageError
+from keys.keyfile import KeyOwner, read_owner
+from keys.locked_memory import close_to_others
+from keys.swap import is_swapped
+from keys.translatable import told
+from keys.unlocked_key import OpenedKey, opened
+from node.app.core.officer_keys import SHIFT_S, other_officer
+from node.app.core.session import Session
+from node.cli.parsing.arguments import Parser, add_passphrase, runs
+from node.cli.terminal.output import note, print_json, say
+from node.system.clock import wall_ms
+from node.system.subprocesses import python
+from node.text.formatting import when
+from node.text.i18n import _
+
+_FOR_S_MAX: Final = 24 * 3600
+_SPAN: Final = re.compile(r"([0-9]{1,4})([hm])")
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `unlock`."""
+    runs(parser, unlock, "hamkor unlock --for 8h")
+    parser.add_argument("--for", dest="duration", metavar="TIME", help=_("such as 90m; at most 24h (default: 8h)"))
+    parser.add_argument("--key", metavar="FILE", type=Path, help=_("your key file (default: HAMKOR_KEY)"))
+    add_passphrase(parser)
+
+
+def unlock(session: Session, *, duration: str | None) -> int:
+    """`unlock`: ask for the passphrase, and have a process of this account keep the key until the time is over."""
+    for_s = _seconds(duration)
+    path = (session.own_key() or session.key[0]).resolve()
+    owner = read_owner(path)
+    if owner.rank != "officer":
+        raise KeyFileError(
+            "{path} holds the key of {rank} {name}; only an officer's key is kept open",
+            path=path,
+            rank=told(owner.rank),
+            name=owner.name,
+        )
+    _refuse_shared(session, path, owner)
+    close_to_others()  # this process has the key for a moment
+    signer, _owner = session.open_key(path, f"{owner.name} ({path})")
+    before = opened()
+    if before is not None:
+        before.forget()
+    about = {"path": str(path), "name": owner.name, "agency": owner.agency, "unit": owner.unit, "for_s": for_s}
+    reader = None if is_swapped() else python("node.client.sealed_cache")[0]
+    _start(signer.seed + json.dumps(about | {"reader": reader}).encode())
+    view = opened_view(opened())
+    if session.json:
+        print_json({"unlocked": view})
+    else:
+        for label, text in opened_rows(view):
+            say(f"{label}: {text}")
+        if reader is None:
+            note(_("this machine's swap is not encrypted, so each search opens what is sealed for you anew"))
+    return 0
+
+
+def opened_view(found: OpenedKey | None) -> dict[str, Any]:
+    """Whose key is open for this account, and until when, as `status` and `unlock` print it; {}: none."""
+    if found is None:
+        return {}
+    owner = found.owner
+    return {
+        "name": owner.name,
+        "agency": owner.agency,
+        "unit": owner.unit,
+        "key": owner.public.hex(),
+        "key_file": str(found.path),
+        "until_ms": wall_ms() + round(found.left_s * 1000),
+        "warnings": list(found.why),
+    }
+
+
+def opened_rows(view: Mapping[str, Any]) -> list[tuple[str, str]]:
+    """The unlocked key as (label, text) rows."""
+    return [(_("open key"), _says(view)), *((_("WARNING"), _(why)) for why in view["warnings"])] if view else []
+
+
+def _says(view: Mapping[str, Any]) -> str:
+    words = _("{name} ({agency}), until {time}; to close it: hamkor lock")
+    return words.format(name=view["name"], agency=view["agency"], time=when(view["until_ms"]))
+
+
+def _seconds(words: str | None) -> int:
+    """A span such as 8h or 90m."""
+    found = _SPAN.fullmatch(words) if words is not None else None
+    seconds = SHIFT_S if found is None else int(found[1]) * (3600 if found[2] == "h" else 60)
+    if (words is not None and found is None) or not 0 < seconds <= _FOR_S_MAX:
+        raise UsageError("a key is open for up to 24 hours: --for 8h, --for 90m")
+    return seconds
+
+
+def _refuse_shared(session: Session, path: Path, owner: KeyOwner) -> None:
+    """Raise KeyFileError where another officer uses this account: they would write and read in this one's name."""
+    if (other := other_officer(session, path, owner)) is not None:
+        raise KeyFileError(
+            "the key of {other} is on this account, too ({file}). While one of you had a key open, the other "
+            "could sign with it: each officer needs an account of their own",
+            other=other[1].name,
+            file=other[0],
+        )
+
+
+def _start(secret: bytes) -> None:
+    """Start the process that keeps the key; it has it when this returns. Raises KeyFileError."""
+    command, environment = python("keys.keeper")
+    with subprocess.Popen(
+        command,
+        env=environment,
+        cwd="/",
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.DEVNULL,
+        start_new_session=True,
+    ) as process:
+        said, _errors = process.communicate(secret)
+    answer = json.loads(said or b"{}")
+    if "public" not in answer:
+        raise KeyFileError(
+            "the key cannot be kept open: {why}", why=str(answer.get("error") or told("its process ended at once"))
+        )

@@ -1,0 +1,13 @@
+"""`hamkor accept`: accept or decline another agency's proposal."""
+
+from node.app.records.proposals import accept
+from node.cli.parsing.arguments import Parser, add_key, runs
+from node.text.i18n import _
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `accept`."""
+    runs(parser, accept, "hamkor accept 3fa9c1d")
+    parser.add_argument("id", help=_("the proposal, or the record where it has only one"))
+    parser.add_argument("--decline", nargs="?", const="", metavar="REASON", help=_("let it lapse"))
+    add_key(parser)

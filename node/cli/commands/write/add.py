@@ -1,0 +1,137 @@
+"""`hamkor add`: write a record, or many from a file."""
+
+import sys
+from collections.abc import Mapping
+from io import BufferedReader
+from pathlib import Path
+from typing import Final, cast
+
+from keys.errors import FormatError, UsageError
+from keys.keyfile import KeyOwner
+from node.app.core.interaction import can_ask
+from node.app.core.plain_text_rules import Readers, is_sealed, refuse_editor
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
+from node.app.forms.fields import edited_fields, given_fields, parse_fields
+from node.app.forms.normalize import fill_record
+from node.app.reading.record_ids import whole_ids
+from node.app.records.write import check, editor_hints, write_record, write_records
+from node.cli.parsing.arguments import Parser, add_fields_from, list_of, runs
+from node.cli.parsing.options import add_hit, add_readers
+from node.cli.terminal.editor import Typed, typed
+from node.cli.terminal.output import note
+from node.system.clock import wall_ms
+from node.text.i18n import _
+from protocol.body import encode_record
+from protocol.codec import Value
+from protocol.frame import Draft
+from protocol.schema import record_problems, type_schema
+
+_TABLES: Final = (".csv", ".tsv", ".xlsx", ".xls", ".ods")
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `add`."""
+    runs(
+        parser,
+        add,
+        "hamkor add seizure seized_at=now region=Surxondaryo 'items[0].substance=geroin'"
+        " 'items[0].form=powder' 'items[0].amount=2.5' 'items[0].unit=kg'",
+    )
+    nargs = "?" if can_ask() else None
+    parser.add_argument("type", nargs=nargs, help=_("such as seizure, intel, alert, rfi; see: hamkor types"))
+    list_of(
+        parser,
+        "fields",
+        str,
+        "FIELD=VALUE",
+        nargs="*",
+        text=_("name=text, a.b=text, a[0]=text, a[]=text (one more item), a:=JSON; - reads JSON"),
+    )
+    add_readers(parser)
+    add_hit(parser)
+    parser.add_argument("--yes", action="store_true", help=_("do not ask whether these are the right readers"))
+    add_fields_from(parser)
+    parser.add_argument("--edit", action="store_true", help=_("write the fields in $EDITOR"))
+
+
+def add(
+    session: Session, *, type_: str | None, fields: list[str], readers: Readers = None, file: str | None, edit: bool
+) -> int | WriteResult:
+    """`add`: one record, or many from a file; nothing is written when any is wrong."""
+    if can_ask() or type_ is None:
+        from node.cli.commands.write.new import chosen_type, new  # not above: programs call `add` many times
+
+        type_, fields = chosen_type(type_, fields)
+        if not (file or edit or fields == ["-"] or session.json) and _lacks_fields(session, type_, fields):
+            return new(session, fields=fields, photo=[], type_=type_, readers=readers)
+    type_schema(type_)
+    owner = session.key[1]
+    if _is_table(file=file, fields=fields):
+        return _add_table(session, readers=readers, file=file, type_=type_)
+    if edit:
+        template = _template(type_=type_, fields=fields, file=file)
+        refuse_editor(sealed=is_sealed(template, readers=readers))
+        with typed(session, type_) as text:
+            return write_record(session, type_, _edited(type_, template, owner, text), readers=readers)
+    now_ms = wall_ms()
+    records: list[tuple[Mapping[str, Value], Draft]] = []
+    for where, values in given_fields(empty=False, fields=fields, file=file):
+        filled = whole_ids(session, type_, fill_record(type_, values, owner, now_ms, typed=not where))
+        problems = record_problems(type_, filled)
+        if problems and where:
+            note(f"{where}:")
+        check(problems, type_)
+        try:
+            records.append((filled, ("record", encode_record(type_, filled), ())))
+        except FormatError as error:
+            if not where:
+                raise UsageError(error.told) from None
+            raise FormatError("{where}: {why}; nothing was written", where=where, why=error) from None
+    from node.app.reading.prior_records import tell_known  # it asks as a reader does
+
+    tell_known(session, [values for values, _draft in records])
+    return write_records(session, type_, records, readers=readers)
+
+
+def _lacks_fields(session: Session, type_name: str, words: list[str]) -> bool:
+    """Whether the command line leaves out a required field that the program cannot fill in."""
+    there = {*parse_fields(words), *fill_record(type_name, {}, session.key[1], 0)}
+    return not there.issuperset(type_schema(type_name)["required"])
+
+
+def _is_table(*, fields: list[str], file: str | None) -> bool:
+    """Whether the fields come as a table. Peeks at standard input without consuming it."""
+    if file == "-" or (file is None and fields == ["-"]):
+        start = cast("BufferedReader", sys.stdin.buffer).peek().lstrip(b"\xef\xbb\xbf\xff\xfe\x00 \t\r\n")
+        return start[:1] not in (b"", b"{", b"[")
+    return file is not None and Path(file).suffix.lower() in _TABLES
+
+
+def _add_table(session: Session, *, type_: str, readers: Readers = None, file: str | None) -> int:
+    """`add TYPE --file TABLE`, which is `import TABLE --type TYPE`."""
+    from node.app.tables.import_rows import ImportOptions
+    from node.cli.commands.import_export.import_ import import_file  # few files are tables
+
+    if readers:
+        raise UsageError("rows of a table are written in plain; to seal records, give them as JSON")
+    return import_file(session, file=Path(file or "-"), undo=None, options=ImportOptions(type=type_))
+
+
+def _edited(type_name: str, fields: dict[str, Value], owner: KeyOwner, text: Typed) -> dict[str, Value]:
+    """Get the fields from an editor, reopening it with the mistakes named until they are valid."""
+    mistakes: list[str] = []
+    while True:
+        fields = edited_fields(fields, [*mistakes, *editor_hints(type_name)], text)
+        text.before = ""
+        problems = record_problems(type_name, fill_record(type_name, fields, owner, wall_ms()))
+        if not problems or not sys.stdin.isatty():
+            return fields
+        mistakes = [">>> " + _(one.template).format(**one.values) for one in problems]
+
+
+def _template(*, type_: str, fields: list[str], file: str | None) -> dict[str, Value]:
+    """The editor's initial content: the given fields, then the required ones, empty."""
+    given = given_fields(empty=True, fields=fields, file=file)[0][1]
+    required: list[str] = type_schema(type_)["required"]
+    return given | {name: "" for name in required if name not in given and name != "counting_agency"}

@@ -1,0 +1,57 @@
+"""`hamkor amend`: change a record's fields; from another agency's officer it is a proposal."""
+
+import json
+from hashlib import sha256
+
+from keys.errors import UsageError
+from node.app.core.plain_text_rules import refuse_editor
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
+from node.app.forms.fields import amended_fields, edited_fields
+from node.app.records.write import editor_hints, shown_target, target_of, write_changes
+from node.cli.parsing.arguments import Parser, add_id, add_key, add_why, list_of, runs
+from node.cli.terminal.editor import typed
+from node.cli.terminal.output import note
+from node.text.changes import dropped
+from node.text.i18n import _
+from protocol.schema import type_names
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `amend`."""
+    runs(parser, amend, "hamkor amend 3fa9c1d 'items[0].amount=24.410' place='Sariosiyo posti'")
+    add_id(parser)
+    list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_("as for hamkor add"))
+    parser.add_argument("--unset", action="append", metavar="FIELD", help=_("take a field away; may be repeated"))
+    parser.add_argument("--edit", action="store_true", help=_("write the fields in $EDITOR"))
+    add_why(parser)
+    add_key(parser)
+
+
+def amend(session: Session, *, id_: str, fields: list[str], unset: list[str] | None, edit: bool) -> WriteResult:
+    """`amend`: change fields. By an officer of another agency it is a proposal."""
+    target = shown_target(session, id_=id_) if edit else target_of(session, id_, content=True)
+    if edit:
+        refuse_editor(sealed=target.mine is not None)
+        stands = sha256(json.dumps(target.values, sort_keys=True, default=str).encode()).hexdigest()[:8]
+        with typed(
+            session, f"{target.record.hex()[:10]}-{stands}"
+        ) as text:  # it is of no use where others changed that
+            edited = edited_fields(
+                target.values, editor_hints(target.type) if target.type in type_names() else [], text
+            )
+            changed = {name: value for name, value in edited.items() if target.values.get(name) != value}
+            changed |= dict.fromkeys(set(target.values) - set(edited))
+            if not changed:
+                text.forget()
+                raise UsageError("nothing was changed; nothing was written")
+            return write_changes(session, target, "amend", changed)
+    else:
+        changed = amended_fields(fields, target.values)
+        for name, count in dropped(target.values, changed).items():
+            message = _("{name}: {count} earlier values are replaced; to add to them: hamkor fix {id} '{name}+=...'")
+            note(message.format(name=name, count=count, id=id_))
+        changed |= dict.fromkeys(unset or [])
+    if not changed:
+        raise UsageError("no fields; give FIELD=VALUE, --unset FIELD, or --edit")
+    return write_changes(session, target, "amend", changed)

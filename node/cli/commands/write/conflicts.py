@@ -1,0 +1,65 @@
+"""`hamkor conflicts`: fields with several values, and proposals; settle one with --take."""
+
+from keys.errors import UsageError
+from node.api.arguments import LIMIT_MAX
+from node.app.core.input_errors import digits
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
+from node.app.reading.reader import answer_map, answer_rows, open_reading
+from node.app.records.proposals import settle
+from node.cli.parsing.arguments import Parser, add_key, add_why, runs
+from node.cli.terminal.output import field_shown, note, print_json, say, say_row, type_shown, value_shown
+from node.cli.views.entry_page import proposed_values
+from node.cli.views.gaps import tell_cut, tell_masked
+from node.text.formatting import masked_text, when, who_of
+from node.text.i18n import _
+from node.text.labels import in_words
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `conflicts`."""
+    runs(parser, conflicts, "hamkor conflicts 3fa9c1d --take place=2")
+    parser.add_argument("id", nargs="?", help=_("the first digits of its id"))
+    parser.add_argument("--take", action="append", metavar="FIELD=N", help=_("the value to keep"))
+    add_why(parser)
+    add_key(parser)
+
+
+def conflicts(session: Session, *, id_: str | None, take: list[str] | None) -> int | WriteResult:
+    """`conflicts`: list conflicts and proposals, or settle one with --take. Exit 1 if there are none."""
+    if take:
+        if id_ is None:
+            raise UsageError("which record? give the first digits of its id")
+
+        return settle(session, id_=id_, take=take)
+    with open_reading(session) as node:
+        rows = answer_rows(node.ask("conflicts", prefix=id_ and digits(id_), **session.purpose()))
+        if len(rows) >= LIMIT_MAX:
+            tell_cut(len(rows), answer_map(node.ask("status"))["conflicts"], more="")
+    if id_ is not None:
+        rows = [row for row in rows if str(row["id"]).startswith(digits(id_))]
+    if session.json:
+        print_json(rows)
+        return 0 if rows else 1
+    for row in rows:
+        say_row(f"{row['short']}  {type_shown(row)}  {row['agency']}  {masked_text(row) or in_words(row['summary'])}")
+        for name, values in row["conflicts"].items():
+            for number, said in enumerate(values, 1):
+                value = _("removed") if said.get("removed") else value_shown(name, said.get("value"))
+                say_row(f"    {name}={number}: {value}  ({who_of(said)}, {when(said['time_ms'])})")
+        for proposal in row["proposals"]:
+            say(
+                "    "
+                + _("proposal {id} by {who}, {time}").format(
+                    id=proposal["short"], who=who_of(proposal), time=when(proposal["time_ms"])
+                )
+            )
+            for name, value in proposed_values(proposal).items():
+                after = _("removed") if value is None else value_shown(name, value)
+                say_row(f"        {field_shown(name)}: {after}")
+    tell_masked(rows)
+    if rows:
+        note(_("settle with: hamkor conflicts ID --take FIELD=NUMBER; answer a proposal with: hamkor accept PROPOSAL"))
+    else:
+        note(_("nothing is in conflict here"))
+    return 0 if rows else 1

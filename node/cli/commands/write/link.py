@@ -1,0 +1,22 @@
+"""`hamkor link`: say how a record relates to another."""
+
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
+from node.app.records.links import write_link
+from node.cli.parsing.arguments import Parser, add_id, add_key, runs
+from node.text.i18n import _
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `link`."""
+    runs(parser, link, "hamkor link 3fa9c1d 77be012 --relation part_of")
+    add_id(parser)
+    add_id(parser, "to")
+    parser.add_argument("--relation", default="related", metavar="WORD", help=_("such as part_of, mentions"))
+    parser.add_argument("--remove", action="store_true", help=_("take the link away"))
+    add_key(parser)
+
+
+def link(session: Session, *, id_: str, to: str, relation: str, remove: bool) -> WriteResult:
+    """`link`."""
+    return write_link(session, id_, to, relation, remove=remove)

@@ -1,0 +1,46 @@
+"""`hamkor step`: add to a record: any step that its type has."""
+
+from keys.errors import UsageError
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
+from node.app.forms.fields import given_fields
+from node.app.forms.normalize import fill_step
+from node.app.records.custody import check_holder
+from node.app.records.write import check, target_of, write_step, write_steps
+from node.cli.parsing.arguments import Parser, add_fields_from, add_id, list_of, runs
+from node.cli.terminal.output import note
+from node.system.clock import wall_ms
+from node.text.i18n import _
+from protocol.body import encode_step
+from protocol.frame import Draft
+from protocol.schema import step_problems
+
+
+def declare(parser: Parser) -> None:
+    """The arguments of `step`."""
+    runs(parser, step, "hamkor step 3fa9c1d grade source_grade=A info_grade=1 reason='two more sources'")
+    add_id(parser)
+    parser.add_argument("step", help=_("such as reply, ack, comment; see: hamkor types TYPE"))
+    list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_("as for hamkor add; an ack needs none"))
+    add_fields_from(parser)
+
+
+def step(session: Session, *, id_: str, step: str, fields: list[str], file: str | None) -> WriteResult:
+    """`step`: any step that the record's type has."""
+    target = target_of(session, id_)
+    if step in ("amend", "accept", "tag", "link", "retract", "attach", "tell"):
+        raise UsageError("this step has its own command: hamkor {step} --help", step=step)
+    if (target.type, step) == ("evidence", "give"):
+        check_holder(session, target)
+    given = given_fields(empty=True, fields=fields, file=file)
+    if len(given) == 1:
+        return write_step(session, target, step, given[0][1])
+    drafts: list[Draft] = []
+    for where, values in given:
+        filled = fill_step(target.type, step, values, wall_ms())
+        problems = step_problems(target.type, step, filled)
+        if problems:
+            note(f"{where}:")
+        check(problems, f"{target.type} {step}")
+        drafts.append(("step", encode_step(target.record, step, filled), (target.record,)))
+    return write_steps(session, target, drafts)

@@ -1,0 +1,1 @@
+"""The table of commands, and what they declare their arguments with."""

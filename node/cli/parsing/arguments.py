@@ -1,0 +1,227 @@
+"""How commands are declared: parsers whose errors are one sentence, and whose help shows an example."""
+
+import argparse
+import sys
+from collections.abc import Callable
+from pathlib import Path
+from shutil import get_terminal_size
+from typing import Any, Final, NoReturn, TypeAlias
+
+from node.app.core.interaction import can_ask
+from node.app.core.results import WriteResult
+from node.text.i18n import LANGUAGES, _
+
+Commands: TypeAlias = "argparse._SubParsersAction[Parser]"  # noqa: SLF001  # it has no other name
+
+_COMMAND: Final = "COMMAND"
+
+
+class Each(argparse.Action):
+    """An option that takes several values, with commas between or repeated."""
+
+    def __call__(self, _parser: Any, namespace: argparse.Namespace, given: Any, *_rest: Any) -> None:
+        """Append the comma-separated values to the earlier ones."""
+        more = [part.strip() for part in str(given).split(",") if part.strip()]
+        setattr(namespace, self.dest, [*(getattr(namespace, self.dest) or []), *more])
+
+
+class Words(argparse.Action):
+    """An option whose value may have blanks without quotes, as in `--seal A 004411`; for nargs="+"."""
+
+    def __call__(self, _parser: Any, namespace: argparse.Namespace, given: Any, *_rest: Any) -> None:
+        """Join the words."""
+        setattr(namespace, self.dest, " ".join(given))
+
+
+class Parser(argparse.ArgumentParser):
+    """Errors are one sentence, and say where help is; options are written in full."""
+
+    def __init__(self, **settings: Any) -> None:
+        super().__init__(**{"allow_abbrev": False, **settings})
+
+    def print_help(self, file: Any = None) -> None:
+        """Print the help, wrapped to the terminal: argparse's formatter leaves descriptions unwrapped."""
+        stream, text = file or sys.stdout, self.format_help()
+        if stream.isatty() and text.count("\n") >= get_terminal_size().lines - 1:
+            usage, *parts = text.split("\n\n")  # the top scrolls away: the options go there
+            text = "\n\n".join([usage, *sorted(parts, key=lambda part: "-h, --help" not in part)]).rstrip() + "\n"
+        if stream.isatty() and max(map(len, text.split("\n"))) > get_terminal_size().columns:
+            from node.cli.terminal.output import flowing  # not above: most help fits
+
+            text = flowing(text, stream)
+        stream.write(text)
+
+    def error(self, message: str, typed: str = "") -> NoReturn:
+        """Exit 2 with one sentence. typed: the command that was meant, where this parser has commands."""
+        if message.endswith(_COMMAND) and can_ask():
+            self.exit(2, self._subcommand_lines())
+        if message.endswith(_COMMAND):  # then say which there are
+            groups = (action.choices for action in self._actions if action.metavar == _COMMAND and action.choices)
+            message += "".join(f" ({', '.join(names)})" for names in groups)
+        from node.cli.terminal.output import flowing  # not above: few commands are misused
+
+        text = _("{fault}; see: {command} --help").format(fault=message, command=f"{self.prog} {typed}".strip())
+        self.exit(2, flowing(f"hamkor: {text}", sys.stderr) + "\n")
+
+    def _subcommand_lines(self) -> str:
+        """Each subcommand as it is typed, and what it does."""
+        from textwrap import fill  # not above: few commands are misused
+
+        (group_,) = (action for action in self._actions if isinstance(action, argparse._SubParsersAction))  # noqa: SLF001
+        rows = {f"  {self.prog} {one.dest}": str(one.help) for one in group_._choices_actions}  # noqa: SLF001
+        indent, width = max(map(len, rows)) + 2, max(get_terminal_size().columns - 1, 60)
+        lines = [
+            fill(text, width, initial_indent=typed.ljust(indent), subsequent_indent=" " * indent)
+            for typed, text in rows.items()
+        ]
+        return "\n".join([_("Type one of these:"), *lines, self.epilog or "", ""])
+
+
+def add_parser(commands: Commands, name: str, summary: str) -> Parser:
+    """The parser of a command that has declared nothing yet."""
+    return commands.add_parser(name, help=summary, description=summary[0].upper() + summary[1:] + ".")
+
+
+Runner: TypeAlias = Callable[..., int | WriteResult]  # returns an exit status, or what it wrote
+
+
+def runs(parser: Parser, run: Runner | str, example: str, *, printing: bool = True) -> None:
+    """Say which function does a command's work (see `adapter.py`), or its module:name. printing: it takes --json."""
+    from node.cli.parsing.adapter import Adapter  # not above: --help declares no command
+
+    example = example if '"' in example else example.replace("'", '"')  # single quotes fail around o' and g'
+    parser.epilog = _("example: {command}").format(command=example)
+    parser.formatter_class = argparse.RawDescriptionHelpFormatter
+    parser.add_argument("--home", metavar="DIR", type=Path, default=argparse.SUPPRESS, help=argparse.SUPPRESS)
+    parser.add_argument("--lang", choices=LANGUAGES, default=argparse.SUPPRESS, help=argparse.SUPPRESS)
+    if printing:
+        parser.add_argument("--json", action="store_true", help=_("print JSON"))
+    parser.set_defaults(run=run if isinstance(run, str) else Adapter(run), typed=parser.prog.partition(" ")[2])
+
+
+def command(
+    commands: Commands, name: str, run: Runner | str, summary: str, example: str, *, printing: bool = True
+) -> argparse.ArgumentParser:
+    """A subcommand."""
+    parser = add_parser(commands, name, summary)
+    runs(parser, run, example, printing=printing)
+    return parser
+
+
+def group(commands: Commands, name: str, summary: str) -> Commands:
+    """A subcommand that has subcommands."""
+    return subcommands(add_parser(commands, name, summary))
+
+
+def subcommands(parser: Parser) -> Commands:
+    """Let a command have subcommands, of which one must be given."""
+    parser.epilog = _("an example of each: {command}").format(command=f"{parser.prog} COMMAND --help")
+    return parser.add_subparsers(metavar=_COMMAND, required=True)
+
+
+def list_of(
+    parser: argparse.ArgumentParser, name: str, kind: type, metavar: str, *, nargs: str = "+", text: str | None = None
+) -> None:
+    """A list of arguments, which options may interrupt; see `node.cli`."""
+    parser.add_argument(name, nargs=nargs, type=kind, metavar=metavar, help=text)
+    parser.set_defaults(more=(name, kind))
+
+
+def add_text(parser: argparse.ArgumentParser, name: str, metavar: str = "TEXT", text: str | None = None) -> None:
+    """Words that may be left out at a terminal, where the command asks for them (`node/app/core/typed_text.py`)."""
+    nargs = "*" if can_ask() else "+"
+    list_of(parser, name, str, metavar, nargs=nargs, text=text or _("without it, it is asked for"))
+
+
+def add_passphrase(parser: argparse.ArgumentParser, *, creates: bool = False) -> None:
+    """How the passphrase of a key file comes in."""
+    parser.add_argument("--passphrase-fd", metavar="N", type=int, help=_("read the passphrase from this descriptor"))
+    if creates:
+        parser.add_argument(
+            "--kdf",
+            choices=("interactive", "moderate", "sensitive"),
+            default="moderate",
+            help=_("what one guess at the passphrase costs (default: moderate, 256 MiB)"),
+        )
+
+
+def add_signing(parser: argparse.ArgumentParser) -> None:
+    """Add the options of every command that signs: the passphrase and the clock."""
+    add_passphrase(parser)
+    add_clock(parser)
+
+
+def add_clock(parser: argparse.ArgumentParser) -> None:
+    """Add --clock-is-right, which overrides the check of the clock."""
+    parser.add_argument(
+        "--clock-is-right",
+        action="store_true",
+        help=_("sign with this machine's time, even if the ledger contradicts it"),
+    )
+
+
+def add_why(parser: argparse.ArgumentParser) -> None:
+    """Add --why, the purpose for reading marked records."""
+    parser.add_argument(
+        "--why",
+        metavar="TEXT",
+        help=_("your purpose for reading marked records (default: HAMKOR_WHY); it is written into the ledger"),
+    )
+
+
+def add_key(parser: argparse.ArgumentParser) -> None:
+    """The key to sign with."""
+    parser.add_argument("--key", metavar="FILE", type=Path, help=_("your key file (default: HAMKOR_KEY)"))
+    add_signing(parser)
+
+
+def add_own_key(parser: argparse.ArgumentParser) -> None:
+    """The key to read with."""
+    parser.add_argument(
+        "--key",
+        metavar="FILE",
+        type=Path,
+        help=_("your key file, which opens what is sealed for you (default: HAMKOR_KEY)"),
+    )
+    add_passphrase(parser)
+
+
+def add_fields_from(parser: argparse.ArgumentParser) -> None:
+    """Fields from a file, and the key to sign with."""
+    parser.add_argument(
+        "--file", metavar="FILE", help=_("fields from a JSON object, or one a line (JSON lines); - is standard input")
+    )
+    add_key(parser)
+
+
+def add_id(parser: argparse.ArgumentParser, name: str = "id") -> None:
+    """The record that a command is about."""
+    parser.add_argument(name, help=_("the first digits of its id"))
+
+
+def add_id_or_choice(parser: argparse.ArgumentParser) -> None:
+    """The same, which may be left out at a terminal: the command then offers the records that fit."""
+    parser.add_argument("id", nargs="?" if can_ask() else None, help=_("the first digits of its id"))
+
+
+def add_more_fields(parser: argparse.ArgumentParser) -> None:
+    """Fields beside those that have options, and the key to sign with."""
+    list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_("more fields; see: hamkor types"))
+    add_key(parser)
+
+
+def add_sealed(parser: argparse.ArgumentParser) -> None:
+    """Whether a question or an alert is sealed for both sides."""
+    parser.add_argument(
+        "--sealed",
+        action="store_true",
+        help=_("only your own people in your unit and those in --to can read it and its later steps"),
+    )
+    parser.add_argument("--yes", action="store_true", help=_("do not ask whether these are the right readers"))
+
+
+def add_agency_key(parser: argparse.ArgumentParser, text: str) -> None:
+    """The key that signs for an agency, after a question. text: whose key it is."""
+    parser.add_argument("--key", metavar="FILE", type=Path, required=True, help=text)
+    parser.add_argument("--yes", action="store_true", help=_("do not ask whether to sign"))
+    add_signing(parser)

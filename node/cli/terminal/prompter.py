@@ -1,0 +1,115 @@
+"""The terminal's `Prompter`. Notices and questions go to standard error, so that standard output stays the result."""
+
+import select
+import sys
+from collections.abc import Iterable, Sequence
+from contextlib import AbstractContextManager, suppress
+from textwrap import wrap
+from typing import Final
+
+from keys.errors import UsageError
+from node.app.core.interaction import Likeliest, ProgressDisplay, Prompter, Unranked, notify, set_process_prompter
+from node.cli.terminal.output import alarm, flowing, note, room
+from node.cli.terminal.progress import ProgressBar
+from node.cli.terminal.prompt import is_no, line, waiting_line, yes_or_no
+from node.text.i18n import _
+from node.text.notices import Notice
+
+_PASTE_S: Final = 0.05  # lines that follow faster than this were pasted
+
+
+def use_terminal() -> None:
+    """Send the questions and notices of all actions in this process to its standard streams."""
+    set_process_prompter(TerminalPrompter())
+
+
+def print_notices(notices: Iterable[Notice]) -> None:
+    for notice in notices:
+        notify(notice)
+
+
+class TerminalPrompter(Prompter):
+    """Talks to the person at the terminal. Under a script it still prints notices, but nobody is present."""
+
+    def is_present(self) -> bool:
+        return sys.stdin is not None and sys.stdin.isatty() and sys.stderr.isatty()
+
+    def notify(self, notice: Notice) -> None:
+        (alarm if notice.is_alarm else note)(notice.with_advice())
+
+    def agree(self, question: str, *, default: bool) -> bool:
+        while True:
+            answer = line(f"{question} {_('[Y/n]') if default else _('[y/N]')} ").casefold()
+            if not answer:
+                return default
+            if (meaning := yes_or_no(answer)) is not None:
+                return meaning
+
+    def choose(self, question: str, options: Sequence[str]) -> int:
+        """Ask until the person types an option's number or the beginning of its text."""
+        if not self.is_present():
+            listed = "  ".join(_number_options(options))
+            raise UsageError("{question} It may be any of: {options}", question=question, options=listed)
+        default = None if isinstance(options, Unranked) else options.at if isinstance(options, Likeliest) else 0
+        prompt = _offer(question, options) + (" > " if default is None else f" [{default + 1}] > ")
+        while True:
+            answer = line(prompt)
+            if not answer:
+                if default is not None:
+                    return default
+                note("  " + _("type a number from 1 to {count}").format(count=len(options)))
+                continue
+            if answer.isdecimal() and 1 <= int(answer) <= len(options):
+                return int(answer) - 1
+            matching = [at for at, option in enumerate(options) if option.casefold().startswith(answer.casefold())]
+            if len(matching) == 1:
+                return matching[0]
+            message = _("{text} is none of these; type a number from 1 to {count}")
+            note("  " + message.format(text=repr(answer), count=len(options)))
+
+    def ask_text(self, question: str, initial: str = "") -> str:
+        """Read a line, and any lines that were pasted with it: those would otherwise go to the next prompt."""
+        lines = [line(f"{question} > ", initial)]
+        while sys.stdin.isatty() and select.select([sys.stdin], [], [], _PASTE_S)[0]:
+            lines.append(line("> "))
+        return "\n".join(lines).strip()
+
+    def confirm_signing(self) -> bool:
+        """Ask at a terminal. A script has agreed by running the command, unless it pipes in a "no"."""
+        if not (sys.stdin.isatty() or self.is_present()):
+            return not is_no(waiting_line())
+        with suppress(EOFError):
+            return self.agree(_("Sign this?"), default=False)
+        return False
+
+    def can_ask_passphrase(self) -> bool:
+        """Return whether standard input is a terminal. The prompt goes there even if standard error is redirected."""
+        return sys.stdin.isatty()
+
+    def ask_passphrase(self, prompt: str) -> bytes:
+        import getpass  # imported late: most commands need no passphrase
+
+        try:
+            return getpass.getpass(flowing(prompt.rstrip(), sys.stderr) + " ").encode("utf-8", "surrogateescape")
+        except EOFError:
+            raise UsageError("no passphrase was given") from None
+
+    def progress(self, unit: str) -> AbstractContextManager[ProgressDisplay]:
+        return ProgressBar(unit)
+
+
+def _number_options(options: Sequence[str]) -> list[str]:
+    mark = ")" if any(option[:1].isdigit() for option in options) else ""  # "1 2 kg" would read as one number
+    return [f"{number}{mark} {option}" for number, option in enumerate(options, 1)]
+
+
+def _offer(question: str, options: Sequence[str]) -> str:
+    """Return the start of the prompt: the question and options if they fit one line; otherwise print them above it."""
+    listed = "  ".join(_number_options(options))
+    if len(question) + len(listed) <= room() - 16:
+        return "  " + "  ".join(part for part in (question, listed) if part)
+    note(f"  {question}")
+    unbreakable = "  ".join(option.replace(" ", "\xa0") for option in _number_options(options))
+    for part in wrap(unbreakable, room() - 8):  # breaks only between the options
+        note("    " + part.replace("\xa0", " "))
+    return "  "

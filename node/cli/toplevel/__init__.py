@@ -1,0 +1,1 @@
+"""What surrounds every command: the top-level parser, help, completion, dispatch and the first screen."""

@@ -1,0 +1,87 @@
+"""Running the command that was parsed, with what all commands do before and after their work."""
+
+import argparse
+import re
+import sys
+from importlib import import_module
+from inspect import signature
+from typing import TYPE_CHECKING, Final
+
+from keys.errors import UsageError
+from node.api.incomplete import STATUS
+from node.cli.parsing.adapter import Adapter, session_of
+from node.cli.parsing.table import COMMANDS
+from node.cli.toplevel.errors import fail
+from node.text.i18n import spoken
+
+if TYPE_CHECKING:
+    from node.app.core.session import Session
+
+_HEX: Final = frozenset("0123456789abcdef")
+_NO_LETTER: Final = re.compile("[\ud800-\udfff]")  # as which Python keeps bytes that are no text
+
+
+def dispatch(args: argparse.Namespace, session: "Session | None" = None) -> int:
+    """Run a command; returns its exit status. session: in place of the one that its options describe."""
+    _check_letters(args)
+    run = args.run
+    if isinstance(run, str):  # the first screen, which has no parser of its own; or another program's command
+        module, _colon, name = run.partition(":")
+        run = getattr(import_module(f"node.cli.{module}"), name)
+        run = Adapter(run) if "session" in signature(run).parameters else run
+    if isinstance(run, Adapter) and run.takes_session:
+        session = session or session_of(args)
+        session.use_exercise_clock()
+    given = getattr(args, "id", None)
+    if isinstance(given, str) and not set(given) <= _HEX:
+        by_selector(args, session)
+    if "node.cli.toplevel.hide_arguments" in sys.modules:  # this process is of this command alone
+        from node.home.restart import end_where_unreadable
+
+        end_where_unreadable(lambda: session.used_home / "store" if session and session.used_home else None)
+    status: int = run.call(session, args) if isinstance(run, Adapter) else run(args)
+    if session is not None:
+        _last_words(session)
+    if (render := sys.modules.get("node.cli.terminal.output")) is not None:
+        render.tell_zone(quiet=sys.stdout.isatty() and _is_routine(getattr(args, "typed", "")))
+    if session is not None and session.used_home is not None:
+        from node.home.write_check import why_closed
+
+        if why := why_closed(session.used_home):
+            fail(spoken(why), status)
+    if session is None or status not in (0, 1, STATUS) or (warning := session.coverage.warning()) is None:
+        return status
+    status = STATUS if session.coverage.is_lagging else status
+    session.coverage.clear()  # a command that runs another in its session must not repeat the warning
+    return fail(warning.with_advice(), status)
+
+
+def _is_routine(command: str) -> bool:
+    """Whether officers type a command all day: the first screen has named the time zone to them."""
+    row = COMMANDS.get(command.partition(" ")[0])
+    return row is not None and row.group in ("look", "units")
+
+
+def _last_words(session: "Session") -> None:
+    """Print the notes that belong below the answer."""
+    from node.cli.terminal.output import note  # not above: not every command has a session
+
+    while session.memory.last_words:
+        note(session.memory.last_words.pop(0))
+
+
+def by_selector(args: argparse.Namespace, session: "Session | None" = None) -> None:
+    """Replace a plate or phone given as an id by the id of the record that has it."""
+    args.id = import_module("node.app.reading.record_ids").record_named(session or session_of(args), str(args.id))
+
+
+def _check_letters(args: argparse.Namespace) -> None:
+    """Refuse text that is in no encoding known here: it would be signed, or looked for, as something else."""
+    for value in vars(args).values():
+        for text in value if isinstance(value, list | tuple) else (value,):
+            if isinstance(text, str) and _NO_LETTER.search(text):
+                raise UsageError(
+                    "{text} is not UTF-8: this terminal or program sends another encoding; set it to UTF-8, "
+                    "or send the text through: iconv -f CP1251 -t UTF-8",
+                    text=_NO_LETTER.sub("\ufffd", text),
+                )

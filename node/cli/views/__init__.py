@@ -1,0 +1,1 @@
+"""Lays out records, news and forms for the terminal."""

@@ -1,0 +1,52 @@
+"""Prints what an answer leaves out. `node/app/reading/gaps.py` decides what there is to say."""
+
+import sys
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from node.api.arguments import LIMIT_MAX
+from node.app.reading import gaps
+from node.cli.terminal.output import note, print_json
+from node.cli.terminal.prompter import print_notices
+from node.client import Node
+from node.text.i18n import _
+
+
+def tell_unread(answer: Mapping[str, Any]) -> None:
+    print_notices(gaps.unread_notices(answer))
+
+
+def tell_left_out(answer: Mapping[str, Any]) -> None:
+    print_notices(gaps.left_out_notices(answer.get("marked_left_out") or 0))
+
+
+def tell_masked(rows: Iterable[Mapping[str, Any]]) -> None:
+    print_notices(gaps.masked_notices(rows))
+
+
+def tell_cut(shown: int, total: Any, *, counted: bool = False, more: str | None = None) -> None:
+    print_notices(gaps.cut_notices(shown, total, counted=counted, more=more))
+
+
+def tell_limit(count: int, limit: int) -> None:
+    """Say how to see more, if the list reached its limit."""
+    if count >= limit:
+        note(_("the newest {count}; more: --limit {more}").format(count=count, more=min(limit * 5, LIMIT_MAX)))
+
+
+def tell_nothing(node: Node, missing: Any = None, *, as_json: bool = False) -> None:
+    """Say that nothing was found, and which nodes are not heard from.
+
+    Unless `missing` lists them, the node is asked.
+    """
+    if as_json:
+        print_json(None)
+        return
+    unheard = gaps.unheard_nodes(node) if missing is None else missing
+    print_notices([gaps.nothing_notice(node)])
+    tell_missing(unheard)
+
+
+def tell_missing(missing: Any) -> None:
+    """Print the nodes that are not heard from, and since when."""
+    print_notices(gaps.unheard_notices(missing or (), is_brief=sys.stderr.isatty()))

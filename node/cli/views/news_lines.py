@@ -1,0 +1,204 @@
+"""How news look on a terminal: in `news`, `watch`, `handover` and on the first screen."""
+
+import sys
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from node.app.teamwork.inbox import Gathered, NewsRow, clock_of, lost_sentence, owed_sentence
+from node.cli.terminal.output import bold, hanging, red, room, say, say_lines
+from node.cli.terminal.row_lines import people_text, row_lines, step_lines
+from node.requests.handlers.waiting import pending_gives
+from node.text.formatting import fit, masked_text, moment, when
+from node.text.i18n import _
+from node.text.labels import amount_shown, in_words, step_sentence, type_label
+from node.text.record_state import clock_time, days_of, has_ended, message, report_text, sender, state_word
+
+_EDGE_CHARS: Final = 118  # of a line, where a command stands at its end
+_FIRST_LINES: Final = 20
+_IMPORTED_MIN: Final = 4  # rows of one file that are shown as one line
+
+
+def news_lines(row: NewsRow, now_ms: int, *, clock: bool = False, named: bool = True) -> list[str]:
+    """A record, what was added to it, and the command that deals with it. clock: with the time left to answer."""
+    marks = [clock_of(row, now_ms)] if clock or (row.get("waits") and row["type"] == "rfi") else []
+    marks += [_("sealed")] if row.get("sealed") else []
+    day, day_written = days_of(row)
+    kind = " ".join(filter(None, (type_label(row["type"]) if named else "", day_written and day)))
+    text = "".join(f"[{mark}] " for mark in marks) + (f"{kind}: " if kind else "") + row_text(row)
+    lines = row_lines(row, f"{moment(row['time_ms'], now_ms)}  {sender(row)}  {text}", now_ms, 2)
+    if sys.stdout.isatty() and (people := people_text(row.get("people") or (), text)):
+        lines += hanging(" " * 6, people, 8)
+    if row.get("new") and row.get("narrative") and str(row["narrative"]) not in text:
+        lines += hanging(" " * 6, str(row["narrative"]), 8)
+    for earlier in row.get("follows") or ():
+        lines += hanging(" " * 6, _("it had said: {text}").format(text=earlier["text"]), 8)
+    for step in row.get("steps") or ():
+        if not (step["type"] == "retract" and step["fields"].get("reason") == row.get("retracted", "")):
+            lines += step_lines(step, row, now_ms, 6)
+    if row.get("waits"):
+        lines.append(" " * 6 + bold(f"hamkor {'alert ack' if row['type'] == 'alert' else 'reply'} {row['short']}"))
+    elif sys.stdout.isatty() and _may_answer_back(row):
+        lines.append(" " * 6 + _("to answer back: {command}").format(command=f"hamkor reply {row['short']}"))
+    return lines
+
+
+def _may_answer_back(row: NewsRow) -> bool:
+    """Whether the other side of a question has had the last word."""
+    if row["type"] != "rfi" or not row.get("steps"):
+        return False
+    by_asker = sender(row["steps"][-1]) == sender(row)
+    return bool(row["for_us"] if by_asker else row["ours"] or row["mine"])
+
+
+def seal_text(seen: NewsRow) -> str:
+    """The seal and the mass of an exhibit, or of one side of its handover."""
+    grams = amount_shown(str(seen["net_mass_g"] or "-"))
+    return _("seal {seal}, {grams} g").format(seal=seen["seal_no"] or "-", grams=grams)
+
+
+def exhibit_lines(row: NewsRow, now_ms: int) -> list[str]:
+    """An exhibit, and to whom it is given. Its "gives" are for this officer, and get the command that takes it."""
+    lines = row_lines(row, masked_text(row) or f"{row['exhibit_no']}  {row['object']}  {seal_text(row)}", now_ms, 2)
+    pending = pending_gives(row)
+    for give in pending:
+        text = _("{time}: {unit} gave it to {taker}; NOT TAKEN YET")
+        time = clock_time(give["time_ms"], now_ms)
+        lines += hanging(" " * 6, text.format(time=time, unit=sender(give), taker=give.get("to")), 8)
+        if give in row.get("gives", ()):
+            lines.append(" " * 6 + bold(f"hamkor evidence take {(row if len(pending) == 1 else give)['short']}"))
+    return lines
+
+
+def news_line(row: NewsRow, now_ms: int, *, clock: bool = False, named: bool = True) -> str:
+    """The same in one line, for a pipe."""
+    return "  " + "  ".join(line.strip() for line in news_lines(row, now_ms, clock=clock, named=named))
+
+
+def row_text(row: NewsRow) -> str:
+    """All of an alert or a question; the summary of any other record."""
+    return masked_text(row) or message(row) or report_text(row) or in_words(row["summary"])
+
+
+def step_text(step: NewsRow) -> str:
+    """What a step says."""
+    return step_sentence(step["type"], step["fields"])
+
+
+def awaited_lines(row: NewsRow, now_ms: int) -> list[str]:
+    """Our own alert or question, and who owes a word on it."""
+    text = f"{type_label(row['type'])}: {row_text(row)}"
+    lines = row_lines(row, fit(text, room() - len(row["short"]) - 4), now_ms, 2)
+    lines += hanging(" " * 6, owed_sentence(row, now_ms), 6, red if row["type"] == "alert" else str)
+    if row["type"] == "alert" and row.get("kind") != "cancel" and not has_ended(row) and sys.stdout.isatty():
+        lines.append(" " * 6 + _("to cancel it: {command}").format(command=f"hamkor alert cancel {row['short']}"))
+    return lines
+
+
+def inject_lines(row: NewsRow, now_ms: int) -> list[str]:
+    """What the instructor of an exercise tells a team."""
+    return row_lines(row, f"{moment(row['time_ms'], now_ms)}  {row['fields'].get('synopsis', '')}", now_ms, 2)
+
+
+def other_blocks(rows: Sequence[NewsRow], now_ms: int) -> Iterator[list[str]]:
+    """The lines of each row. On a terminal an imported file is one line."""
+
+    def file_of(row: NewsRow) -> tuple[str, str, str] | None:
+        plain = all(step["type"] == "retract" for step in row["steps"] or ()) and sys.stdout.isatty()
+        return (sender(row), str(row["import_file"]), state_word(row)) if plain and row.get("import_file") else None
+
+    counts, shown = Counter(map(file_of, rows)), set()
+    for row in rows:
+        file = file_of(row)
+        if file is None or counts[file] < _IMPORTED_MIN:
+            yield news_lines(row, now_ms)
+        elif file not in shown:
+            shown.add(file)
+            text = _("{unit} imported {file}; records: {count}").format(unit=file[0], file=file[1], count=counts[file])
+            yield hanging("  " + red(f"{file[2]} " if file[2] else ""), text, 6)
+
+
+def pressing_sections(inbox: Gathered) -> list[tuple[str, list[list[str]]]]:
+    """(title, the lines of each row) of all that concerns this officer, the most pressing first."""
+    now_ms = inbox.now_ms
+    sections = [
+        (_("it happens"), [inject_lines(row, now_ms) for row in inbox.happens]),
+        (_("alerts to you"), [news_lines(row, now_ms, named=False) for row in inbox.alerts]),
+        (_("answers"), [news_lines(row, now_ms, named=False) for row in inbox.answers]),
+        (_("questions to you"), [news_lines(row, now_ms, named=False) for row in inbox.questions]),
+        (_("exhibits to take"), [exhibit_lines(row, now_ms) for row in inbox.exhibits]),
+        (_("you wait for"), [awaited_lines(row, now_ms) for row in inbox.awaited]),
+        (_("sealed for you"), [news_lines(row, now_ms) for row in inbox.others if row.get("sealed")]),
+        (_("counted twice"), [_same_lines(inbox.same)] if inbox.same else []),
+        (_("your steps are gone"), [_lost_lines(row) for row in inbox.lost]),
+        (_("on what you wrote"), [news_lines(row, now_ms) for row in inbox.mine]),
+        (_("what you watch"), [news_lines(row, now_ms) for _name, row in inbox.watched]),
+    ]
+    return [(title, blocks) for title, blocks in sections if blocks]
+
+
+def _same_lines(pairs: Sequence[Sequence[NewsRow]]) -> list[str]:
+    """That other units wait to hear whether a seizure of theirs is one of ours."""
+    units = ", ".join(dict.fromkeys(sender(theirs) for _ours, theirs in pairs))
+    text = _("{units}: the same seizure as yours? Questions: {count}").format(units=units, count=len(pairs))
+    return [*hanging("  ", text, 6), " " * 6 + bold("hamkor same")]
+
+
+def _lost_lines(row: NewsRow) -> list[str]:
+    return [*hanging("  ", lost_sentence(row), 6), " " * 6 + bold(f"hamkor erased {row['short']}")]
+
+
+def closed_sentence(inbox: Gathered) -> str:
+    """That something is sealed for the officer alone, and how to read it."""
+    return _("sealed for you, to be opened with your key: {count}").format(count=inbox.closed)
+
+
+def first_lines(inbox: Gathered, height: int) -> list[str]:
+    """The news of the first screen, in about `height` lines. A row is shown whole, or counted; the first is shown."""
+    sections = [(title, blocks, list[list[str]]()) for title, blocks in pressing_sections(inbox)]
+    left = height - 2 - bool(inbox.closed)
+    for turn in range(height):  # the first row of each section, then the second
+        for _title, blocks, shown in sections:
+            if len(shown) == turn < len(blocks):
+                cost = len(blocks[turn]) + (turn == 0)
+                if cost <= left or (turn == 0 and shown is sections[0][2]):
+                    shown.append(blocks[turn])
+                    left -= cost
+    lines: list[str] = []
+    for title, blocks, shown in sections:
+        count = _("{count} of {all}").format(count=len(shown), all=len(blocks))
+        lines += [bold(title) + (red(f" ({count})") if len(shown) < len(blocks) else "")] if shown else []
+        lines += [line for block in shown for line in block]
+    rest = [f"{title}: {len(blocks) - len(shown)}" for title, blocks, shown in sections if len(shown) < len(blocks)]
+    kinds = Counter(
+        f"{type_label(row['type'])} {state_word(row).lower()}".strip() for row in inbox.others if not row.get("sealed")
+    )
+    rest += [f"{kind}: {count}" for kind, count in kinds.items()]
+    rest += [_("and {count} more").format(count=inbox.unlisted)] if inbox.unlisted else []
+    if inbox.closed:
+        lines += hanging("", f"{closed_sentence(inbox)} → hamkor news", 2, red)
+    if rest:
+        lines += hanging("", f"{_('also new') if lines else _('new')} — {', '.join(rest)} → hamkor news", 2)
+    if lines:
+        return lines
+    return [_("nothing new since {time}").format(time=when(inbox.since_ms)) if inbox.since_ms else _("nothing new")]
+
+
+def say_gathered(found: Gathered) -> None:
+    """Print the news of the first screen."""
+    say_lines(first_lines(found, _FIRST_LINES))
+
+
+def say_sections(sections: Sequence[tuple[str, list[list[str]]]], height: int) -> bool:
+    """Print sections; returns whether they fit the screen. If not, the most pressing comes last, and stays in sight."""
+    count = sum(1 + sum(map(len, blocks)) for _title, blocks in sections)
+    for title, blocks in reversed(sections) if count > height else sections:
+        say(bold(title))
+        say_lines([line for block in blocks for line in block] or ["  -"])
+    return count <= height
+
+
+def beside(text: str, command: str, used: int) -> str:
+    """Text on the left, cut where it has to be, and a command at the right edge, or where the eye still finds it."""
+    left = room() - used - len(command) - 2
+    return f"{fit(text, left):<{min(left, _EDGE_CHARS - used - len(command))}}  {command}"

@@ -1,0 +1,48 @@
+"""Prints what a command has signed, and whether it was sent."""
+
+import sys
+from typing import Final
+
+from node.app.core.interaction import notify
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
+from node.app.reading.delivery import delivery_notice
+from node.cli.terminal.output import print_json, say
+from node.cli.terminal.prompter import print_notices
+from node.client import Node
+from node.text.i18n import _
+from node.text.notices import Notice
+
+_IDS_SHOWN_MAX: Final = 20
+
+
+def print_written(session: Session, written: WriteResult) -> int:
+    """Print the ids, the notices and the state of delivery, and return the exit status."""
+    if written.ids:
+        print_ids(session, written)
+    print_notices(written.notices)
+    while session.memory.last_words:
+        notify(Notice(session.memory.last_words.pop(0)))
+    print_delivery(session, written)
+    return 1 if written.is_declined else 0
+
+
+def print_ids(session: Session, written: WriteResult) -> None:
+    if session.json:
+        print_json({"ids": list(written.ids)})
+        return
+    template = _("Written; its id is {id}") if sys.stdout.isatty() else "{id}"
+    for entry_id in written.ids[:_IDS_SHOWN_MAX]:
+        say(template.format(id=entry_id.hex()[:10]))
+    if len(written.ids) > _IDS_SHOWN_MAX:
+        say(_("and {count} more").format(count=len(written.ids) - _IDS_SHOWN_MAX))
+
+
+def print_delivery(session: Session, written: WriteResult, node: Node | None = None) -> None:
+    """Say whether other nodes have the entries. A script is not kept waiting, and is told only if it named units."""
+    if not written.ids:
+        return
+    if sys.stderr.isatty():
+        notify(delivery_notice(session, written, node=node))
+    elif written.addressees and not session.json:
+        notify(delivery_notice(session, written, 0, node=node))

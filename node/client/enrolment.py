@@ -1,0 +1,128 @@
+"""Visits on the wire: the guest's side, and a host that is no node yet. Neither needs libp2p (SPEC.md 19.3).
+
+The guest chooses the protocol as any libp2p peer does, and sends its question at once:
+
+    line("/multistream/1.0.0") ‖ line("/hamkor/visit/1") ‖ u32 length ‖ question     and hears the same with the answer
+
+A guest who does not know the secret gets a length of 0.
+"""
+
+import socket
+from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager, suppress
+from threading import Event
+from typing import Final
+
+from keys.errors import BusyError, LocalError, UsageError
+from node.home.addresses import PORT
+from protocol.visit import ANSWER_BYTES_MAX, PROTOCOL, QUESTION_BYTES_MAX
+
+_CONNECT_S: Final = 10.0
+_ANSWER_S: Final = 60.0
+_STRANGER_S: Final = 5.0
+_AT_ONCE: Final = 16  # visitors that are heard at the same time
+_LOOK_S: Final = 0.2  # between looks at whether the host still wants visitors
+
+
+def _line(text: str) -> bytes:
+    return bytes([len(text) + 1]) + text.encode() + b"\n"
+
+
+OPENING: Final = _line("/multistream/1.0.0") + _line(PROTOCOL)
+
+
+def split_address(text: str) -> tuple[str, int]:
+    """Host and port of "192.0.2.7", "192.0.2.7:4091", "[2001:db8::7]:4091" or a name. Raises UsageError."""
+    host, colon, port = text.rpartition(":")
+    if not colon or (":" in host and not host.endswith("]")):
+        host, port = text, str(PORT)
+    host = host.removeprefix("[").removesuffix("]")
+    if not host or not port.isascii() or not port.isdigit() or not 0 < int(port[:6]) < 1 << 16:
+        raise UsageError("{address} is no address of a node; one looks like 192.0.2.7 or 192.0.2.7:4091", address=text)
+    return host, int(port)
+
+
+class Visited:
+    """An answer, and this machine's own address as the host saw it."""
+
+    __slots__ = ("answer", "own_host")
+
+    def __init__(self, answer: bytes, own_host: str) -> None:
+        self.answer = answer
+        self.own_host = own_host
+
+
+def visit(host: str, port: int, question: bytes) -> Visited:
+    """Ask; the answer is empty where the host does not know the secret. Raises BusyError, LocalError."""
+    try:
+        with socket.create_connection((host, port), timeout=_CONNECT_S) as stream:
+            stream.sendall(OPENING + len(question).to_bytes(4, "big") + question)
+            stream.settimeout(_ANSWER_S)
+            with stream.makefile("rb") as file:
+                if file.read(len(OPENING)) != OPENING:
+                    raise BusyError(
+                        "{host} expects nobody now: a code works once, for a few minutes; ask for a new one", host=host
+                    )
+                size = int.from_bytes(file.read(4), "big")
+                answer = file.read(size) if size <= ANSWER_BYTES_MAX else b""
+                if len(answer) != size:
+                    raise BusyError("{host} stopped in the middle of its answer; try again", host=host)
+            return Visited(answer, str(stream.getsockname()[0]))
+    except OSError as error:
+        raise LocalError(
+            "{host} cannot be reached at port {port}: {strerror}", host=host, port=port, strerror=error
+        ) from None
+
+
+@contextmanager
+def hosting(port: int, answer: Callable[[bytes, str], bytes], hosts: Sequence[str] = ("",)) -> Iterator[int]:
+    """Answer visitors while the block runs; yields the port. answer: called with a question and its sender's address.
+
+    hosts: the addresses to listen on; by default every IPv4 interface. Raises BusyError where one cannot be had.
+    """
+    over = Event()
+
+    def serve(listener: socket.socket) -> None:
+        listener.settimeout(_LOOK_S)
+        while not over.is_set():
+            with suppress(TimeoutError, ConnectionError):
+                stream, come_from = listener.accept()
+                visitors.submit(_serve, stream, str(come_from[0]), answer)
+
+    with ExitStack() as opened, ThreadPoolExecutor(_AT_ONCE) as visitors, ThreadPoolExecutor(len(hosts)) as doors:
+        listeners = []
+        for host in hosts:
+            listeners.append(opened.enter_context(_listen(host, port)))
+            port = int(listeners[0].getsockname()[1])
+        served = [doors.submit(serve, listener) for listener in listeners]
+        try:
+            yield port
+        finally:
+            over.set()
+            for door in served:
+                door.result()
+
+
+def _listen(host: str, port: int) -> socket.socket:
+    try:
+        return socket.create_server((host, port), family=socket.AF_INET6 if ":" in host else socket.AF_INET)
+    except OSError as error:
+        raise BusyError(
+            "port {port} cannot be listened on: {strerror}; choose another", port=port, strerror=error
+        ) from None
+
+
+def _serve(stream: socket.socket, come_from: str, answer: Callable[[bytes, str], bytes]) -> None:
+    """One visitor. Whatever they do wrong ends their visit and nothing else."""
+    with suppress(OSError), stream:
+        stream.settimeout(_STRANGER_S)
+        with stream.makefile("rb") as file:
+            if file.read(len(OPENING)) != OPENING:
+                return
+            size = int.from_bytes(file.read(4), "big")
+            if size > QUESTION_BYTES_MAX:
+                return
+            answered = answer(file.read(size), come_from)
+        stream.settimeout(_ANSWER_S)
+        stream.sendall(OPENING + len(answered).to_bytes(4, "big") + answered)

@@ -1,1 +1,0 @@
-"""Who may read a record, and for how long: sealing, erasing, and who has read what."""

@@ -1,1 +1,0 @@
-"""What an auditor does: audits, proofs, checkpoints, the past."""

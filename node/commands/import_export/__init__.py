@@ -1,1 +1,0 @@
-"""Tables in and out. Begin with `import_.py` and `export.py`."""

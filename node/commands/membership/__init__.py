@@ -1,1 +1,0 @@
-"""Who belongs to a network and who counts: founding, inviting, certifying, revoking, the council, keys."""

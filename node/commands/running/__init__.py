@@ -1,1 +1,0 @@
-"""Looking after a node: run, status, the first screen, copies and bundles."""

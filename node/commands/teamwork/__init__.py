@@ -1,1 +1,0 @@
-"""What units ask, tell and owe one another: requests, alerts, exhibits, operations, news, reviews."""

@@ -1,0 +1,178 @@
+"""The control socket: how the command line talks to the daemon on the same machine.
+
+Messages are those of `node/api/framing.py`. A request is {"op": name, ...}; the answers are {"item":
+value} any number of times, then {"ok": value} or {"error": {"kind", "message"}}, with a "reason" where an entry was not
+admitted. "ok" comes with "behind" or "coming" if not all was searched (`node/api/incomplete.py`). `access.py` decides
+who is served.
+"""
+
+import os
+import socket
+from collections.abc import Awaitable, Callable, Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import Final, TypeAlias
+
+import trio
+
+from keys.errors import BusyError, FormatError, HamkorError, LocalError
+from node.api.arguments import Request
+from node.api.errors import error_value
+from node.api.framing import REQUEST_BYTES_MAX, framed, message
+from node.api.incomplete import Partial
+from node.api.table import row_of
+from node.daemon.control.access import Caller, caller, give_to_group
+from node.daemon.support.supervisor import report_failure
+from node.home.layout import socket_address
+from node.requests.dispatch import SendItems
+from node.system.accounts import account_name
+from protocol.codec import Value
+
+_CLIENTS_MAX: Final = 64
+_ACCOUNT: Final = account_name(os.getuid())
+
+Answer: TypeAlias = Callable[[Request, SendItems], Awaitable["Value | Partial"]]  # the result; raises HamkorError
+
+
+class _ClientGoneError(Exception):
+    """The client has closed its connection."""
+
+
+async def serve_control(
+    path: Path,
+    answer: Answer,
+    *,
+    group: int | None = None,
+    task_status: "trio.TaskStatus[None]" = trio.TASK_STATUS_IGNORED,
+) -> None:
+    """Serve until cancelled. group: whose accounts may ask, too. Raises BusyError when the socket cannot be opened."""
+    listener = _listen(path, group)
+    limit = trio.CapacityLimiter(_CLIENTS_MAX)
+
+    async def serve(stream: trio.SocketStream) -> None:
+        async with limit:
+            try:
+                if (who := caller(stream.socket, group)) is not None:
+                    await _serve_client(stream, answer, who)
+            except (_ClientGoneError, trio.BrokenResourceError, trio.ClosedResourceError, FormatError):
+                return  # the client went away, or does not speak this language: nobody is left to tell
+            except Exception as error:
+                report_failure("a client", error)
+
+    try:
+        async with trio.open_nursery() as nursery:
+            task_status.started()
+            await trio.serve_listeners(serve, [trio.SocketListener(listener)], handler_nursery=nursery)
+    finally:
+        path.unlink(missing_ok=True)
+
+
+def _listen(path: Path, group: int | None) -> trio.socket.SocketType:
+    path.unlink(missing_ok=True)  # the store's lock has shown that no other daemon is alive here
+    mask = os.umask(0o177)
+    try:
+        raw = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
+        with socket_address(path) as address:
+            raw.bind(address)
+        if group is not None:
+            give_to_group(path, group, 0o660)
+        raw.listen(_CLIENTS_MAX)
+    except OSError as error:
+        raise BusyError("the control socket {path} cannot be opened: {strerror}", path=path, strerror=error) from None
+    finally:
+        os.umask(mask)
+    return trio.socket.from_stdlib_socket(raw)
+
+
+async def _serve_client(stream: trio.SocketStream, answer: Answer, who: Caller) -> None:
+    held = bytearray()
+    while True:
+        request = await _read(stream, held)
+        if request is None:
+            return
+
+        async def send_items(items: Sequence[Value]) -> None:
+            await _write(stream, *({"item": item} for item in items))
+
+        row = row_of(request["op"])
+        try:
+            if row.operating:
+                _refuse_others(who)
+            answering = answer({**request, "user": who.name}, send_items)
+            stays = row.streams(request.get("follow"))
+            answered = await (_while_there(stream, answering) if stays else answering)
+            if isinstance(answered, Partial):
+                await _write(stream, {"ok": answered.value, **answered.notes()})
+            else:
+                await _write(stream, {"ok": answered})
+        except HamkorError as error:
+            await _write(stream, {"error": error_value(error)})
+        except _ClientGoneError:
+            raise
+        except Exception as error:
+            await _write(stream, {"error": error_value(report_failure(str(request["op"])[:40], error))})
+
+
+def _refuse_others(who: Caller) -> None:
+    if not who.own:
+        raise LocalError("only the account that runs the node can do that: {account}", account=_ACCOUNT)
+
+
+async def _while_there(stream: trio.SocketStream, answering: Awaitable["Value | Partial"]) -> "Value | Partial":
+    """The answer to a command that stays connected, given up once it has gone: it may be long until it is sent more."""
+    answered: Value | Partial = None
+    problem: Exception | None = None
+    async with trio.open_nursery() as nursery:
+        nursery.start_soon(_cancel_when_gone, stream, nursery.cancel_scope)
+        try:
+            answered = await answering
+        except Exception as error:  # raised below: the nursery would wrap it in a group
+            problem = error
+        nursery.cancel_scope.cancel()
+    if problem is not None:
+        raise problem
+    return answered
+
+
+async def _cancel_when_gone(stream: trio.SocketStream, scope: trio.CancelScope) -> None:
+    await trio.lowlevel.wait_readable(stream.socket)
+    said = b""
+    with suppress(ConnectionError):  # the client left without reading everything
+        said = await stream.socket.recv(1, socket.MSG_PEEK)
+    if not said:
+        scope.cancel()
+
+
+async def _read(stream: trio.SocketStream, held: bytearray) -> Request | None:
+    """The next request, or None at the end. held: the receive buffer, kept between calls."""
+    if not await _fill(stream, held, 4):
+        return None
+    size = int.from_bytes(held[:4], "big")
+    if size > REQUEST_BYTES_MAX:
+        raise FormatError(
+            "a request of {size} bytes; at most {request_bytes_max}", size=size, request_bytes_max=REQUEST_BYTES_MAX
+        )
+    if not await _fill(stream, held, 4 + size):
+        return None
+    value = message(bytes(held[4 : 4 + size]))
+    del held[: 4 + size]
+    if not isinstance(value.get("op"), str):
+        raise FormatError('a request is a map with "op"')
+    return value
+
+
+async def _fill(stream: trio.SocketStream, held: bytearray, size: int) -> bool:
+    """Read until so many bytes are held; False: the end came before."""
+    while len(held) < size:
+        part = await stream.receive_some(1 << 16)
+        if not part:
+            return False
+        held += part
+    return True
+
+
+async def _write(stream: trio.SocketStream, *values: dict[str, Value]) -> None:
+    try:
+        await stream.send_all(b"".join(map(framed, values)))
+    except (trio.BrokenResourceError, trio.ClosedResourceError):
+        raise _ClientGoneError from None

@@ -1,0 +1,1 @@
+"""Transfers and replicates attached files."""

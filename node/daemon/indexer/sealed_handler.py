@@ -1,0 +1,113 @@
+"""Answers the daemon's questions about the sealed entries that the indexer has opened in memory.
+
+The two use a private socket pair, over which the daemon first sends the node's key. A message is a u32 length
+(big-endian) and a canonical map. Opened texts stay in the memory of these two processes.
+"""
+
+import socket
+from select import select
+from typing import Final
+
+from keys.entropy import system_entropy
+from keys.errors import HamkorError
+from keys.signing import PublicKey, SigningKey
+from ledger.entries.eraser import ErasedText
+from ledger.entries.follower import Follower
+from ledger.search.index import Index
+from node.api.errors import error_value, not_understood
+from node.api.framing import framed, message
+from node.requests.sealed.hit_desk import HitDesk
+from node.requests.sealed.reader import SealedReader
+from node.system.clock import now
+from protocol.codec import Value
+from protocol.compartment import Space
+from protocol.entry import EntryId
+
+_FOLLOW_NS: Final = 500_000_000  # before an answer that would lack something
+
+
+class Answering:
+    """The indexer's side."""
+
+    def __init__(self, descriptor: int, search: Index, follower: Follower) -> None:
+        self._stream = socket.socket(fileno=descriptor)
+        self._follower = follower
+        self.more = False
+        seed = self._read().get("key")
+        self._reader = SealedReader(SigningKey.from_seed(seed if isinstance(seed, bytes) else b""), search)
+        self._hits = HitDesk(self._reader)
+
+    def fileno(self) -> int:
+        """For `select`."""
+        return self._stream.fileno()
+
+    def follow(self) -> bool:
+        """Open some newly arrived entries; True if more are left."""
+        self.more = False  # also where this fails
+        self.more = self._reader.follow(self._follower.ledger())
+        return self.more
+
+    def answer_waiting(self) -> None:
+        """Answer the questions that wait. Raises EOFError when the daemon has gone."""
+        while select([self], [], [], 0)[0]:
+            asked = self._read()
+            number, question = asked.get("number"), asked.get("question")
+            try:
+                answer = self._answer(question if isinstance(question, dict) else {})
+                self._stream.sendall(framed({"number": number, "answer": answer}))
+            except HamkorError as error:
+                self._stream.sendall(framed({"number": number, "error": error_value(error)}))
+
+    def _answer(self, question: dict[str, Value]) -> dict[str, Value]:
+        until_ns = now().mono_ns + _FOLLOW_NS
+        while self.follow() and now().mono_ns < until_ns:
+            continue
+        match question:
+            case {"op": "unread_for", "key": bytes() as key}:
+                return self._reader.for_officer(PublicKey(key), brief=question.get("brief") is True)
+            case {"op": "state"}:
+                return self._reader.state()
+            case {"op": "files_gone", "texts": list() as texts}:
+                gone = self._reader.files_gone(ErasedText(*text) for text in texts if isinstance(text, list))
+                return {"files": None if gone is None else [*gone]}
+            case {"op": "files"}:
+                return {"files": self._reader.files()}
+            case {"op": "receipts"}:
+                return {"due": [*self._reader.receipts_due()]}
+            case {"op": "status"}:
+                return self._reader.status()
+            case {"op": "help"}:
+                drafts, again_ms = self._reader.help(now().mono_ns // 1_000_000, system_entropy)
+                return {"drafts": [[one.kind, one.space, one.body] for one in drafts], "again_ms": again_ms}
+            case {"op": "desk"}:
+                drafts, again_ms = self._hits.work(now().wall_ms, now().mono_ns // 1_000_000, system_entropy)
+                return {"drafts": [[one.kind, one.space, one.body] for one in drafts], "again_ms": again_ms}
+            case {"op": "hits", "request": dict() as request}:
+                return self._hits.answer(request, now().wall_ms)
+            case {
+                "op": "seal",
+                "space": bytes() as space,
+                "kind": str() as kind,
+                "body": bytes() as body,
+                "refs": list() as refs,
+            }:
+                named = [EntryId(one) for one in refs if isinstance(one, bytes)]
+                entries = self._reader.seal(Space(space), kind, body, system_entropy, named)
+                return {"drafts": [[one.kind, one.space, one.body] for one in entries]}
+            case {"op": "read", "question": dict() | None as asked}:
+                return self._reader.answer(asked)
+            case _:
+                raise not_understood()
+
+    def _read(self) -> dict[str, Value]:
+        size = int.from_bytes(self._exactly(4), "big")
+        return message(self._exactly(size))
+
+    def _exactly(self, size: int) -> bytes:
+        found = bytearray()
+        while len(found) < size:
+            part = self._stream.recv(size - len(found))
+            if not part:
+                raise EOFError
+            found += part
+        return bytes(found)

@@ -1,0 +1,71 @@
+"""Keeps the addresses that a node publishes equal to those of its machine, and links anew after a move."""
+
+import logging
+from collections.abc import Callable, Sequence
+from typing import Final
+
+import trio
+
+from keys.errors import HamkorError
+from node.daemon.signing.node_writer import OwnLog
+from node.daemon.support.signal import Bell
+from node.home import Home
+from node.home.addresses import announced, note_first_address, reachable_at
+from node.home.layout import whole_address
+from node.system.clock import retry_wait_s
+from node.system.interfaces import machine_hosts
+from node.transport.host import Transport
+
+log = logging.getLogger("hamkor")
+_LOOK_S: Final = 3.0  # between looks at the interfaces
+_CALM_S: Final = 600.0  # moves that follow one another sooner are published ever more slowly: each is an entry
+
+
+class Roaming:
+    """Sets `transport.addresses`, at once and after each move. redial: makes the node dial everybody now."""
+
+    def __init__(self, home: Home, transport: Transport, redial: Callable[[], None]) -> None:
+        self._home = home
+        self._transport = transport
+        self._redial = redial
+        self._by_settings = transport.addresses
+        self._hosts: Sequence[str] = ()
+        self._addresses: list[str] = []  # changed in place: whoever waits to sign them signs the newest
+        self._moved = Bell()
+        self._take(machine_hosts())
+
+    async def watch(self) -> None:
+        """Notice moves, for ever. A machine without any address has not moved: mostly it gets the same one back."""
+        before = self._hosts
+        while True:
+            await trio.sleep(_LOOK_S)
+            hosts = machine_hosts()
+            if hosts and set(hosts) != set(self._hosts):
+                self._transport.drop_links_at(set(self._hosts) - set(hosts))
+                self._take(hosts)
+                log.info("moved", extra={"hosts": hosts, "addresses": self._addresses})
+                self._moved.ring()
+            if set(hosts) - set(before):
+                self._redial()
+            before = hosts
+
+    async def publish(self, own: OwnLog) -> None:
+        """Write the addresses into the node's log whenever they have changed."""
+        moves = 0
+        while True:
+            moved = self._moved.next
+            await own.publish_addresses(self._addresses)
+            published_s = trio.current_time()
+            await moved.wait()
+            moves = moves + 1 if trio.current_time() - published_s < _CALM_S else 0
+            await trio.sleep_until(published_s + retry_wait_s(moves))
+
+    def _take(self, hosts: Sequence[str]) -> None:
+        transport = self._transport
+        try:
+            note_first_address(self._home, hosts)
+        except (OSError, HamkorError) as error:
+            log.warning("`announce` will not follow this machine", extra={"error": str(error)})
+        own = tuple(whole_address(address, transport.public) for address in reachable_at(transport.bound, hosts))
+        transport.addresses = self._by_settings if announced(self._home, hosts) else own
+        self._hosts, self._addresses[:] = hosts, transport.addresses

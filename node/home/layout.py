@@ -1,0 +1,523 @@
+"""A node's home: the one folder that holds everything it has.
+
+hamkor.toml     settings, commented, edited by hand
+charter         the charter file, as signed
+node.key        the node's key, encrypted; node.key.mark: its high-water mark; node.card: its public card
+store/          the ledger (LMDB)
+search.db       the search projection; may be deleted, it is built again
+searches.json   saved searches; heard.json: when other nodes were last heard
+hellos.json     what other nodes last said of their programs and troubles; may be deleted
+usage.json      what the links have carried this month; may be deleted
+outbox.json     how much of what was written here other nodes have confirmed
+stick-words     what other nodes last said on sticks that they hold; may be deleted
+told            officers who were told, at this machine, that every agency reads what is written in plain
+as-of/          what nodes held at checkpoints that were asked for; may be deleted
+consultations.journal   who was shown marked records, until it is in the node's log
+files/          attached files in chunks named by their hashes; in files/sealed, which entry attaches a sealed one
+file-holders/   for each file attached here, another node that has it; may be deleted
+incoming/       a bundle that another account hands to the running node, for as long as that takes
+control.sock    where the running daemon listens: for its own account, and for those in the group of the settings
+hamkor.log      what the daemon did, one JSON object a line
+"""
+
+import os
+import re
+import socket
+import tomllib
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import TYPE_CHECKING, Final
+
+from keys.errors import HamkorError, HomeError
+from keys.files import owned_folder, replace_file
+from keys.mark import Mark, mark_path
+from keys.signing import PublicKey
+from node.system.accounts import (
+    account_folder,
+    group_of,
+    has_own_home,
+    is_machine_home,
+    machine_home,
+    not_served,
+    own_home,
+)
+from node.system.clock import CLOCK_FILE, go_by
+from node.system.encodings import decoded
+from node.system.symlink_guard import refuse_foreign_links
+from protocol.ids import EXERCISE
+from protocol.limits import ADDRESS_BYTES_MAX, CHARTER_BYTES_MAX
+
+if TYPE_CHECKING:
+    from ledger.storage.lmdb_store import LmdbStorage
+    from protocol.charter import Charter
+
+SETTINGS: Final = "hamkor.toml"
+SOCKET_PATH_BYTES_MAX: Final = 107  # the kernel's limit on a Unix socket's address
+CONNECT_WAIT_S: Final = 5.0  # for the daemon to take a connection
+_MIB: Final = 1024 * 1024
+_GROUP: Final = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]{0,31}")  # as groupadd makes them
+
+_TEMPLATE: Final = """\
+# hamkor: settings of this node. Restart the node after a change.
+
+# Addresses to listen on. /ip4/0.0.0.0 and /ip6/:: are every interface; port 0 lets the system choose.
+listen = {listen}
+
+# Addresses that other nodes should use, where they differ from the above (behind a router, say).
+# Empty: the node publishes the addresses of its machine, and new ones when it moves.
+announce = {announce}
+
+# Nodes to connect to, beside those whose addresses are in the ledger.
+peers = {peers}
+
+# How many links this node opens, to those above first; 8 unless it is set. Set 1 or 2 where each megabyte is paid for:
+# then others do not dial this node, and those that it dials pass everything on.
+{links}
+
+# The store and its search index may grow to this many MiB; 0: as long as the disk has room.
+store_mib_max = {store_mib_max}
+
+# Files attached to records are fetched by themselves up to this many KiB each; 0: only when asked for.
+fetch_kib_max = {fetch_kib_max}
+
+# How often to compare notes with a random peer, in seconds.
+sync_interval_s = {sync_interval_s}
+
+# How often, at most, this node attests in its log what it holds, in seconds; 0: never.
+# Beyond 8 nodes it waits longer: twice as long with 16, and so on.
+checkpoint_s = {checkpoint_s}
+
+# Accounts in this group of the machine may use the node, too, each officer in their own name.
+{group}
+
+# debug, info, warning or error
+log_level = "{log_level}"
+"""
+
+
+@dataclass(frozen=True, slots=True)
+class Settings:
+    """The content of `hamkor.toml`."""
+
+    listen: tuple[str, ...] = ("/ip4/0.0.0.0/tcp/4090",)
+    announce: tuple[str, ...] = ()
+    peers: tuple[str, ...] = ()
+    store_mib_max: int = 0
+    fetch_kib_max: int = 0
+    sync_interval_s: int = 30
+    checkpoint_s: int = 300
+    log_level: str = "info"
+    group: str = ""
+    links: int = 0
+
+    def store_bytes_max(self) -> int | None:
+        """The bound on the store in bytes, or None."""
+        return self.store_mib_max * _MIB if self.store_mib_max else None
+
+
+@dataclass(frozen=True, slots=True)
+class Past:
+    """Marks a home as a view of the past (`hamkor as-of`): of which home, and at what time."""
+
+    of: Path
+    time_ms: int
+
+
+@dataclass(frozen=True, slots=True)
+class Home:
+    """The paths in a home, and what its settings say."""
+
+    path: Path
+    settings: Settings = field(default_factory=Settings)
+    past: Past | None = None  # where it is a copy of a moment, for reading only
+    exercise: str = ""  # the network's name, where that was founded for one
+
+    @property
+    def settings_path(self) -> Path:
+        """The settings."""
+        return self.path / SETTINGS
+
+    @property
+    def charter_path(self) -> Path:
+        """The charter file."""
+        return self.path / "charter"
+
+    @property
+    def key_path(self) -> Path:
+        """The node's key file."""
+        return self.path / "node.key"
+
+    @property
+    def card_path(self) -> Path:
+        """The node's card."""
+        return self.path / "node.card"
+
+    @property
+    def mark_path(self) -> Path:
+        """The high-water mark of the node's key."""
+        return mark_path(self.key_path)
+
+    def open_mark(self, key: PublicKey) -> Mark:
+        """The high-water mark of the node's key, read. Raises MarkError."""
+        return Mark.open(self.mark_path, key, of_node=True)
+
+    @property
+    def first_address_path(self) -> Path:
+        """What `announce` said while the machine itself had that address: see `node.home.addresses`."""
+        return self.path / "first-address"
+
+    @property
+    def store_path(self) -> Path:
+        """The ledger's store."""
+        return self.path / "store"
+
+    def open_store(self, *, readonly: bool = False) -> "LmdbStorage":
+        """The store, opened; see `open_lmdb`."""
+        from ledger.storage.lmdb_store import open_lmdb  # most commands ask the daemon, and need no database
+
+        bound = self.settings.store_bytes_max()
+        return open_lmdb(self.store_path, size_bytes_max=bound, readonly=readonly, beside=self.search_path)
+
+    @property
+    def search_path(self) -> Path:
+        """The search projection."""
+        return self.path / "search.db"
+
+    @property
+    def own_path(self) -> Path:
+        """The folder of the home itself, also where this is a moment of it."""
+        return self.past.of if self.past is not None else self.path
+
+    @property
+    def searches_path(self) -> Path:
+        """The saved searches."""
+        return self.of_account("searches.json")
+
+    @property
+    def told_path(self) -> Path:
+        """The file of officers who were warned that every agency reads plain records."""
+        return self.of_account("told")
+
+    def of_account(self, name: str) -> Path:
+        """A file in the home; where that is another account's, which lets this one use the node, in this one's own."""
+        try:
+            others = os.geteuid() not in (0, self.own_path.stat().st_uid)
+        except OSError:
+            others = False
+        return account_folder() / f".hamkor-{name}" if others else self.own_path / name
+
+    @property
+    def pasts_path(self) -> Path:
+        """Copies of moments of the past, each a folder named by its checkpoint; may be deleted."""
+        return self.path / "as-of"
+
+    @property
+    def heard_path(self) -> Path:
+        """When other nodes were last heard."""
+        return self.path / "heard.json"
+
+    @property
+    def hellos_path(self) -> Path:
+        """What other nodes said of themselves when they were last linked."""
+        return self.path / "hellos.json"
+
+    @property
+    def usage_path(self) -> Path:
+        """What the links have carried this month."""
+        return self.path / "usage.json"
+
+    @property
+    def unlinked_path(self) -> Path:
+        """The agencies with whose nodes there are no links."""
+        return self.path / "unlinked.json"
+
+    @property
+    def journal_path(self) -> Path:
+        """The journal of readings of marked records that are not in the node's log yet."""
+        return self.path / "consultations.journal"
+
+    @property
+    def files_path(self) -> Path:
+        """Attached files, in chunks."""
+        return self.path / "files"
+
+    @property
+    def incoming_path(self) -> Path:
+        """A bundle on its way to the running node."""
+        return self.path / "incoming"
+
+    @property
+    def intake_path(self) -> Path:
+        """The bundle in which `hamkor stick` is handing entries to the node."""
+        return self.path / "stick.bundle"
+
+    @property
+    def met_path(self) -> Path:
+        """There if a stick reached the node while it was stopped."""
+        return self.path / "stick-met"
+
+    @property
+    def socket_path(self) -> Path:
+        """The daemon's control socket."""
+        return self.path / "control.sock"
+
+    @property
+    def log_path(self) -> Path:
+        """The daemon's log."""
+        return self.path / "hamkor.log"
+
+    def charter(self) -> "Charter":
+        """The verified charter. Raises HomeError where there is none; FormatError or AdmissionError on a bad one."""
+        from protocol.charter import decode_charter_file, verify_charter  # not above: `find` needs no charter
+
+        return verify_charter(decode_charter_file(self.charter_file()))
+
+    def charter_file(self) -> bytes:
+        """The charter file's bytes."""
+        try:
+            return read_bounded(self.charter_path, CHARTER_BYTES_MAX)
+        except FileNotFoundError:
+            raise HomeError(
+                "{path} has no charter; create the home with: hamkor init --charter FILE --home {path}", path=self.path
+            ) from None
+
+
+def peer_id(key: PublicKey) -> str:
+    """The libp2p peer id of a node's key, as text: the part after /p2p/ in its addresses."""
+    import base58  # not above: few commands name a peer
+
+    return base58.b58encode(b"\x00\x24\x08\x01\x12\x20" + key).decode()
+
+
+def whole_address(address: str, key: PublicKey) -> str:
+    """A dialable address of node `key`: adds the peer id if it is missing."""
+    return address if "/p2p/" in address else f"{address}/p2p/{peer_id(key)}"
+
+
+def dialable(settings: Settings, key: PublicKey) -> tuple[str, ...]:
+    """The addresses that others can dial, as far as the settings tell: no "any" interface, no port 0."""
+    named = settings.announce or settings.listen
+    useful = [address for address in named if not address.startswith(("/ip4/0.0.0.0/", "/ip6/::/"))]
+    return tuple(whole_address(address, key) for address in useful if not address.endswith("/tcp/0"))
+
+
+@dataclass(frozen=True, slots=True)
+class FoundHome:
+    """Where a command's home is. of_machine: nobody named it, and it is that of the package's service."""
+
+    path: Path
+    of_machine: bool = False
+
+
+def find_home(named: Path | None, *, new: bool = False) -> FoundHome:
+    """The home that is named, else that of HAMKOR_HOME, else ~/.hamkor if it exists, else the machine's if that does.
+
+    new: a node is to be made there. An account that may not make the machine's node makes its own.
+    Raises LocalError where the account has no home directory, and needs one.
+    """
+    if chosen := named or os.environ.get("HAMKOR_HOME"):
+        return FoundHome(Path(chosen))
+    shared = machine_home()
+    if shared is None or has_own_home() or (new and not os.access(shared, os.W_OK, effective_ids=True)):
+        return FoundHome(own_home())
+    return FoundHome(shared, of_machine=True)
+
+
+def open_home(path: Path) -> Home:
+    """The home at `path`. Raises HomeError when it is none or its settings are wrong."""
+    try:
+        text = decoded(read_bounded(path / SETTINGS, _MIB))
+    except FileNotFoundError:
+        if is_machine_home(path):
+            raise HomeError("this machine has no node yet; root makes it with: hamkor setup, or hamkor found") from None
+        raise HomeError("{path} is not a hamkor home: make one with hamkor init, or give --home", path=path) from None
+    except OSError as error:
+        if isinstance(error, PermissionError):
+            with suppress(OSError):  # the folders above it are closed, too
+                raise not_served(path) from None
+        raise HomeError("{path} cannot be read: {strerror}", path=path / SETTINGS, strerror=error) from None
+    refuse_foreign_links(path)
+    if text is None:
+        raise HomeError("{path} is not UTF-8 text", path=path / SETTINGS)
+    try:
+        values = tomllib.loads(text)
+    except tomllib.TOMLDecodeError as error:
+        raise HomeError("{path} is not valid TOML: {error}", path=path / SETTINGS, error=error) from None
+    around = path.resolve().parent
+    if around == Home(around.parent).pasts_path and (around.parent / SETTINGS).exists():  # none reads it unnoticed
+        raise HomeError("{path} is a copy of a node's past state; read it with: hamkor as-of", path=path)
+    home = Home(path, _settings(values, path / SETTINGS))
+    exercise = _exercise(home)
+    go_by(around / CLOCK_FILE if exercise else None)
+    return replace(home, exercise=exercise)
+
+
+def _exercise(home: Home) -> str:
+    """The network's name if it is an exercise; else "", even if the charter is unreadable."""
+    try:
+        file = read_bounded(home.charter_path, CHARTER_BYTES_MAX)
+        if EXERCISE.encode() not in file:
+            return ""
+        from protocol.charter import decode_charter_file  # as in `Home.charter`
+
+        return decode_charter_file(file).charter.exercise
+    except (OSError, HamkorError):
+        return ""
+
+
+def create_home(path: Path, charter_file: bytes, settings: Settings) -> Home:
+    """Make a new home, mode 0700. Raises HomeError when there is one already or the folder cannot be made.
+
+    A folder that was made for it, and lets a group through, is a home for that group.
+    """
+    try:
+        owned_folder(path)
+        settings = settings if settings.group else replace(settings, group=group_of(path))
+        home = Home(path, settings)
+        if not settings.group and not any(path.iterdir()):  # a folder that was made for it, perhaps open to all
+            path.chmod(0o700)
+        if (path / SETTINGS).exists():
+            raise HomeError("{path} is a hamkor home already; nothing was changed", path=path)
+        replace_file(home.charter_path, charter_file, group_reads=_is_shared(home))
+        write_settings(home)
+    except OSError as error:
+        raise HomeError("{path} cannot be made a home: {strerror}", path=path, strerror=error) from None
+    return home
+
+
+def write_settings(home: Home) -> None:
+    """Write `home.settings` with the comments that explain them; replaces the file in one step, durably."""
+    values = home.settings
+    text = _TEMPLATE.format(
+        listen=_toml(values.listen),
+        announce=_toml(values.announce),
+        peers=_toml(values.peers),
+        links=f"links = {values.links}" if values.links else "# links = 1",
+        store_mib_max=values.store_mib_max,
+        fetch_kib_max=values.fetch_kib_max,
+        sync_interval_s=values.sync_interval_s,
+        checkpoint_s=values.checkpoint_s,
+        log_level=values.log_level,
+        group=f'group = "{values.group}"' if values.group else '# group = "officers"',  # 0.1 knows no such setting
+    )
+    replace_file(home.path / SETTINGS, text.encode(), group_reads=_is_shared(home))
+
+
+def _is_shared(home: Home) -> bool:
+    """Whether the home is open to the group of its settings, whose accounts must read those and the charter."""
+    return bool(home.settings.group) and group_of(home.path) == home.settings.group
+
+
+def read_bounded(path: Path, size_max: int) -> bytes:
+    """The file's bytes. Raises OSError, and HomeError when it is larger than `size_max`."""
+    with path.open("rb") as file:
+        raw = file.read(size_max + 1)
+    if len(raw) > size_max:
+        raise HomeError(
+            "{path} is larger than {size_max} bytes; it is not what it should be", path=path, size_max=size_max
+        )
+    return raw
+
+
+def _toml(values: Sequence[str]) -> str:
+    quoted = ['"' + value.replace("\\", "\\\\").replace('"', '\\"') + '"' for value in values]
+    return "[" + ", ".join(quoted) + "]"
+
+
+def _settings(values: Mapping[str, object], path: Path) -> Settings:
+    known = Settings.__dataclass_fields__
+    for name in values:
+        if name not in known:
+            raise HomeError(
+                "{path}: unknown setting {name}; known are {known}",
+                path=path,
+                name=repr(name),
+                known=", ".join(sorted(known)),
+            )
+    default = Settings()
+    return Settings(
+        listen=_texts(values, "listen", default.listen, path),
+        announce=_texts(values, "announce", default.announce, path),
+        peers=_texts(values, "peers", default.peers, path),
+        links=_number(values, "links", default.links, (0, 256), path),
+        store_mib_max=_number(values, "store_mib_max", default.store_mib_max, (0, 1 << 24), path),
+        fetch_kib_max=_number(values, "fetch_kib_max", default.fetch_kib_max, (0, 64 * 1024), path),
+        sync_interval_s=_number(values, "sync_interval_s", default.sync_interval_s, (1, 86_400), path),
+        checkpoint_s=_number(values, "checkpoint_s", default.checkpoint_s, (0, 86_400), path),
+        log_level=_word(values, "log_level", default.log_level, ("debug", "info", "warning", "error"), path),
+        group=_group(values, default.group, path),
+    )
+
+
+def _texts(values: Mapping[str, object], name: str, default: tuple[str, ...], path: Path) -> tuple[str, ...]:
+    value = values.get(name, default)
+    if not isinstance(value, (list, tuple)) or not all(isinstance(item, str) for item in value):
+        raise HomeError(
+            '{path}: {name} must be a list of addresses, such as ["/ip4/0.0.0.0/tcp/4090"]', path=path, name=name
+        )
+    for item in value:
+        if not item.startswith("/") or len(item.encode()) > ADDRESS_BYTES_MAX:
+            raise HomeError(
+                "{path}: {name} holds {item}; an address looks like /ip4/192.0.2.7/tcp/4090",
+                path=path,
+                name=name,
+                item=repr(item[:80]),
+            )
+    return tuple(value)
+
+
+def _number(values: Mapping[str, object], name: str, default: int, bounds: tuple[int, int], path: Path) -> int:
+    value = values.get(name, default)
+    if type(value) is not int or not bounds[0] <= value <= bounds[1]:
+        raise HomeError(
+            "{path}: {name} must be a whole number from {least} to {most}",
+            path=path,
+            name=name,
+            least=bounds[0],
+            most=bounds[1],
+        )
+    return value
+
+
+def _word(values: Mapping[str, object], name: str, default: str, allowed: tuple[str, ...], path: Path) -> str:
+    found = values.get(name, default)
+    if not isinstance(found, str) or found not in allowed:
+        raise HomeError("{path}: {name} must be one of {allowed}", path=path, name=name, allowed=", ".join(allowed))
+    return found
+
+
+@contextmanager
+def socket_address(path: Path) -> Iterator[str]:
+    """An address for binding or connecting to `path`, however long. Raises OSError if its folder is missing."""
+    if len(os.fsencode(path)) <= SOCKET_PATH_BYTES_MAX:
+        yield str(path)
+        return
+    folder = os.open(path.parent, os.O_PATH | os.O_DIRECTORY | os.O_CLOEXEC)
+    try:
+        yield f"/proc/self/fd/{folder}/{path.name}"
+    finally:
+        os.close(folder)
+
+
+def _group(values: Mapping[str, object], default: str, path: Path) -> str:
+    found = values.get("group", default)
+    if not isinstance(found, str) or (found and _GROUP.fullmatch(found) is None):
+        raise HomeError("{path}: group must be the name of a group of this machine", path=path)
+    return found
+
+
+def is_closed(home: Home) -> bool:
+    """Whether this account may ask the node, and is let through its folder, and does not see the files in it."""
+    return home.path.is_dir() and not os.access(home.path, os.R_OK, effective_ids=True)
+
+
+def is_alive(home: Home) -> bool:
+    """Whether a daemon listens in this home."""
+    with suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as stream:
+        stream.settimeout(CONNECT_WAIT_S)
+        with socket_address(home.socket_path) as address:
+            stream.connect(address)
+        return True
+    return False

@@ -1,0 +1,77 @@
+"""Recovers a home that lost its store and kept its key: a new store starts from the charter, and peers refill it.
+
+A marker file stays in the store until the node has caught up with a peer. Meanwhile nodes that were heard before, or
+are in the settings, may link although nothing here certifies them yet. The node signs nothing, because only its peers
+know how far its log went.
+"""
+
+from contextlib import closing
+from pathlib import Path
+
+from keys.files import create_file
+from keys.signing import PublicKey
+from ledger.entries.ledger import Ledger, create, load
+from ledger.entries.recount import measure_anew
+from ledger.storage import Storage
+from node.home.last_seen import load_heard
+from node.home.layout import Home
+
+
+def is_gone(home: Home) -> bool:
+    """Whether there is no store in a home that once had one, or nothing in its file."""
+    file = home.store_path / "data.mdb"
+    return not file.is_file() or not file.stat().st_size
+
+
+def is_awaited(home: Home) -> bool:
+    """Whether the store was recreated and is not yet known to be complete."""
+    return _sign(home).exists()
+
+
+def load_or_renew(home: Home, storage: Storage) -> Ledger:
+    """The ledger in a home's store; a new one where that is empty."""
+    with storage.read() as view:
+        is_empty = view.get("meta", b"format") is None
+    if is_empty:
+        forget_index(home)
+    if is_empty and not is_awaited(home):
+        create_file(_sign(home), b"")
+    if not is_empty:
+        measure_anew(storage)
+    ledger = create(storage, home.charter_file()) if is_empty else load(storage)
+    ledger.awaited = is_awaited(home)
+    return ledger
+
+
+def renew(home: Home) -> bool:
+    """Recreate a home's store if it is gone; True if it was."""
+    if not is_gone(home):
+        return False
+    with closing(home.open_store()) as storage:
+        load_or_renew(home, storage)
+    return True
+
+
+def forget_index(home: Home) -> None:
+    """Reset the search index: its arrival numbers belong to the lost store.
+
+    Peers may refill the new store past the index's cursor within a second. Raises StorageError.
+    """
+    from ledger.search.sqlite.projection import Projection  # not above: SQLite is loaded only where it is needed
+
+    if home.search_path.exists():
+        Projection(home.search_path).start_again()
+
+
+def complete(home: Home) -> None:
+    """Mark the refilled store as complete. Raises OSError."""
+    _sign(home).unlink(missing_ok=True)
+
+
+def known_before(home: Home, given: frozenset[PublicKey]) -> frozenset[PublicKey]:
+    """The nodes that may link while nothing certifies them here; given: those of the settings."""
+    return given | load_heard(home).keys()
+
+
+def _sign(home: Home) -> Path:
+    return home.store_path / "awaited"

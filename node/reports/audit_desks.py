@@ -1,0 +1,41 @@
+"""What an audit says of hit or no hit, as lines: how much each desk asked, and who asked what and why."""
+
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from node.text.formatting import when
+from node.text.i18n import _
+
+
+def hit_sections(report: Mapping[str, Any]) -> Iterator[tuple[str, list[str]]]:
+    """Titles, each with its lines. The latest target comes first."""
+    sealed = report.get("sealed", {})
+    if sealed.get("desks"):
+        yield _("what the desks asked"), [_desk_line(desk, sealed.get("asked", {})) for desk in sealed["desks"]]
+    if sealed.get("targets"):
+        yield _("who asked what, and why"), [_target_line(target) for target in reversed(sealed["targets"])]
+    if "replies" in sealed:
+        line = _("answers checked: {count}; with a hit: {hits}").format(**sealed["replies"])
+        yield _("what the own desk answered"), [line]
+
+
+def _desk_line(desk: Mapping[str, Any], asked: Mapping[str, Any]) -> str:
+    if desk["agency"] in asked:
+        text = _("{agency}: questions: {questions}; items asked once: {once}, kept: {kept}")
+        return text.format(agency=desk["agency"], **asked[desk["agency"]])
+    if desk["questions"]:
+        return _("{agency}: questions: {questions}; items in one day: at most {day_items_max}").format(**desk)
+    return _("{agency}: entries for one other desk, questions or answers: {for_one}").format(**desk)
+
+
+def _target_line(target: Mapping[str, Any]) -> str:
+    why = f"«{target['why']}»" if target["why"] else _("record {id}").format(id=target["record"][:7])
+    parts = [f"{when(target['time_ms'])} {target['by']}: {', '.join(target['selectors'])}", why]
+    parts += {"keep": [_("kept on watch")], "silent": [_("kept in silence")]}.get(target["mode"], [])
+    for name, text in (
+        ("agreed", _("agreed to by {names}")),
+        ("calls", _("told to call {names}")),
+        ("askers", _("also asked about by {names}")),
+    ):
+        parts += [text.format(names=", ".join(target[name]))] if target[name] else []
+    return "; ".join(parts)

@@ -1,0 +1,157 @@
+"""The report as a paper that an office can file: one A4 sheet of figures with a line to sign, and a list as its annex.
+
+It has no ids, codes or words about nodes. `seizures.py` has the working page, which shows those.
+"""
+
+from collections.abc import Mapping, Sequence
+from datetime import datetime, time, timedelta
+from decimal import Decimal
+from typing import Any, Final
+
+from node.reports.html import escaped, marked_words, section, table, whole_page
+from node.reports.seizures import map_figure, month_figure, record_time, warning_not_searched
+from node.text.double_counting import uncounted_notes
+from node.text.i18n import _, language
+from node.text.labels import type_label, unit_text
+from protocol.zone import local
+
+_ROWS_MAX: Final = 8  # of a table on the first sheet; the smallest are added up in the last row
+_ON_FIRST_SHEET: Final = 2  # records that need no annex
+_STYLE: Final = """
+.pair { display: flex; justify-content: space-between; } .pair section { width: 48%; } .pair th.n { width: auto; }
+h2 { margin: 1rem 0 .3rem; } p.period { font-size: 1.15rem; margin: 0; } svg.map { margin: .8rem auto 0; }
+.pair td.n { white-space: pre; } .sign { margin-top: 1.2rem; break-inside: avoid; } .sign p { margin: 1.1rem 0 0; }
+@media print { svg.map { width: 138mm; height: 91mm; } }
+"""
+
+
+def render_paper(report: Mapping[str, Any]) -> str:
+    """The page, in the language in use. report: what `hamkor report` gathers."""
+    title, period = _("Report on drug seizures"), period_text(report["since_ms"], report["until_ms"], report["made_ms"])
+    records = section(_("Records"), _records(report)) if report["records"] else ""
+    short = len(report["records"]) <= _ON_FIRST_SHEET
+    parts = [f'<h1>{escaped(title)}</h1>\n<p class="period">{escaped(period)}</p>']
+    if report["selection"]:
+        parts.append(f'<p class="made">{escaped(_("Only: {selection}").format(selection=report["selection"]))}</p>')
+    parts += [warning_not_searched(report, _), _figures(report), records if short else ""]
+    parts += [f'<p class="note">{escaped(" ".join(_notes(report)))}</p>', _signature(report)]
+    if not short:
+        months = section(_("Seizures by month"), month_figure(report["months"], _)) if report["months"][1:] else ""
+        parts.append(f'<section class="rows"><h1>{escaped(_("Annex"))}</h1>\n{months}\n{records}</section>')
+    sealed = _("SEALED, only for: {readers}").format(readers=report["readers"]) if report["sealed"] else ""
+    mark = " · ".join(filter(None, (sealed, marked_words(report["marked"], sealed=False, translate=_))))
+    return whole_page(f"{title}. {period}", language(), parts, mark, str(report["network"]), style=_STYLE)
+
+
+def paper_lines(report: Mapping[str, Any]) -> list[str]:
+    """What the paper says, for the screen: its period, its totals, and what they leave out."""
+    agencies = report["agencies"]
+    lines = [_("Report on drug seizures"), period_text(report["since_ms"], report["until_ms"], report["made_ms"])]
+    if report["selection"]:
+        lines.append(_("Only: {selection}").format(selection=report["selection"]))
+    lines.append(f"  {_('seizures')}: {sum(row['count'] for row in agencies)}")
+    lines += [f"  {row['name']}: {', '.join(_amounts([row]))}" for row in report["substances"][:_ROWS_MAX]]
+    if rest := report["substances"][_ROWS_MAX:]:
+        lines.append("  " + _("and {count} more").format(count=len(rest)))
+    return [*lines, *_notes(report)]
+
+
+def nothing_fits(report: Mapping[str, Any]) -> str:
+    """A warning where the words of a query, not the period, may be why a paper has no seizure; else ""."""
+    if report["agencies"] or not report["selection"]:
+        return ""
+    text = _("NO SEIZURE FITS {selection}. Only that was looked for: the period may have other seizures.")
+    return text.format(selection=report["selection"])
+
+
+def period_text(since_ms: int | None, until_ms: int | None, now_ms: int) -> str:
+    """A period in words. until_ms: the first moment after it."""
+    end = local(now_ms if until_ms is None else min(until_ms, now_ms))
+    last = _day_text(end - timedelta(seconds=1))
+    if until_ms is not None and until_ms < now_ms and end.time() != time():
+        last += f" {end - timedelta(seconds=1):%H:%M}"
+    if since_ms is None:
+        return _("Up to {last}").format(last=last)
+    begin = local(since_ms)
+    first = _day_text(begin) + (f" {begin:%H:%M}" if begin.time() != time() else "")
+    return first if first == last or since_ms > now_ms else _("From {first} to {last}").format(first=first, last=last)
+
+
+def _day_text(day: datetime) -> str:
+    months = _("January February March April May June July August September October November December").split()
+    return _("{day} {month} {year}").format(day=day.day, month=months[day.month - 1], year=day.year)
+
+
+def _figures(report: Mapping[str, Any]) -> str:
+    agencies = report["agencies"]
+    if warning := nothing_fits(report):
+        return f'<div class="warning" role="note"><strong>{escaped(warning)}</strong></div>'
+    if not agencies:
+        return f"<p>{escaped(_('No seizure is on record.'))}</p>"
+    figures = ((sum(row["count"] for row in agencies), _("seizures")), (", ".join(_amounts(agencies)), _("seized")))
+    items = "".join(f"<li>{escaped(name.capitalize())}<strong>{escaped(sum_)}</strong></li>" for sum_, name in figures)
+    tables = section(_("Substances"), _totals(report["substances"])) + section(_("Agencies"), _totals(agencies))
+    return f'<ul class="figures">{items}</ul>\n<div class="pair">{tables}</div>\n{map_figure(report, _)}'
+
+
+def _totals(rows: Sequence[Mapping[str, Any]]) -> str:
+    named = rows if len(rows) <= _ROWS_MAX else rows[: _ROWS_MAX - 1]
+    cells = [(escaped(row["name"]), row["count"], escaped("\n".join(_amounts([row])))) for row in named]
+    if rest := rows[len(named) :]:  # no count: one seizure may have several of these substances
+        cells.append((escaped(_("and {count} more").format(count=len(rest))), "", escaped("\n".join(_amounts(rest)))))
+    return table(("", _("seizures"), _("amount")), cells, ("", "n", "n"))
+
+
+def _amounts(rows: Sequence[Mapping[str, Any]]) -> list[str]:
+    """The exact mass of some rows together, then what they have in other units."""
+    grams = sum((Decimal(row["mass_g"]) for row in rows), Decimal(0))
+    sums = {"kg": grams / 1000} if grams >= 1000 else {"g": grams}
+    for unit, amount in (item for row in rows for item in row["other"].items()):
+        sums[unit] = sums.get(unit, Decimal(0)) + Decimal(amount)
+    return [f"{_number(amount)}\u00a0{unit_text(unit) if unit else '?'}" for unit, amount in sums.items() if amount]
+
+
+def _number(amount: Decimal) -> str:
+    text = f"{amount.normalize():,f}".replace(",", " ")
+    return text if language() == "en" else text.replace(".", ",")
+
+
+def _notes(report: Mapping[str, Any]) -> list[str]:
+    """What the figures leave out, or may count twice."""
+    double = report["double"]
+    counts = (
+        (_("Second reports of a joint seizure, not counted: {count}."), double["same"]),
+        (_("Seizures that may be counted twice: {count}."), double["possibly"]),
+        (_("Only the latest {count} seizures were checked for double reports."), double["compared"]),
+        (_("Restricted records that are left out: {count}."), report["marked_left_out"]),
+    )
+    notes = [text.format(count=count) for text, count in counts if count] + uncounted_notes(double)
+    if silent := ", ".join(str(node.get("name") or "?") for node in report["not_heard"]):
+        notes.append(_("The latest reports of these units may be missing: {units}.").format(units=silent))
+    return notes if report["with_sealed"] else [*notes, _("Sealed records are not included.")]
+
+
+def _signature(report: Mapping[str, Any]) -> str:
+    made, blank = local(report["made_ms"]), "_" * 22
+    lines = (
+        _("Prepared by: {name}, {time}").format(name=report["maker"] or blank, time=f"{_day_text(made)} {made:%H:%M}"),
+        _("Position {blank} Name {blank} Signature {blank}").format(blank=blank),
+    )
+    return f'<div class="sign">{"".join(f"<p>{escaped(line)}</p>" for line in lines)}</div>'
+
+
+def _records(report: Mapping[str, Any]) -> str:
+    """A numbered list, in the order in which things happened."""
+    cells = []
+    for number, row in enumerate(sorted(report["records"], key=record_time), 1):
+        day = f"{local(record_time(row)[0]):%d.%m.%Y %H:%M}".removesuffix(" 00:00")
+        marks = [marked_words(row["marked"], sealed=False, translate=_), row["state"]]
+        marks += [_("SEALED, only for: {readers}").format(readers=row["readers"])] if row["sealed"] else []
+        marks += [_("perhaps reported twice")] if row["doubtful"] else []
+        marks += [_("conflict")] if row["conflicts"] else []
+        what = "".join(f'<span class="mark">[{escaped(mark)}]</span> ' for mark in marks if mark)
+        what += escaped(row["summary"] if row["type"] == "seizure" else f"{type_label(row['type'])}: {row['summary']}")
+        where = ", ".join(str(part) for part in (row["region"], row["place"]) if part)
+        cells.append((number, day, escaped(where), escaped(row["agency_name"]), what))
+    listed = table(("№", _("when"), _("where"), _("agency"), _("what")), cells, ("s", "s", "p", "p", "w"))
+    return f'<p class="note">{escaped(report["cut"])}</p>{listed}' if report["cut"] else listed

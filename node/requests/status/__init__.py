@@ -1,0 +1,1 @@
+"""The answer to `status`, and the sentences that explain it."""

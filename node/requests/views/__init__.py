@@ -1,0 +1,1 @@
+"""Builds the rows of answers from the ledger and the search index."""

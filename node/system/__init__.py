@@ -1,0 +1,1 @@
+"""The machine under the node: its clock, accounts, network interfaces, child processes and systemd."""

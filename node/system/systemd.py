@@ -1,0 +1,68 @@
+"""The node as a service of systemd: what systemd is told and hands over, and what an administrator types.
+
+The unit is `node/package/debian/hamkor.service`. One that an administrator has written gets the same treatment.
+"""
+
+import os
+import socket
+from contextlib import suppress
+from pathlib import Path
+from typing import Final
+
+from node.system.accounts import is_machine_home
+
+UNIT: Final = Path("/usr/lib/systemd/system/hamkor.service")
+BOOTED: Final = Path("/run/systemd/system")  # exists where systemd is the machine's first process: sd_booted(3)
+_CREDENTIAL: Final = "hamkor"
+_STATUS_CHARS_MAX: Final = 900  # systemd drops a message of over 4096 bytes
+
+
+def is_service_home(path: Path) -> bool:
+    """Whether the package's service runs the node in this home, or would."""
+    return is_machine_home(path) and UNIT.exists() and BOOTED.is_dir()
+
+
+def is_supervised() -> bool:
+    """Whether systemd has started this process, and waits to hear that it serves."""
+    return bool(os.environ.get("NOTIFY_SOCKET"))
+
+
+def tell_systemd(status: str, *states: str) -> None:
+    """Set the line that `systemctl status` shows, and send states such as READY=1. Source: sd_notify(3)."""
+    if not is_supervised():
+        return
+    address = os.environ["NOTIFY_SOCKET"]
+    message = "\n".join((*states, f"STATUS={' '.join(status.split())[:_STATUS_CHARS_MAX]}"))
+    # The variable may be left over from another service. A node serves all the same; systemd has its time limit.
+    with suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as out:
+        out.settimeout(1)
+        out.sendto(message.encode(errors="replace"), "\0" + address[1:] if address.startswith("@") else address)
+
+
+def passphrase_file() -> Path | None:
+    """The file in which systemd hands this process the passphrase of the node's key, if it does."""
+    folder = os.environ.get("CREDENTIALS_DIRECTORY")
+    return Path(folder, _CREDENTIAL) if folder and os.path.lexists(Path(folder, _CREDENTIAL)) else None
+
+
+def start_command(home: Path) -> str:
+    """The command that starts the stopped node of a home."""
+    return systemctl_line("start") if is_service_home(home) else "hamkor run"
+
+
+def systemctl_line(verb: str) -> str:
+    """The command that does something to the service, as this person must type it."""
+    return f"{_sudo()}systemctl {verb} hamkor"
+
+
+def passphrase_lines() -> list[str]:
+    """The command that asks for the node's passphrase and stores it for systemd, in lines that fit a terminal."""
+    # One shell for both halves: sudo within a pipe would compete with the question for the terminal.
+    return [
+        f"{_sudo()}sh -c 'systemd-ask-password |",
+        f"  systemd-creds encrypt - /etc/credstore.encrypted/{_CREDENTIAL}'",
+    ]
+
+
+def _sudo() -> str:
+    return "sudo " if os.geteuid() != 0 or os.environ.get("SUDO_USER") else ""

@@ -1,0 +1,1 @@
+"""Translation, labels and sentences. These functions return strings and print nothing."""

@@ -1,0 +1,69 @@
+"""Sentences about who reads what is sealed, and who waits for keys."""
+
+import shlex
+from collections.abc import Iterator, Mapping
+from typing import Any, Final
+
+from node.text.i18n import _
+
+_IDS_SHOWN: Final = 6
+
+
+def reader_lines(view: Mapping[str, Any]) -> Iterator[str]:
+    """Two lists: who reads what is written next, and who has left and keeps what they had."""
+    yield _("read it, and what is written next:")
+    for row in view["readers"]:
+        ways = [_("list {name}").format(name=row["list"])] if row.get("list") else []
+        ways += [_("handed on by {name}").format(name=_person(row["told_by"]))] if "told_by" in row else []
+        yield f"  {row['reader']}: {', '.join(row['people']) or '-'}" + (f" ({'; '.join(ways)})" if ways else "")
+    if view.get("former"):
+        yield _("have left, and keep what they had:")
+        for row in view["former"]:
+            why = _("key {key} has ended").format(key=row["key"][:8]) if row["ended"] else _("no longer a reader")
+            yield f"  {_person(row)}: {why}"
+
+
+def awaited_text(awaited: Mapping[str, Any]) -> str:
+    """That sealed entries are for somebody whose keys have not come, and what brings them."""
+    if awaited["helpers"]:
+        text = _("sealed entries for you: {count}; their key comes when {names} runs and is linked")
+    elif awaited["people"]:
+        text = _("sealed entries for you: {count}; their key comes when {names} next reads or writes there")
+    else:
+        text = _("sealed entries for you: {count}; no present reader is known to have their key")
+    return text.format(count=awaited["count"], names=" / ".join((awaited["helpers"] or awaited["people"])[:3]))
+
+
+def sole_reader_text(row: Mapping[str, Any]) -> str:
+    """That some entries would be lost with one person's key."""
+    ids = ", ".join(known[:7] for known in row["ids"][:_IDS_SHOWN]) + (", …" if row["count"] > _IDS_SHOWN else "")
+    text = _("sealed entries that only {name} can still open: {count} ({ids}). To hand one on: hamkor tell ID --to WHO")
+    return text.format(name=row["name"], count=row["count"], ids=ids)
+
+
+def crossing_text(row: Mapping[str, Any]) -> str:
+    """That two changes of a list crossed, and how to settle it."""
+    text = _(
+        "{list}: {adder} added {reader} while {remover} removed them. The removal holds. To settle it, give"
+        " --add or --remove again: {command}"
+    )
+    return text.format(
+        list=row["list"],
+        reader=row["reader"],
+        adder=row["added_by"]["name"],
+        remover=row["removed_by"]["name"],
+        command=shlex.join(["hamkor", "readers", row["list"], "--add", row["reader"]]),
+    )
+
+
+def list_change_text(row: Mapping[str, Any]) -> str:
+    """That somebody put this officer on a list, or took them off."""
+    if row["added"]:
+        text = _("{name} put you on the list {list}: you read all that was written for it")
+    else:
+        text = _("{name} took you off the list {list}: you read nothing new of it")
+    return text.format(name=_person(row["author"]), list=row["list"])
+
+
+def _person(author: Mapping[str, Any]) -> str:
+    return f"{author['agency']} {author['name']}" if author["name"] else str(author["key"][:12])

@@ -1,0 +1,131 @@
+"""Turn times, authors and users' text into short strings that are safe to display."""
+
+import re
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any, Final
+
+from keys.translatable import joined
+from node.text.i18n import _, spoken
+from protocol.zone import written
+
+if TYPE_CHECKING:
+    from protocol.codec import Value  # what help is written with loads nothing heavy
+
+
+def when(time_ms: "Value") -> str:
+    """A time in Uzbekistan's zone, to the minute; see `tell_zone`."""
+    if not isinstance(time_ms, int):
+        return _("never")
+    _told.add("time")
+    return written(time_ms)
+
+
+_told: set[str] = set()  # what this command has shown
+
+
+def last_heard(item: Mapping[str, Any]) -> str:
+    """Since when a node has not been heard."""
+    if item["heard_ms"] is None:
+        return _("{name}: not heard yet").format(name=item["name"])
+    return _("{name} last heard {time}").format(name=item["name"], time=when(item["heard_ms"]))
+
+
+def moment(time_ms: "Value", now_ms: int) -> str:
+    """The same: the hour of today, the day of any other."""
+    told = when(time_ms)
+    day, _blank, hour = told.partition(" ")
+    return hour if hour and day == when(now_ms)[:10] else day
+
+
+def short_ids(text: str) -> str:
+    """A text with the first digits of each whole id in it."""
+    return re.sub(r"\b([0-9a-f]{7})[0-9a-f]{57}\b", r"\1", text)
+
+
+def fit(text: str, width: int) -> str:
+    """The text on one line of at most so many letters, with an ellipsis where it is cut."""
+    line = _one_line(text)
+    return line if len(line) <= width else line[: max(0, width - 1)].rstrip() + "…"
+
+
+_SPACES: Final = re.compile(r"[\t\u00a0\u1680\u2000-\u200a\u202f\u205f\u3000]")
+
+
+def safe(text: str) -> str:
+    """Text without control characters, ends of lines excepted. Spaces of every kind become plain ones."""
+    letters = _SPACES.sub(" ", text)
+    return "".join(letter if letter.isprintable() or letter == "\n" else "\ufffd" for letter in letters)
+
+
+def _one_line(text: str) -> str:
+    return " ".join(safe(text).split("\n"))
+
+
+def span(time_ms: int) -> str:
+    """A length of time for people: 3 d 4 h, 5 h 20 min, 12 min."""
+    minutes = max(0, time_ms) // 60_000
+    days, hours, minutes = minutes // 1440, minutes // 60 % 24, minutes % 60
+    if days:
+        return _("{days} d {hours} h").format(days=days, hours=hours)
+    message = _("{hours} h {minutes} min") if hours else _("{minutes} min")
+    return message.format(hours=hours, minutes=minutes)
+
+
+def time_left(unit: Mapping[str, Any], now_ms: int) -> str:
+    """How long an asked unit has to answer, or by how much it is late; empty once it has answered."""
+    if unit["state"] in ("replied", "refused"):
+        return ""
+    if unit["due_ms"] is None:
+        return _("not received yet")
+    left = unit["due_ms"] - now_ms
+    return _("OVERDUE by {time}").format(time=span(-left)) if left < 0 else _("{time} left").format(time=span(left))
+
+
+def who_of(item: Mapping[str, Any]) -> str:
+    """The author of an entry or a value: agency/unit, and the name where there is one."""
+    author = item.get("author")
+    if not isinstance(author, Mapping):
+        return "?"
+    if author.get("claims"):
+        message = _("{agency} {name}, who does not speak for {unit}")
+        return _one_line(message.format(agency=author["agency"], name=author["name"], unit=author["claims"]))
+    where = f"{author.get('agency') or _('uncertified')}/{author.get('unit') or str(author['key'])[:8]}"
+    return _one_line(f"{where} {author.get('name') or ''}").rstrip()
+
+
+def place_of(item: Mapping[str, Any]) -> str:
+    """The author's agency and unit."""
+    author = item.get("author")
+    if not isinstance(author, Mapping):
+        return "?"
+    return _one_line(
+        f"{author.get('agency') or _('uncertified')}/{author.get('unit') or author.get('name') or author['key']}"
+    )
+
+
+def entry_note(entry: Mapping[str, Any]) -> str:
+    """The translated sentence of an entry without fields; "" for other entries."""
+    return spoken(joined(entry.get("told")) or str(entry.get("note") or ""))
+
+
+def masked_text(row: Mapping[str, Any]) -> str:
+    """The placeholder for a marked record's hidden content; "" if the row is not masked."""
+    return _("marked {mark}: --why shows it").format(mark=row.get("marked")) if row.get("masked") else ""
+
+
+def gist(hit: Mapping[str, Any]) -> str:
+    """A record's summary. Its plates come first, so that a narrow terminal does not cut them."""
+    from node.text.labels import in_words  # not above: it needs this module
+
+    text, vehicles = in_words(str(hit.get("summary", ""))), (hit.get("fields") or {}).get("vehicles")
+    plates = [plate for plate in vehicles if isinstance(plate, str)] if isinstance(vehicles, list) else []
+    for plate in plates:
+        text = text.replace(f", {plate}", "")
+    return ", ".join([*plates, text.removeprefix(f"{hit.get('type')}, ")])
+
+
+def bytes_as_hex(value: object) -> str:
+    """For `default` of `json.dumps`."""
+    if isinstance(value, bytes):
+        return value.hex()
+    raise TypeError(f"{type(value).__name__} has no JSON form")

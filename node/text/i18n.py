@@ -1,0 +1,94 @@
+"""Translates the user's messages: English in the code, Uzbek (Latin) and Russian in `locale/`.
+
+    from node.text.i18n import _
+    say(_("none known here"))
+
+Chosen by --lang, else by LC_ALL, LC_MESSAGES or LANG. Fields, codes, ids and JSON are the same in every language.
+"""
+
+import gettext
+import os
+from pathlib import Path
+from typing import Final
+
+from keys.translatable import Told, filled
+
+LANGUAGES: Final = ("en", "uz", "ru")
+_FOLDER: Final = Path(__file__).parents[1] / "locale"
+
+
+def noted(message: str) -> str:
+    """The message as it is: marks words that are translated where they are shown."""
+    return message
+
+
+_ELSEWHERE: Final = (  # words that come as codes, from argparse or from the system
+    noted("undelivered"), noted("open"), noted("acknowledged"), noted("delayed"), noted("replied"), noted("refused"),
+    noted("urgent"), noted("normal"), noted("routine"), noted("alert"), noted("update"), noted("cancel"),
+    noted("actual"), noted("exercise"), noted("test"), noted("disputed"), noted("malformed"), noted("withheld"),
+    noted("erased"), noted("closed"),
+    noted("void"), noted("uncertified"), noted("passed"), noted("agency"),
+    noted("proposed"), noted("apart"), noted("substance"), noted("region"),
+    noted("month"), noted("serial"), noted("kind"), noted("holder_unit"), noted("condition"),
+    noted("next_service"), noted("officer"), noted("from"), noted("to"), noted("period"), noted("counts"),
+    noted("issues"), noted("unit"), noted("ok"), noted("admin"), noted("node"),
+    noted("coordinator"), noted("auditor"),
+    noted("record"), noted("step"), noted("act"), noted("address"), noted("checkpoint"), noted("alarm"),
+    noted("consultation"), noted("reading"), noted("search"), noted("version"), noted("erasure"), noted("readers"),
+    noted("keys"), noted("sealed"), noted("team"), noted("desk"),
+    noted("usage: "), noted("positional arguments"), noted("options"), noted("show this help message and exit"),
+    noted("show program's version number and exit"), noted("the following arguments are required: %s"),
+    noted("unrecognized arguments: %s"), noted("argument %(argument_name)s: %(message)s"),
+    noted("invalid choice: %(value)r (choose from %(choices)s)"), noted("expected one argument"),
+    noted("expected at least one argument"), noted("not allowed with argument %s"),
+    noted("one of the arguments %s is required"), noted("invalid %(type)s value: %(value)r"),
+    noted("No such file or directory"), noted("Permission denied"), noted("No space left on device"),  # the system's
+    noted("Is a directory"), noted("Not a directory"), noted("File exists"), noted("Read-only file system"),
+    noted("Input/output error"), noted("Operation not permitted"), noted("Connection refused"),
+    noted("Address already in use"), noted("Cannot assign requested address"), noted("File name too long"),
+    noted("Too many open files"), noted("Disk quota exceeded"), noted("Directory not empty"), noted("Broken pipe"),
+)  # fmt: skip
+
+
+class _Chosen:
+    """The language in use; read from the environment when it is first needed."""
+
+    code: str | None = None
+    catalogue: gettext.NullTranslations = gettext.NullTranslations()
+
+
+def use(code: str | None = None) -> str:
+    """Switch to language `code`, or to the environment's. Returns the language now in use."""
+    if code is None:
+        names = (os.environ.get(name, "") for name in ("LC_ALL", "LC_MESSAGES", "LANG"))
+        code = next((name for name in names if name), "en")[:2].lower()
+    _Chosen.code = code if code in LANGUAGES else "en"
+    _Chosen.catalogue = gettext.NullTranslations()
+    os.environ["LANGUAGE"] = _Chosen.code  # for argparse, which asks gettext itself
+    gettext.bindtextdomain("hamkor", str(_FOLDER))
+    gettext.textdomain("hamkor")
+    if _Chosen.code != "en":
+        _Chosen.catalogue = gettext.translation("hamkor", _FOLDER, languages=[_Chosen.code], fallback=True)
+    return _Chosen.code
+
+
+def language() -> str:
+    """The language in use: en, uz or ru."""
+    return _Chosen.code or use()
+
+
+def spoken(message: str) -> str:
+    """Translate a sentence. Its values stay as they are, unless they are sentences themselves."""
+    if not isinstance(message, Told):
+        return _(message)
+    values = {name: spoken(value) if isinstance(value, Told) else value for name, value in message.values.items()}
+    return filled(_(message.template), values) if values else _(message.template)
+
+
+def _(message: str) -> str:
+    """The message in the language in use."""
+    if _Chosen.code is None:
+        use()
+    if not message:
+        return ""  # gettext would give the catalogue's header
+    return _Chosen.catalogue.gettext(message)

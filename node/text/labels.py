@@ -1,0 +1,336 @@
+"""Formats a record for people: field labels and values in the reader's language, without JSON.
+
+Typed codes are the same in every language. Pages and proofs translate them, because outsiders read those too.
+"""
+
+import re
+import sys
+from collections.abc import Mapping
+from datetime import datetime
+from typing import Final
+
+from ledger.search.language.gazetteer import region_codes, region_name, substance_codes, substance_name
+from node.text.field_lines import lines_of
+from node.text.i18n import _, language, noted
+from protocol.codec import Value
+from protocol.zone import ZONE
+
+LABELS: Final[Mapping[str, str]] = {
+    "answer": noted("answer"), "reason": noted("reason"), "remark": noted("remark"), "text": noted("text"),
+    "retracted": noted("retracted"), "review": noted("review"),
+    "until": noted("until"), "records": noted("records"), "proposal": noted("proposal"),
+    "accuracy_m": noted("accuracy, m"), "activity_at": noted("when it happened"),
+    "activity_at_as_written": noted("when it happened, as written"), "address": noted("address"),
+    "agency": noted("agency"), "aliases": noted("other names"), "amount": noted("amount"), "area": noted("area"),
+    "at": noted("time"), "at_as_written": noted("time, as written"), "citizenship": noted("citizenship"),
+    "closed_days": noted("closed to searches after, days"), "codes": noted("handling codes"),
+    "colour": noted("colour"), "concealment": noted("hiding place"), "condition": noted("condition"),
+    "counting_agency": noted("counted by"), "country": noted("country"), "counts": noted("counts"),
+    "date_of_birth": noted("date of birth"), "deadline": noted("deadline"), "declaration_no": noted("declaration"),
+    "departure_country": noted("departure country"), "destination_country": noted("destination country"),
+    "detection": noted("how it was found"), "due_at": noted("due"), "exercise": noted("exercise"),
+    "exhibit_no": noted("exhibit number"), "expected_response": noted("expected response"),
+    "expires": noted("expires"),
+    "expires_at": noted("expires"), "form": noted("form"), "from": noted("from"), "handling": noted("handling"),
+    "headline": noted("headline"), "holder": noted("holder"), "holder_unit": noted("in the hands of"),
+    "hs_code": noted("customs code"), "imei": noted("IMEI"), "import_file": noted("imported from"),
+    "import_id": noted("imported row"), "imsi": noted("IMSI"), "in_force_from": noted("in force from"),
+    "info_grade": noted("accuracy of the information"), "instruction": noted("instruction"),
+    "issued": noted("issued"), "issuer": noted("issuer"), "issues": noted("issues"), "items": noted("seized"),
+    "items_as_written": noted("seized, as written"), "kind": noted("kind"), "latitude": noted("latitude"),
+    "lead_unit": noted("lead unit"), "legal_act": noted("law applied"), "links": noted("links"),
+    "longitude": noted("longitude"), "make": noted("make"), "mass_from": noted("mass derived from"),
+    "mass_g": noted("mass, g"), "members": noted("members"), "model": noted("model"), "msisdn": noted("phone number"),
+    "name": noted("name"), "names": noted("names"), "narrative": noted("account"), "net_mass_g": noted("net mass, g"),
+    "next_service": noted("next service"), "number": noted("number"), "object": noted("object"),
+    "officer": noted("officer"), "operator": noted("operator"), "owner": noted("owner"),
+    "participants": noted("participants"), "participating_agencies": noted("agencies that took part"),
+    "period": noted("period"), "persons": noted("persons"), "phones": noted("phones"), "place": noted("place"),
+    "plate": noted("plate"), "player": noted("player"), "point": noted("point"), "position": noted("position"),
+    "precedence": noted("precedence"), "producing_country": noted("country of production"),
+    "purity_pct": noted("purity, per cent"), "purpose": noted("purpose"), "question": noted("question"),
+    "radius_m": noted("radius, m"), "recipients": noted("recipients"), "record": noted("record"),
+    "record_type": noted("type of record"), "region": noted("region"),
+    "region_as_written": noted("region, as written"), "regions": noted("regions"), "relation": noted("relation"),
+    "report_no": noted("report"), "reporting_unit": noted("reporting unit"), "review_at": noted("review on"),
+    "review_months": noted("review after, months"), "role": noted("role"), "route": noted("route"),
+    "score": noted("score"), "script": noted("script"), "seal_no": noted("seal"), "seized_at": noted("seized on"),
+    "seized_at_as_written": noted("seized on, as written"), "serial": noted("serial number"),
+    "source_grade": noted("reliability of the source"), "status": noted("status"), "substance": noted("substance"),
+    "suspects": noted("suspects"), "synopsis": noted("synopsis"), "tags": noted("tags"), "targets": noted("targets"),
+    "title": noted("title"), "tlp": noted("TLP"), "to": noted("to"), "transport": noted("carried by"),
+    "unit": noted("unit"), "urgency": noted("urgency"), "valid_until": noted("valid until"),
+    "vehicles": noted("vehicles"), "version": noted("version"), "vin": noted("VIN"), "window": noted("time window"),
+}  # fmt: skip
+TYPES: Final[Mapping[str, str]] = {
+    "alert": noted("alert"),
+    "asset": noted("equipment"),
+    "case": noted("case file"),
+    "document": noted("document"),
+    "evidence": noted("exhibit"),
+    "inject": noted("inject"),
+    "intel": noted("intelligence report"),
+    "location": noted("location"),
+    "operation": noted("operation"),
+    "person": noted("person"),
+    "phone": noted("phone"),
+    "retention": noted("retention rule"),
+    "rfi": noted("question"),
+    "roster": noted("duty roster"),
+    "seizure": noted("seizure"),
+    "sitrep": noted("situation report"),
+    "sop": noted("procedure"),
+    "vehicle": noted("vehicle"),
+}
+_STEPS: Final[Mapping[str, str]] = {
+    "tell": noted("handed on"),
+    "comment": noted("comment"),
+    "tag": noted("tag"),
+    "link": noted("link"),
+    "attach": noted("file"),
+    "retract": noted("retracted"),
+    "accept": noted("accept"),
+    "decline": noted("decline"),
+    "ack": noted("acknowledged"),
+    "reply": noted("reply"),
+    "refuse": noted("refuse"),
+    "delay": noted("delay"),
+    "receipt": noted("receipt"),
+    "read": noted("read"),
+    "give": noted("give"),
+    "take": noted("take"),
+    "move": noted("move"),
+    "service": noted("service"),
+    "grade": noted("grade"),
+    "review": noted("review"),
+    "amend": noted("correction"),
+}
+_RELATIONS: Final[Mapping[str, str]] = {
+    "cancels": noted("cancels"),
+    "updates": noted("updates"),
+    "same_event": noted("same event"),
+    "part_of": noted("part of"),
+    "mentions": noted("mentions"),
+    "related": noted("related"),
+}
+_CODED: Final = frozenset({"kind", "status", "precedence", "role", "urgency", "condition", "script"})  # fields
+_CODES: Final[Mapping[str, str]] = {  # their values, where the catalogue does not have the code itself in this sense
+    "priority": noted("priority"), "immediate": noted("immediate"), "flash": noted("flash"),
+    "latin": noted("Latin"), "cyrillic": noted("Cyrillic"), "arabic": noted("Arabic"), "other": noted("other"),
+    "suspect": noted("suspect"), "witness": noted("witness"), "victim": noted("victim"), "courier": noted("courier"),
+    "organiser": noted("organiser"), "suspended": noted("suspended"), "passport": noted("passport"),
+    "id_card": noted("identity card"), "driving_licence": noted("driving licence"), "waybill": noted("waybill"),
+    "controlled_delivery": noted("controlled delivery"), "surveillance": noted("surveillance"),
+    "search": noted("search operation"), "checkpoint": noted("road checkpoint"), "scanner": noted("scanner"),
+    "test_kit": noted("test kit"), "protective": noted("protective gear"), "radio": noted("radio"),
+    "good": noted("good"), "worn": noted("worn"), "broken": noted("broken"), "lost": noted("lost"),
+}  # fmt: skip
+_ID_DIGITS: Final = 7  # of another record's id
+GIST: Final = (  # fields that say what a record is about, in the order in which one says it
+    "items",
+    "title",
+    "headline",
+    "question",
+    "instruction",
+    "names",
+    "plate",
+    "msisdn",
+    "object",
+    "place",
+    "suspects",
+    "vehicles",
+)
+_AMOUNT: Final = re.compile(r"(?<![^ ])([a-z0-9_-]+) ([0-9.]+) ([a-z]+)(?=,|$)")  # an item, among others
+_LIKE_THOUSANDS: Final = re.compile(r"([1-9][0-9]{0,2})\.([0-9]{3})")
+THOUSANDTHS: Final = {"kg": "g", "g": "mg", "l": "ml"}
+_PLURALS: Final = {"tablet": "tablets", "package": "packages"}  # Russian abbreviates them, and Uzbek counts without
+_DERIVED: Final = frozenset({"mass_g", "mass_from"})  # they follow from the amount
+
+
+def label(field: str) -> str:
+    """The name of a field, or of a part of it; one that is not known here as it is."""
+    return _(LABELS[field]) if field in LABELS else field
+
+
+def type_label(name: str) -> str:
+    """The translated name of a record type."""
+    return _(TYPES[name]) if name in TYPES else name
+
+
+def step_label(name: str) -> str:
+    """The translated name of a step."""
+    return _(_STEPS.get(name, name))
+
+
+def relation_label(name: str) -> str:
+    """The translated name of a link's relation; one that users made up stays."""
+    return _(_RELATIONS[name]) if name in _RELATIONS else name.replace("_", " ")
+
+
+def code_label(field: str, value: Value) -> str:
+    """A field's value on one line, with the reader's word where it is one of the field's codes."""
+    if field == "region" and isinstance(value, str) and value in region_codes():
+        return region_name(value, language())
+    if field == "net_mass_g" and isinstance(value, str):
+        return amount_shown(value)
+    return _(_CODES.get(value, value)) if field in _CODED and isinstance(value, str) else value_text(value)
+
+
+def is_bookkeeping(field: str) -> bool:
+    """Whether a field only serves the program or an auditor."""
+    return field.endswith("_as_written") or field in ("import_id", "import_file")
+
+
+def step_sentence(step: str, fields: Mapping[str, Value]) -> str:
+    """The name of a step and all that it says."""
+    if isinstance(fields.get("set"), dict):
+        return _("corrected: {fields}").format(fields=set_text(fields))
+    if "chunks" in fields:
+        return f"{step_label(step)}: {fields.get('name')}"
+    if step == "link" and "to" in fields:
+        return tie_text("link", f"{fields.get('relation', '')}:{fields['to']}", gone=bool(fields.get("remove")))
+    if step == "retract" and fields.get("undo"):
+        return _("no longer retracted")
+    if step == "retract":
+        fields = {name: value for name, value in fields.items() if name != "hide"}
+    texts = [
+        code_label(name, value) if len(fields) == 1 else f"{label(name)} {code_label(name, value)}"
+        for name, value in fields.items()
+        if (step, name) != ("take", "give")
+    ]
+    return f"{step_label(step)}: {', '.join(texts)}" if texts else step_label(step)
+
+
+def set_text(fields: Mapping[str, Value]) -> str:
+    """The fields that a step sets, with their new values."""
+    changed = fields.get("set")
+    if not isinstance(changed, dict):
+        return ""
+    names = [name for name in changed if not is_bookkeeping(name)] or list(changed)
+    return "; ".join(f"{label(one)}: {'-' if changed[one] is None else code_label(one, changed[one])}" for one in names)
+
+
+def tie_text(kind: str, name: str, *, gone: bool) -> str:
+    """A tag, or a link by its relation and the other record's id, that was added or taken away."""
+    relation, _colon, other = name.partition(":")
+    what = f"{relation_label(relation)} {other[:_ID_DIGITS]}".strip() if kind == "link" else name
+    return f"{_(kind)}: {'−' if gone else '+'} {what}"
+
+
+def unit_text(unit: str) -> str:
+    """The translated name of a unit. The unit "plant" is shown as "plants", unlike the form "plant"."""
+    return _("plants") if unit == "plant" else _(unit)
+
+
+def amount_text(amount: str, unit: str = "") -> str:
+    """An amount that can be read in one way only, with the reader's decimal mark; typed again it is the same.
+
+    >>> amount_text("2.350", "kg"), amount_text("2.35", "kg"), amount_text("2.410", "mg"), amount_text("2.415")
+    ('2 kg 350 g', '2.35 kg', '2.41 mg', '2.4150')
+    """
+    if found := _LIKE_THOUSANDS.fullmatch(amount):
+        whole, part = found.groups()
+        if unit in THOUSANDTHS and int(part):
+            return f"{whole} {unit_text(unit)} {int(part)} {unit_text(THOUSANDTHS[unit])}"
+        amount = amount.rstrip("0").rstrip(".") if part.endswith("0") else f"{amount}0"
+    if language() != "en":
+        return f"{amount.replace('.', ',')} {unit_text(unit)}".strip()
+    return f"{amount} {_PLURALS[unit] if unit in _PLURALS and amount != '1' else unit_text(unit)}".strip()
+
+
+def amount_shown(amount: str, unit: str = "") -> str:
+    """`amount_text`; but as it is stored in English in a pipe, where scripts read it."""
+    return f"{amount} {unit_text(unit)}".strip() if _is_for_scripts() else amount_text(amount, unit)
+
+
+def _is_for_scripts() -> bool:
+    return language() == "en" and not sys.stdout.isatty()
+
+
+def item_text(item: Value) -> str:
+    """An item as somebody would type it; read again it is the same."""
+    if not isinstance(item, dict):
+        return str(item)
+    name = substance_name(str(item.get("substance", "")), language())
+    amount, unit, form = (str(item.get(part, "")) for part in ("amount", "unit", "form"))
+    return " ".join(filter(None, (name, amount_shown(amount, unit), _(form))))  # as written, it may be a name alone
+
+
+def item_told(item: Value) -> str:
+    """The same in a sentence: the form only where it is known, and the unit does not say it."""
+    if not isinstance(item, dict):
+        return str(item)
+    is_unknown = item.get("form") == "unspecified" and not _is_for_scripts()
+    return item_text(item | {"form": ""} if is_unknown or item.get("unit") == item.get("form") else item)
+
+
+def time_text(value: Value) -> str:
+    """A time as somebody would type it."""
+    try:
+        return datetime.fromisoformat(str(value)).astimezone(ZONE).strftime("%Y-%m-%d %H:%M")
+    except (ValueError, OverflowError):
+        return str(value)
+
+
+def _is_item(value: Mapping[str, Value]) -> bool:
+    """Whether that is something seized, or words for it: there may be some for its form and its unit alone."""
+    return "substance" in value or set(value) <= {"form", "unit"}
+
+
+def value_text(value: Value) -> str:
+    """A value on one line, without JSON."""
+    if isinstance(value, str):
+        return time_text(value) if len(value) > 18 and value[10:11] == "T" else value
+    if isinstance(value, list):
+        return ", ".join(filter(None, map(value_text, value)))  # of words for codes some may be gone
+    if isinstance(value, dict):
+        if _is_item(value):
+            return item_told(value)
+        return ", ".join(
+            text
+            if name in ("text", "name")
+            else f"{label(name)} {amount_shown(text) if name == 'net_mass_g' else text}"
+            for name, text in sorted(lines_of(value, ""), key=lambda line: line[0] != "name")
+        )
+    return str(value)
+
+
+def gist(fields: Mapping[str, Value]) -> str:
+    """A one-line summary of a record; "" if it has none of the GIST fields."""
+    return "; ".join(value_text(fields[name]) for name in GIST if fields.get(name))
+
+
+def code_text(field: str, code: str) -> str:
+    """The reader's word for a drug or a region; in English, and for all else, the code."""
+    if language() == "en":
+        return code
+    return substance_name(code, language()) if field == "substance" else page_lines(field, code)
+
+
+def in_words(summary: str) -> str:
+    """A summary as nodes make it, "heroin 2.5 kg, Sariosiyo", with the reader's words for drugs and units."""
+    if _is_for_scripts():
+        return summary
+    return _AMOUNT.sub(
+        lambda found: (
+            f"{code_text('substance', found[1])} {amount_text(found[2], found[3])}"
+            if found[1] in substance_codes()
+            else found[0]
+        ),
+        summary,
+    )
+
+
+def page_lines(field: str, value: Value) -> str:
+    """A field's value on a page: a line for each item of a list, and for each part that has a name."""
+    if isinstance(value, list):
+        return "\n".join(filter(None, (page_lines(field, item) for item in value)))
+    if isinstance(value, dict):
+        if [*value] == ["text"]:
+            return value_text(value)
+        if not _is_item(value):
+            return "\n".join(f"{label(name)}: {value_text(item)}" for name, item in value.items())
+        known = {"substance", "amount", "unit", "form"} | _DERIVED
+        more = [f"{label(name)} {value_text(item)}" for name, item in value.items() if name not in known]
+        return ", ".join([item_told(value), *more])
+    return code_label("region" if field == "regions" else field, value)

@@ -1,0 +1,33 @@
+"""Where a record has what somebody looked for, if its line in a list does not show that."""
+
+import re
+from collections.abc import Mapping
+from typing import Any, Final
+
+from ledger.records.lookalikes import compact_number
+from ledger.search.language.folding import coarse, words_of
+from node.text.field_lines import lines_of
+from node.text.labels import is_bookkeeping, label
+
+_SELECTOR: Final = re.compile(r"\b(?:plate|phone|name|text|place):|\b[a-z]+:\S+")
+_SENTENCE_END: Final = re.compile(r"(?<=\w\w[.!?])\s+|\n")
+_PHONE_DIGITS: Final = 9  # without the country
+_LETTERS_MIN: Final = 4
+_CODED: Final = frozenset({"items", "region", "regions", "links", "handling"})  # shown in the reader's words
+
+
+def matched_text(query: str, fields: Mapping[str, Any], shown: str) -> str:
+    """The first sentence that has a word or the number of a query which `shown` lacks, after its field's name."""
+    words = words_of(_SELECTOR.sub(" ", query))
+    names = [coarse(word) for word in words if word.isalpha() and len(word) >= _LETTERS_MIN]
+    number = compact_number("".join(word for word in words if not word.isalpha() or len(word) < _LETTERS_MIN))
+    number = "" if number.isalpha() else number[-_PHONE_DIGITS:]
+    names = [name for name in names if name not in coarse(shown)]
+    number = "" if number in compact_number(shown) else number
+    for field, value in fields.items() if names or number else ():
+        if field in _CODED or field.endswith("_at") or is_bookkeeping(field):
+            continue
+        for sentence in (one for _name, text in lines_of(value, "") for one in _SENTENCE_END.split(text)):
+            if (number and number in compact_number(sentence)) or any(name in coarse(sentence) for name in names):
+                return f"{label(field)}: {sentence}"
+    return ""

@@ -1,0 +1,37 @@
+"""What an action tells the person besides its result: a warning, a caveat or a hint."""
+
+from dataclasses import dataclass
+
+from keys.errors import HamkorError
+from keys.translatable import split_advice
+from node.text.i18n import spoken
+
+
+@dataclass(frozen=True, slots=True)
+class Notice:
+    """A translated sentence that is true in every front end, and separately what to type about it at a terminal.
+
+    The page shows only `text`, so that must name no command and no option.
+    """
+
+    text: str
+    advice: str = ""  # a clause or sentence for the terminal, such as "--why TEXT includes them"
+    command: str = ""  # a command that the terminal adds in parentheses, such as "hamkor review"
+    is_alarm: bool = False
+
+    def with_advice(self) -> str:
+        """Return the text followed by the command and the advice, as a terminal shows them."""
+        line = self.text
+        if self.command:
+            sentence = line.removesuffix(".")
+            line = f"{sentence} ({self.command}){line[len(sentence) :]}"
+        if not self.advice:
+            return line
+        separator = "" if not line or self.advice.startswith("\n") else " " if line[-1] in ".:!?" else "; "
+        return line + separator + self.advice
+
+
+def notice_of(message: str | HamkorError, *, is_alarm: bool = False) -> Notice:
+    """Translate an error or a message from the node into a notice, keeping its advice separate."""
+    text, advice = split_advice(message.told if isinstance(message, HamkorError) else message)
+    return Notice(spoken(text), spoken(advice), is_alarm=is_alarm)

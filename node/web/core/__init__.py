@@ -1,0 +1,1 @@
+"""What every screen needs: the request, the officer's login, dialogs and templates."""

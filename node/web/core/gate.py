@@ -1,0 +1,119 @@
+"""Who may come in: the browser that `hamkor page` opened. `tests/live/test_page_gate.py` tries each row.
+
+| who | what keeps them out |
+|---|---|
+| another account, even with the cookie (browsers give it to every port) | the kernel names the owner of the socket |
+| another site in the same browser | `Origin` on a POST, `Sec-Fetch-Site` always, a strict cookie, no frames |
+| a name that was made to mean 127.0.0.1 | `Host` must be ours, whole |
+| whoever copies the address, or lists processes | the cookie costs a ticket, which works once, for a minute |
+| a false page on our old port | a browser profile of our own (`node/web/window.py`) |
+| the next person at this machine | `no-store`; addresses and titles hold no typed word; Lock (`shift.py`) |
+| another officer on this account | every signature asks for the passphrase (`shift.py`) |
+| text and files from other agencies | templates escape; only our own scripts run; files open in a sandbox |
+
+Root, and programs of the officer's own account, cannot be kept out.
+"""
+
+import os
+import socket
+import sys
+from hmac import compare_digest
+from pathlib import Path
+from typing import Final
+
+from starlette.datastructures import MutableHeaders
+from starlette.requests import Request
+from starlette.responses import HTMLResponse, PlainTextResponse, Response
+from starlette.types import ASGIApp, Message, Receive, Scope, Send
+
+from keys.entropy import system_entropy
+from keys.locked_memory import awake_or_not_s
+from node.text.i18n import _
+
+LOOPBACK: Final = "127.0.0.1"
+TICKET_S: Final = 60.0
+_ESTABLISHED: Final = "01"  # a socket that its process has closed is listed as root's
+_HEADERS: Final = {
+    "cache-control": "no-store",
+    "content-security-policy": "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
+    "connect-src 'self'; frame-src 'self'; form-action 'self'; base-uri 'none'",
+    "x-frame-options": "DENY",
+    "x-content-type-options": "nosniff",
+    "referrer-policy": "same-origin",  # with "no-referrer" our own forms would have the Origin "null"
+    "cross-origin-opener-policy": "same-origin",
+    "cross-origin-resource-policy": "same-origin",
+}
+
+
+class PageGate:
+    """Stands before the application: refuses strangers, and sets the headers of every response."""
+
+    def __init__(self, app: ASGIApp, port: int) -> None:
+        self._app = app
+        self._port = port
+        self._host = f"{LOOPBACK}:{port}"
+        self._cookie_name = f"hamkor-{port}"
+        self._cookie = system_entropy(32).hex()
+        self._tickets: dict[str, float] = {}  # path -> when it ends
+
+    def issue_ticket(self) -> str:
+        """An address that lets one browser in."""
+        now_s, path = awake_or_not_s(), f"/open/{system_entropy(32).hex()}"
+        self._tickets = {old: end_s for old, end_s in self._tickets.items() if end_s > now_s} | {path: now_s + TICKET_S}
+        return f"http://{self._host}{path}"
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        """Answer one request."""
+
+        async def send_with_headers(message: Message) -> None:
+            if message["type"] == "http.response.start":
+                headers = MutableHeaders(scope=message)
+                for name, value in _HEADERS.items():
+                    headers.setdefault(name, value)
+            await send(message)
+
+        await self._choose(Request(scope))(scope, receive, send_with_headers)
+
+    def _choose(self, request: Request) -> ASGIApp:
+        """Who answers: the application, or a refusal."""
+        headers, client = request.headers, request.client
+        if headers.get("host") != self._host:
+            return _refusal(421)
+        if client is None or socket_owner(client, (LOOPBACK, self._port)) != os.getuid():
+            return _refusal(403)
+        if awake_or_not_s() < self._tickets.pop(request.scope["path"], 0.0):
+            return self._welcome()
+        if headers.get("sec-fetch-site", "none") not in ("none", "same-origin"):
+            return _refusal(403)
+        if request.method != "GET" and headers.get("origin") != f"http://{self._host}":
+            return _refusal(403)
+        if not compare_digest(request.cookies.get(self._cookie_name, "").encode(), self._cookie.encode()):
+            return _refusal(401)
+        return self._app
+
+    def _welcome(self) -> Response:
+        """The cookie. After a redirect the browser would withhold it, since the journey began at a file."""
+        response = HTMLResponse('<!doctype html><title>hamkor</title><meta http-equiv="refresh" content="0;url=/">')
+        response.set_cookie(self._cookie_name, self._cookie, httponly=True, samesite="strict")
+        return response
+
+
+def framed(rights: str) -> dict[str, str]:
+    """The headers of a document that one of our own screens shows inside itself."""
+    return {"content-security-policy": rights, "x-frame-options": "SAMEORIGIN"}
+
+
+def _refusal(status: int) -> Response:
+    return PlainTextResponse(_("Close this window, and open hamkor by its icon."), status)
+
+
+def socket_owner(near: tuple[str, int], far: tuple[str, int]) -> int | None:
+    """The account whose socket at `near` is connected to `far`; None where the kernel lists none."""
+    ends = (f"{int.from_bytes(socket.inet_aton(host), sys.byteorder):08X}:{port:04X}" for host, port in (near, far))
+    wanted = f": {' '.join(ends)} {_ESTABLISHED} "
+    for _attempt in range(2):  # the kernel may skip a line while other sockets close
+        with Path("/proc/net/tcp").open(encoding="ascii") as table:
+            for line in table:
+                if wanted in line:
+                    return int(line.split()[7])
+    return None

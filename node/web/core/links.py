@@ -1,0 +1,100 @@
+"""What is tied to what: records, and the people, vehicles, phones and places that they name.
+
+A tie is firm where a field names the entity. It is loose where only a text mentions it, or the spelling is similar.
+Two people of one name are one entity here: the ledger cannot tell them apart either.
+"""
+
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass, field
+from itertools import chain
+from typing import Any, Final
+
+from ledger.search.language.folding import fold, words_of
+from ledger.search.language.selectors import phone_key, phones, plate_key, plates
+from node.text.entities import entities_in
+from node.text.field_lines import lines_of
+
+POINTS_MAX: Final = 250  # records and entities together
+KINDS: Final = ("Person", "Vehicle", "Phone", "Location")
+_Row = Mapping[str, Any]
+
+
+@dataclass(frozen=True, slots=True)
+class Entity:
+    """A person, vehicle, phone or place. Those that differ only in script, spaces or the order of words are equal."""
+
+    kind: str
+    key: str
+    text: str = field(compare=False)
+
+    @classmethod
+    def named(cls, kind: str, text: str) -> "Entity":
+        """The entity that a field names."""
+        number = plate_key(text) if kind == "Vehicle" else phone_key(text) if kind == "Phone" else None
+        return cls(kind, number or " ".join(sorted(words_of(fold(text)))), number or text)
+
+    @classmethod
+    def typed(cls, text: str) -> "Entity":
+        """The plate or phone in a text; without one, the person of that name."""
+        return next(_numbers_in(text), None) or cls.named("Person", text)
+
+    @classmethod
+    def sought(cls, words: str, hits: Iterable[_Row]) -> "Entity | None":
+        """The entity that a search was for: the plate or phone in it, or one of its hits' that has all its words."""
+        wanted = set(words_of(fold(words)))
+        named = (entity for hit in hits for _name, entity in entities_of(hit["fields"]))
+        return next(chain(_numbers_in(words), (one for one in named if wanted <= set(one.key.split()))), None)
+
+    @property
+    def query(self) -> str:
+        """The search for its records."""
+        if self.kind == "Vehicle" and plate_key(self.text):
+            return f"plate:{self.key}"
+        if self.kind == "Phone" and phone_key(self.text):
+            return f"phone:{self.key}"
+        return self.text.replace(":", " ").replace('"', " ").replace("@", " ")
+
+
+def entities_of(fields: _Row) -> Iterator[tuple[str, Entity]]:
+    """(field, entity) for each that a record's fields name. A region would tie together what has nothing in common."""
+    named = [(name, Entity.named(kind, text)) for name, kind, _tie, text in entities_in(fields) if name != "region"]
+    targets = fields.get("targets")
+    named += [("targets", Entity.typed(str(text))) for text in targets] if isinstance(targets, list) else []
+    return ((name, entity) for name, entity in named if entity.key)
+
+
+def _numbers_in(text: str) -> Iterator[Entity]:
+    yield from (Entity.named("Vehicle", plate) for plate in plates(text))
+    yield from (Entity.named("Phone", phone) for phone in phones(text))
+
+
+class LinkGraph:
+    """Points, numbered as they are added, and the ties between them. A record's point is its id."""
+
+    def __init__(self, start: Entity) -> None:
+        self.points: dict[Entity | str, int] = {start: 0}
+        self.records: dict[str, _Row] = {}
+        self.ties: dict[tuple[int, int], bool] = {}  # -> whether it is firm
+        self.left_out: set[str] = set()  # records for which there was no room
+
+    def add(self, entity: Entity, hit: _Row) -> None:
+        """Add a record that a search for `entity` found, with all that it names."""
+        fields = hit.get("fields") or {}
+        text = "\n".join(line for _name, line in lines_of(fields, ""))
+        tied = dict.fromkeys([entity, *_numbers_in(text)], False) | {one: True for _name, one in entities_of(fields)}
+        if len(self.points.keys() | tied.keys() | {hit["id"]}) > POINTS_MAX:
+            self.left_out.add(hit["id"])
+            return
+        self.records[hit["id"]] = hit
+        for one, firm in tied.items():
+            self.ties[self._number(hit["id"]), self._number(one)] = firm
+
+    def tie_records(self) -> None:
+        """Add the links that officers have set between the records that are here."""
+        for record, hit in self.records.items():
+            for link in hit.get("links") or ():
+                if link["to"] in self.records:
+                    self.ties[self.points[record], self.points[link["to"]]] = True
+
+    def _number(self, point: Entity | str) -> int:
+        return self.points.setdefault(point, len(self.points))

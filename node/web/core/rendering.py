@@ -1,0 +1,138 @@
+"""Templates and static files. Whatever a template prints is cleaned and escaped."""
+
+from collections.abc import Mapping
+from functools import cache
+from hashlib import sha256
+from pathlib import Path
+from typing import Any, Final
+
+from jinja2 import Environment, FileSystemLoader
+from markupsafe import Markup
+
+from node.app.records.duplicates import seizure_text
+from node.app.records.history import history_sentences
+from node.app.teamwork.inbox import clock_of, lost_sentence, owed_sentence
+from node.app.teamwork.operations import operation_text
+from node.cli.terminal.row_lines import row_marks
+from node.reports.html import cleaned
+from node.system.clock import wall_ms
+from node.text.access import reader_lines
+from node.text.changes import difference_lines, step_told, take_differences
+from node.text.formatting import moment, time_left, when, who_of
+from node.text.i18n import _, language
+from node.text.labels import (
+    code_label,
+    gist,
+    in_words,
+    is_bookkeeping,
+    label,
+    page_lines,
+    relation_label,
+    type_label,
+    value_text,
+)
+from node.text.record_state import clock_time, days_of, is_alert_in_force, message, sender, state_sentences
+from node.web.core.links import entities_of
+from protocol.schema import resolve, type_names, type_schema
+
+_HERE: Final = Path(__file__).parents[1]
+_MEDIA: Final = {".css": "text/css", ".js": "text/javascript", ".svg": "image/svg+xml"}
+_COMMON_TYPES: Final = ["seizure", "rfi", "alert", "intel", "person", "vehicle", "phone"]
+
+
+def render(template: str, /, **values: object) -> str:
+    """The HTML of a template."""
+    return _environment().get_template(f"{template}.html").render(values)
+
+
+@cache
+def static_files() -> dict[str, tuple[bytes, str]]:
+    """Address -> content and media type. An address changes with the content, so browsers may keep these."""
+    files = {path: path.read_bytes() for path in sorted((_HERE / "static").iterdir()) if path.suffix in _MEDIA}
+    version = sha256(b"".join(files.values())).hexdigest()[:8]
+    return {f"/static/{version}/{path.name}": (content, _MEDIA[path.suffix]) for path, content in files.items()}
+
+
+def row_text(row: Mapping[str, Any]) -> str:
+    """All of an alert or a question; what any other record is about."""
+    if row.get("masked"):
+        return _("marked {mark}").format(mark=row["marked"])
+    fields = row.get("fields") if row.get("type") == "seizure" else None
+    parts = in_words(str(row.get("summary") or "")).split(", ")
+    kinds = _kinds(row["type"]) if row.get("type") in type_names() else ()
+    summary = ", ".join(code_label("kind", part) if part in kinds else part for part in parts)
+    return message(row) or gist(fields or {}) or summary
+
+
+@cache
+def _kinds(type_name: str) -> list[str]:
+    """The codes of a type's field "kind", which a node puts into summaries as they are."""
+    return [*resolve(type_schema(type_name)["properties"].get("kind", {})).get("enum", ())]
+
+
+def question_title(name: str) -> str:
+    """What a field is called in a form. name: with dots, for a part of a field."""
+    outer, _dot, last = name.rpartition(".")
+    ends = {"from": _("begins"), "to": _("ends")}
+    return ends[last] if outer and last in ends else label(last)
+
+
+class _Unindented(FileSystemLoader):
+    """Drops the indentation of templates, which would be a fifth of every screen."""
+
+    def get_source(self, environment: Environment, template: str) -> Any:
+        source, *rest = super().get_source(environment, template)
+        return "\n".join(map(str.lstrip, source.splitlines())), *rest
+
+
+def _clean(value: object) -> object:
+    return value if isinstance(value, Markup) or (isinstance(value, str) and value.isprintable()) else cleaned(value)
+
+
+@cache
+def _environment() -> Environment:
+    environment = Environment(
+        loader=_Unindented(_HERE / "templates"), autoescape=True, finalize=_clean, trim_blocks=True, auto_reload=False
+    )
+    functions = (
+        _,
+        clock_of,
+        clock_time,
+        code_label,
+        days_of,
+        entities_of,
+        history_sentences,
+        is_bookkeeping,
+        label,
+        language,
+        moment,
+        difference_lines,
+        operation_text,
+        owed_sentence,
+        page_lines,
+        question_title,
+        reader_lines,
+        relation_label,
+        row_marks,
+        row_text,
+        seizure_text,
+        sender,
+        state_sentences,
+        step_told,
+        take_differences,
+        time_left,
+        type_label,
+        value_text,
+        when,
+        who_of,
+        is_alert_in_force,
+        lost_sentence,
+    )
+    environment.globals.update(
+        {function.__name__: function for function in functions},
+        now_ms=wall_ms,
+        static=next(iter(static_files())).rpartition("/")[0],
+        common_types=_COMMON_TYPES,
+        other_types=[name for name in type_names() if name not in (*_COMMON_TYPES, "inject")],
+    )
+    return environment

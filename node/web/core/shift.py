@@ -1,0 +1,160 @@
+"""Who has entered, where their key is held, and what the page remembers for them until they lock it.
+
+| the key | is held by | a signature |
+|---|---|---|
+| is the only officer's on this account | the keeper of `hamkor unlock` | asks nothing |
+| is on an account that officers share | `key_process.py` | asks for the passphrase |
+| has no passphrase, as in an exercise | `key_process.py` | asks nothing |
+"""
+
+import os
+import subprocess
+from contextlib import suppress
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any, Final, Generic, TypeVar
+
+from keys.entropy import system_entropy
+from keys.errors import KeyFileError, UsageError
+from keys.keyfile import COSTS, KeyOwner, read_cost, read_owner
+from keys.locked_memory import awake_or_not_s
+from keys.unlocked_key import OpenedKey, opened
+from node.app.core.officer_keys import SHIFT_S, officer_keys, other_officer
+from node.app.core.session import Session
+from node.app.records.write import Target
+from node.system.subprocesses import python
+from node.text.i18n import language
+from node.web.core.key_process import open_privately
+from node.web.core.links import Entity
+from protocol.codec import Value
+
+_REMEMBERED_MAX: Final = 200  # of each kind
+_Item = TypeVar("_Item")
+
+
+class Tokens(Generic[_Item]):
+    """The latest items, each under a meaningless token: browsers keep addresses, so no plate may stand in one."""
+
+    def __init__(self) -> None:
+        self._items: dict[str, _Item] = {}
+
+    def add(self, item: _Item, token: str = "") -> str:
+        """Keep an item; returns its token."""
+        token = token or str(int.from_bytes(system_entropy(6)))
+        self._items[token] = item
+        if len(self._items) > _REMEMBERED_MAX:
+            del self._items[next(iter(self._items))]
+        return token
+
+    def get(self, token: str) -> _Item | None:
+        """The item, unless it is forgotten."""
+        return self._items.get(token)
+
+
+@dataclass(slots=True)
+class Shift:
+    """One officer's time at the page."""
+
+    path: Path
+    owner: KeyOwner
+    private_key: OpenedKey | None = None  # None: the keeper has it
+    shared: bool = False
+    ends_s: float = field(default_factory=lambda: awake_or_not_s() + SHIFT_S)  # of the private key
+    searches: Tokens[str] = field(default_factory=Tokens)
+    charts: Tokens[list[Entity]] = field(default_factory=Tokens)  # what was followed
+    uploads: dict[str, tuple[str, bytearray]] = field(default_factory=dict)  # token -> name and content
+    file_names: Tokens[str] = field(default_factory=Tokens)
+    corrections: Tokens[Target] = field(default_factory=Tokens)  # records as their forms showed them
+    last_draft_ms: int = 0
+    sent_forms: Tokens[str] = field(default_factory=Tokens)  # where each led: a form that comes twice is signed once
+    notices: list[tuple[str, bool]] = field(default_factory=list)  # for the next screen: sentence, is it an alarm
+    purpose: str = ""
+    purpose_address: str = ""  # the screen for which it was given
+    waiting: list[str] = field(default_factory=list)  # ids of what needs an answer
+    hit_views: dict[str, dict[str, Any]] = field(default_factory=dict)  # see `hit_news`
+    status: dict[str, Value] = field(default_factory=dict)  # these three: see `PageCall.status`
+    unsent: str = ""
+    status_moment: tuple[int, float] | None = None
+
+    def key(self) -> OpenedKey | None:
+        """The way to the key; None where its time is over, or `hamkor lock` has closed it."""
+        if self.private_key is not None:
+            return self.private_key if awake_or_not_s() < self.ends_s else None
+        held = opened()
+        return held if held is not None and held.public == self.owner.public else None
+
+
+class Workplace:
+    """The home that a page serves, and the shift of whoever has entered."""
+
+    def __init__(self, session: Session) -> None:
+        self.home = session.home
+        self.shift: Shift | None = None
+        self._session = session
+        self._started_keeper = False
+
+    def officers(self) -> list[tuple[Path, KeyOwner]]:
+        """Who may enter. Raises HamkorError where no officer's key is found."""
+        if (path := named_key(self._session)) is not None:
+            keys = {path: read_owner(path)}
+        else:
+            keys = {file.resolve(): owner for file, owner in officer_keys(self._session, self._session.own_key())}
+        officers = [(file, owner) for file, owner in sorted(keys.items()) if owner.rank == "officer"]
+        if not officers:
+            raise UsageError("whose key? give it with --key or in HAMKOR_KEY; to make one: hamkor help writing")
+        return officers
+
+    def welcome(self) -> None:
+        """Somebody opens a window: let them in if the key is open anyway. On a shared account it may be anybody."""
+        if self.shift is not None and self.shift.shared:
+            self.lock()
+        officers = self.officers()
+        if self.shift is None:
+            self.shift = next((shift for officer in officers if (shift := Shift(*officer)).key() is not None), None)
+        if self.shift is None and len(officers) == 1 and not has_passphrase(officers[0][0]):
+            with suppress(KeyFileError):  # it has one after all, so the first screen asks for it
+                self.enter(*officers[0], b"")
+
+    def enter(self, path: Path, owner: KeyOwner, passphrase: bytes) -> None:
+        """Begin a shift. Raises KeyFileError."""
+        self.lock()
+        if not passphrase or other_officer(self._session, path, owner) is not None:
+            self.shift = Shift(path, owner, open_privately(path, passphrase), shared=bool(passphrase))
+            return
+        words = ("--home", str(self.home.path), "--lang", language(), "unlock", f"--key={path}", "--passphrase-fd=0")
+        command, environment = python("node.cli", *words)
+        result = subprocess.run(command, env=environment, input=passphrase + b"\n", capture_output=True, check=False)
+        if result.returncode:
+            raise KeyFileError(result.stderr.decode(errors="replace").strip().removeprefix("hamkor: "))
+        self.shift, self._started_keeper = Shift(path, owner), True
+
+    def key(self) -> OpenedKey | None:
+        """The key of whoever has entered. A shift whose key is closed ends here."""
+        key = self.shift.key() if self.shift is not None else None
+        if key is None and self.shift is not None:
+            self.lock()
+        return key
+
+    def lock(self) -> None:
+        """Close the key, and forget all of the shift."""
+        shift, self.shift, self._started_keeper = self.shift, None, False
+        if shift is not None and (key := shift.private_key or shift.key()) is not None:
+            with suppress(KeyFileError):  # its process has ended already
+                key.forget()
+
+    def close(self) -> None:
+        """The page ends. A key that the officer opened at a terminal stays open."""
+        if self.shift is not None and self.shift.private_key is None and not self._started_keeper:
+            self.shift = None
+        self.lock()
+
+
+def named_key(session: Session) -> Path | None:
+    """The key file of --key or HAMKOR_KEY."""
+    path = session.key_option or os.environ.get("HAMKOR_KEY")
+    return Path(path).resolve() if path else None
+
+
+def has_passphrase(path: Path) -> bool:
+    """Whether a key file was made with one."""
+    return read_cost(path) != COSTS["none"]

@@ -1,0 +1,76 @@
+"""The session that the page gives to commands. It signs through other processes, and never opens a key file itself."""
+
+from collections.abc import Callable, Sequence
+from pathlib import Path
+
+from keys.errors import KeyFileError
+from keys.keyfile import KeyOwner
+from keys.signing import SigningKey
+from keys.unlocked_key import OpenedKey
+from node.app.core.session import Session
+from node.client import Node
+from node.home import Home
+from node.text.i18n import spoken
+from node.web.core.key_process import open_privately
+from node.web.core.shift import Shift, has_passphrase
+from protocol.entry import EntryId
+from protocol.frame import Draft
+
+
+class NoPassphraseError(Exception):
+    """Stops a command until the passphrase is typed. Its text says what was wrong with the last one."""
+
+
+class PageSession(Session):
+    """The session of one request. passphrase: the one that came with it."""
+
+    def __init__(self, home: Home, shift: Shift, key: OpenedKey, passphrase: bytes | None) -> None:
+        super().__init__(command="page", home_option=home.path, key_option=shift.path)
+        self.memory.unlocked[shift.path] = key, shift.owner
+        self.memory.exercise_named = True  # the banner does that
+        self.is_writing = False  # else it signs only notes of its own reading
+        self.has_written = False  # once the action has signed a record or a step, it must not run again
+        self._home = home
+        self._shift = shift
+        self._key = key
+        self._passphrase = passphrase
+        self._proven: OpenedKey | None = None
+
+    @property
+    def home(self) -> Home:
+        """The page's home, whose files were read when it started."""
+        return self._home
+
+    def unlock(self, path: Path, *_ranks: str) -> tuple[SigningKey, KeyOwner]:
+        """The key, by its passphrase, though it is open. Raises NoPassphraseError."""
+        if self._passphrase is None and (self._shift.shared or has_passphrase(path)):
+            raise NoPassphraseError
+        try:
+            self._proven = self._proven or open_privately(path, self._passphrase or b"")
+        except KeyFileError as error:
+            raise NoPassphraseError(spoken(error.told)) from None
+        return self._proven, self._shift.owner
+
+    def sign(
+        self,
+        node: Node,
+        signer: SigningKey,
+        key_path: Path,
+        kind: str,
+        drafts: Sequence[Draft],
+        progress: Callable[[int], None] | None = None,
+        *,
+        spaces: Sequence[bytes | None] = (),
+    ) -> list[EntryId]:
+        """As every session; on a shared account only with the passphrase."""
+        if self._shift.shared and self.is_writing:
+            signer = self.unlock(key_path)[0]
+        ids = super().sign(node, signer, key_path, kind, drafts, progress, spaces=spaces)
+        self.has_written |= kind in ("record", "step")
+        return ids
+
+    def close(self) -> None:
+        """Close this request's connections to the key: the keeper takes only so many."""
+        for key in (self._proven, self._key):
+            if key is not None and key is not self._shift.private_key:
+                key.close()

@@ -1,0 +1,1 @@
+"""Independent models against which the simulator checks the nodes."""

@@ -1,0 +1,39 @@
+"""Finds withheld bodies: those of valid entries that one machine lacks and another has."""
+
+from collections.abc import Sequence
+
+from ledger.entries.missing_bodies import SEEN, WANTED
+from sim.machines.stage import Machine
+
+
+def kept_back(machines: Sequence[Machine]) -> list[str]:
+    """A sentence on the first such body of each machine. For running machines that have converged.
+
+    Skips texts that some machine erased under orders that no longer count: it may be the only relay between the two.
+    """
+    found = []
+    for machine in machines:
+        for known in _lacking(machine):
+            entries = [(other, entry) for other in machines if (entry := other.ledger.entry(known)) is not None]
+            others = [other for other, entry in entries if entry.body is not None]
+            if others and not any(other.ledger.text_state(entry) == "erased" for other, entry in entries):
+                where = f"machine {others[0].number} has"
+                found.append(f"machine {machine.number} lacks the body of {known.hex()[:12]}, which {where}")
+                break
+    return found
+
+
+def _lacking(machine: Machine) -> list[bytes]:
+    """The entries that count of which a machine lacks the bodies."""
+    if not machine.ledger.wanted:
+        return []
+    with machine.storage.read() as view:
+        places = [value for _, value in view.scan("meta", WANTED, WANTED + b"\xff")]
+        keys = [view.get("numbers", value[:4]) for value in places]
+        rows = [view.get("rows", value[:12]) for value in places]
+    sizes = {head.key: head.size for head in machine.ledger.heads}
+    return [
+        row[:32]
+        for value, key, row in zip(places, keys, rows, strict=True)
+        if row is not None and key is not None and SEEN.unpack(value)[1] < sizes.get(key, 0)  # type: ignore[call-overload]
+    ]

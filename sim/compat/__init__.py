@@ -1,0 +1,1 @@
+"""Code that only programs written for older releases use."""

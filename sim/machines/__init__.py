@@ -1,0 +1,1 @@
+"""Simulated disks, connections and nodes."""

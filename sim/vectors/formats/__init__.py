@@ -1,0 +1,1 @@
+"""Vectors for encodings and file formats."""

@@ -1,0 +1,1 @@
+"""Vectors for what nodes send to each other."""

@@ -1,0 +1,203 @@
+"""Generate `document.json`: records with their steps, and the resulting state of each record (SPEC.md 10.1).
+
+The expected values are written out here, slot by slot, not computed.
+"""
+
+from collections.abc import Iterator, Sequence
+from datetime import datetime, timedelta, timezone
+
+from protocol.body import encode_record, encode_step
+from protocol.entry import Entry, EntryId
+from sim.vectors.fixtures.ledger import Script
+from sim.vectors.fixtures.vector_cast import Case, filler
+
+OTHER = filler("another record").hex()
+CHUNKS = filler("a list of chunks").hex()
+
+
+class _DocumentStory(Script):
+    """One record by officer one, and steps on it by the officers one and two of mia and three of scc."""
+
+    def __init__(self, fields: dict[str, object]) -> None:
+        super().__init__()
+        self.certify("mia", "officer one", "officer", "mia")
+        self.certify("mia", "officer two", "officer", "mia")
+        self.certify("scc", "officer three", "officer", "scc")
+        self.record = self.write("officer one", "record", encode_record("seizure", fields)).id
+
+    def step(self, number: str, name: str, fields: dict[str, object], saw: Sequence[Entry | EntryId] = ()) -> Entry:
+        """Write a step by officer `number` ("one", "two" or "three"), whose refs name the steps in `saw`."""
+        refs = [earlier.id if isinstance(earlier, Entry) else earlier for earlier in saw]
+        return self.write(f"officer {number}", "step", encode_step(self.record, name, fields), [self.record, *refs])
+
+    def amend(self, number: str, place: object, saw: Sequence[Entry | EntryId] = ()) -> Entry:
+        """Write a step by officer `number` that sets the field `place`."""
+        return self.step(number, "amend", {"set": {"place": place}}, saw)
+
+    def state_case(
+        self, name: str, proposals: Sequence[Entry] = (), counts: dict[str, int] | None = None, **slots: object
+    ) -> Case:
+        """Return a case that states the record's slots and open proposals after the steps so far.
+
+        `slots` may give `fields` ({name: [value, ...]}), `tags`, `links`, `files` and `retracted`. By default the place
+        is Denov and the others are empty. `counts` gives the size of each log that does not count in full.
+        """
+        expected = {"fields": {"place": ["Denov"]}, "tags": [], "links": [], "files": [], "retracted": []} | slots
+        case = self.case(name, counts or {}, {})
+        return {
+            "name": name,
+            "hex": case["hex"],
+            "record": self.record.hex(),
+            **expected,
+            "proposals": sorted(proposal.id.hex() for proposal in proposals),
+        }
+
+
+def _make_amendment_cases() -> Iterator[Case]:
+    """Yield cases in which amendments replace or conflict with one another."""
+    story = _DocumentStory({"place": "Denov"})
+    first = story.amend("one", "Termiz")
+    yield story.state_case("an amendment takes the place of what it saw", fields={"place": ["Termiz"]})
+    second = story.amend("two", "Boysun")
+    yield story.state_case("two that did not see each other both stand", fields={"place": ["Boysun", "Termiz"]})
+    third = story.amend("two", "Sherobod", [first, second])
+    yield story.state_case("who saw both settles it", fields={"place": ["Sherobod"]})
+    story.amend("one", "Sherobod", [first])
+    yield story.state_case("the same value twice is no conflict", fields={"place": ["Sherobod", "Sherobod"]})
+    story.amend("one", None, [third])
+    yield story.state_case("a removal stands as nil", fields={"place": ["Sherobod", None]})
+
+    story = _DocumentStory({"place": "Denov"})
+    story.amend("one", "Termiz", [EntryId(filler("never came"))])
+    yield story.state_case("an id that is not here was seen and says nothing", fields={"place": ["Termiz"]})
+
+    story, tags = _DocumentStory({"place": "Denov"}), [f"{number:03}" for number in range(501)]
+    story.step("one", "tag", {"add": tags[::-1]})
+    yield story.state_case("an operation changes its first 500 slots", tags=tags[1:])
+
+    story = _DocumentStory({"place": "Denov"})
+    story.step("one", "comment", {"text": "ok"})
+    story.step("one", "amend", {"set": "nonsense"})
+    story.step("one", "dance", {"set": {"place": "x"}})
+    yield story.state_case("other steps and nonsense change nothing")
+
+
+def _make_proposal_cases() -> Iterator[Case]:
+    """Yield cases in which another agency's step is a proposal that the originator accepts or declines."""
+    story = _DocumentStory({"place": "Denov"})
+    proposal = story.amend("three", "Termiz")
+    yield story.state_case("another agency's amendment is a proposal", [proposal])
+    story.step("three", "accept", {"proposal": proposal.id.hex(), "set": {"place": "Termiz"}}, [proposal])
+    yield story.state_case("whoever proposed cannot accept", [proposal])
+    story.step("one", "accept", {"proposal": proposal.id.hex(), "set": {"place": "Termiz"}})
+    yield story.state_case("an acceptance names the proposal in refs too", [proposal])
+    story.step("two", "accept", {"proposal": proposal.id.hex(), "set": {"place": "Termiz"}}, [proposal])
+    yield story.state_case("the originator accepts", fields={"place": ["Termiz"]})
+
+    story = _DocumentStory({"place": "Denov"})
+    proposal = story.amend("three", "Termiz")
+    story.step("one", "decline", {"proposal": proposal.id.hex(), "reason": "no"}, [proposal])
+    yield story.state_case("the originator declines")
+
+    story = _DocumentStory({"place": "Denov"})
+    proposal = story.step("three", "retract", {"reason": "doubtful"})
+    yield story.state_case("another agency cannot retract", [proposal])
+    retraction = story.step("one", "retract", {"reason": "counted twice"})
+    yield story.state_case("the originator retracts", [proposal], retracted=["counted twice"])
+    story.step("two", "retract", {"undo": True}, [retraction])
+    yield story.state_case("and undoes it", [proposal], retracted=[None])
+
+
+def _make_set_cases() -> Iterator[Case]:
+    """Yield cases that add and remove tags, links and files."""
+    story = _DocumentStory(
+        {"place": "Denov", "tags": ["border", "night"], "links": [{"relation": "same_event", "to": OTHER}]}
+    )
+    links = [["same_event", OTHER]]
+    yield story.state_case("tags and links of the creation", tags=["border", "night"], links=links)
+    addition = story.step("three", "tag", {"add": ["night", "car"]})
+    yield story.state_case("anybody adds", tags=["border", "car", "night"], links=links)
+    story.step("one", "tag", {"remove": ["night", "border"]})
+    yield story.state_case("a removal that did not see an addition leaves it", tags=["car", "night"], links=links)
+    story.step("one", "tag", {"remove": ["night"]}, [addition])
+    yield story.state_case("one that saw it takes it away", tags=["car"], links=links)
+    story.step("three", "link", {"to": OTHER, "relation": "same_event", "remove": True})
+    yield story.state_case("nobody takes away what two other agencies' words made", tags=["car"], links=links)
+    story.step("one", "link", {"to": OTHER, "relation": "same_event", "remove": True})
+    yield story.state_case("the originator takes a link away", tags=["car"])
+
+    story = _DocumentStory({"place": "Denov"})
+    file = {"chunks": CHUNKS, "name": "photo.jpg", "size": 1, "sha256": filler("photo").hex(), "media": "image/jpeg"}
+    attachment = story.step("three", "attach", file)
+    yield story.state_case("a file", files=[CHUNKS])
+    story.step("three", "attach", file | {"detach": True}, [attachment])
+    yield story.state_case("a file that who attached it takes away")
+
+
+def _make_review_cases() -> Iterator[Case]:
+    """Yield cases about the date on which a record is due for review."""
+    story = _DocumentStory({"place": "Denov", "handling": {"review_at": "2026-03"}})
+    fields = {"place": ["Denov"], "handling": [{"review_at": "2026-03"}]}
+    yield story.state_case("a month is named", fields=fields, review_ms=_to_midnight_ms(2026, 3, 1))
+    story.step("three", "review", {"reason": "ours, too", "review_at": "2025"})
+    yield story.state_case(
+        "nobody of another agency answers", fields=fields, reviewed=[], review_ms=_to_midnight_ms(2026, 3, 1)
+    )
+    first = story.step("one", "review", {"reason": "needed", "review_at": "2031-05-17"})
+    yield story.state_case(
+        "an earlier day that is still to come",
+        fields=fields,
+        reviewed=["2031-05-17"],
+        review_ms=_to_midnight_ms(2026, 3, 1),
+    )
+    story.amend("one", "Termiz")
+    fields = {"place": ["Termiz"], "handling": [{"review_at": "2025-12-31"}]}
+    story.step("one", "amend", {"set": {"handling": {"review_at": "2025-12-31"}}})
+    yield story.state_case(
+        "a review answers what was due", fields=fields, reviewed=["2031-05-17"], review_ms=_to_midnight_ms(2031, 5, 17)
+    )
+    story.step("two", "review", {"reason": "needed", "review_at": "2029"})
+    dates = ["2029", "2031-05-17"]
+    yield story.state_case("two that did not see each other both stand", fields=fields, reviewed=dates)
+    story.step("one", "review", {"reason": "needed", "review_at": "soon"}, [first])
+    yield story.state_case(
+        "the latest names no day: as all of its type", fields=fields, reviewed=["2029", "soon"], review_ms=None
+    )
+
+
+def _to_midnight_ms(*day: int) -> int:
+    """Return the start of the day (year, month, day) in Uzbekistan (UTC+5), in ms since the epoch."""
+    return round(datetime(*day, tzinfo=timezone(timedelta(hours=5))).timestamp() * 1000)  # type: ignore[arg-type,misc]
+
+
+def _make_void_step_cases() -> Iterator[Case]:
+    story = _DocumentStory({"place": "Denov"})
+    stolen = story.amend("two", "Nowhere")
+    story.revoke("mia", "officer two", 0)
+    yield story.state_case("a void step says nothing", counts={"officer two": 0})
+    story.amend("one", "Termiz", [stolen])
+    yield story.state_case(
+        "who saw a void step holds all the same", counts={"officer two": 0}, fields={"place": ["Termiz"]}
+    )
+
+
+def documents() -> tuple[str, list[Case], list[Case]]:
+    """Return the description, valid cases and refused cases of `document.json` (SPEC.md 10.1)."""
+    about = (
+        "SPEC.md 10.1. Bundles of the network in charter.json, and what `record` says: of each field the values that"
+        " stand, sorted as JSON; nil is a removal. `tags`, `links` (relation, to) and `files` (chunks) are those that"
+        " are there, `retracted` what stands in that slot, `proposals` the open ones' ids."
+        " Where they are given: `reviewed`, the days that stand there, and `review_ms`, when the record is to be"
+        " looked at by what was said of it (10.3)."
+    )
+    return (
+        about,
+        [
+            *_make_amendment_cases(),
+            *_make_proposal_cases(),
+            *_make_set_cases(),
+            *_make_review_cases(),
+            *_make_void_step_cases(),
+        ],
+        [],
+    )
