@@ -2,7 +2,7 @@
 
 One verifier decides everywhere, because verifiers that disagree would split the ledger. libsodium refuses
 small-order and non-canonical public keys and R, and non-canonical S; which of the published edge cases it
-accepts is pinned in tests/unit/test_signing.py, and the decisive ones are tried when this is imported
+accepts is pinned in tests/keys/test_signing.py, and the decisive ones are tried when this is imported
 (`edge_signatures.py`).
 """
 

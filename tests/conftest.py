@@ -21,7 +21,10 @@ from keys import unlocked_key
 from node.cli.terminal.prompter import use_terminal
 from node.text.i18n import use
 
-os.environ["TZ"] = "UZT-5"  # where people are; elsewhere commands name the zone (tests/unit/test_times.py)
+pytest.register_assert_rewrite("tests.support")
+os.environ["TZ"] = (
+    "UZT-5"  # where people are; elsewhere commands name the zone (tests/ledger/search/language/test_moments.py)
+)
 time.tzset()
 signal.signal(signal.SIGINT, signal.default_int_handler)  # after `&` it is ignored, and commands would inherit that
 gc.set_threshold(50_000)  # each full collection walks over thousands of collected tests
@@ -34,7 +37,7 @@ os.environ.pop("COLUMNS", None)  # xdist says 80 in its workers, though nothing 
 settings.register_profile("random", deadline=None, suppress_health_check=[HealthCheck.too_slow], print_blob=True)
 settings.register_profile("seeded", settings.get_profile("random"), derandomize=True)
 settings.load_profile("seeded")
-collect_ignore_glob = [] if find_spec("fastecdsa") else ["live/test_transport*.py"]  # they import all of libp2p
+collect_ignore_glob = [] if find_spec("fastecdsa") else ["node/transport/test_*.py"]  # they import all of libp2p
 
 
 @pytest.fixture(autouse=True)

@@ -5,7 +5,7 @@
     Каримов Олим 1985     1 person alim karimau 1985  how surname and given name sound, and the year of birth
 
 The 1 is the version of these rules. Kept targets retain their original forms, so a program that makes other forms must
-give them another version and ask for both. `tests/unit/test_hit_forms.py` fails when they change.
+give them another version and ask for both. `tests/ledger/hits/test_forms.py` fails when they change.
 """
 
 import re

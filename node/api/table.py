@@ -3,7 +3,7 @@
 These are all the ways by which content leaves a node. Marked records are shown only for a purpose, which is noted first
 (SPEC.md 12); without one, no answer may depend on them. `node/requests/audit_log/disclosure.py` and
 `node/requests/audit_log/marked_search.py` see to that for requests; the commands in `BESIDE` do so themselves.
-`tests/live/test_doors.py` tries each with a marked record.
+`tests/node/requests/test_doors.py` tries each with a marked record.
 
 Rows name their functions as text, because every command loads this table and few need the code behind it.
 """

@@ -7,7 +7,7 @@ first address for ever, 250 ms before every connect, SO_REUSEPORT that hides a p
 full socket, TLS and plaintext accepted unless told otherwise), and a node that keeps one stream per peer needs
 none of it.
 
-What remains needs these workarounds. Each has its test in tests/live/test_transport_fixes.py.
+What remains needs these workarounds. Each has its test in tests/node/transport/test_libp2p_patches.py.
 
     fix                      why it is there, and when it may go
     check_version            the subclasses below rely on internals of 0.8.1; goes when they all go

@@ -31,7 +31,7 @@ from protocol.entry import read_row, signed_bytes
 from protocol.frame import decode_frame
 from protocol.message import Frame
 from tests.bench.table import Row, Table
-from tests.cluster import Cluster
+from tests.support.cluster import Cluster
 
 Signed: TypeAlias = tuple[bytes, bytes, bytes]  # key, message, signature
 

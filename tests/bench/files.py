@@ -12,7 +12,7 @@ from tests.bench.pair import WAIT_S, number
 from tests.bench.pump import stream_cost
 from tests.bench.table import Row, median
 from tests.bench.wire import processor_s
-from tests.cluster import Cluster, Node, until
+from tests.support.cluster import Cluster, Node, until
 
 _SMALL_BYTES = FILE_BYTES_MAX // 8
 _MANY = 10  # nodes that fetch at once

@@ -14,7 +14,7 @@ from tests.bench.local import BATCH, Bench, appender, take
 from tests.bench.pair import WAIT_S, Pair, holding, number
 from tests.bench.table import Row, timed
 from tests.bench.work import AUTHORS, fill, sign_reports, word
-from tests.cluster import Cluster, until
+from tests.support.cluster import Cluster, until
 
 _WORKS = ("append", "admission", "checkpoint", "sync", "find")
 _EACH = 100  # records of one log in one frame of the admission

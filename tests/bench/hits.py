@@ -10,7 +10,7 @@ from protocol.hit import KEEP
 from protocol.sealed_body import contents, seal_content
 from tests.bench.local import Bench
 from tests.bench.table import Row, rounds
-from tests.hit_world import DAY_MS, Desks
+from tests.support.hit_world import DAY_MS, Desks
 
 
 def _processor_s(work: Callable[[], object]) -> float:

@@ -27,7 +27,7 @@ from tests.bench.pair import WAIT_S, number
 from tests.bench.table import Row, Table, rounds, timed
 from tests.bench.wire import own_memory
 from tests.bench.work import AUTHORS, certify, fill, plate, report, sign_reports
-from tests.cluster import Cluster, Node, until
+from tests.support.cluster import Cluster, Node, until
 
 BATCH = 500  # what the client signs and submits together
 _FRAMES = 16  # that one transaction takes

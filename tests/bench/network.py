@@ -18,7 +18,7 @@ from tests.bench.pump import flood, stream_rate
 from tests.bench.table import Row, median
 from tests.bench.wire import folder_bytes, processor_s
 from tests.bench.work import AUTHORS, fill, report
-from tests.cluster import Cluster, Node, sign_run, until
+from tests.support.cluster import Cluster, Node, sign_run, until
 
 _MORE = 100  # records that are new in an incremental sync
 _FRAME_BYTES = 256 * 1024  # about what a frame of 512 KiB has on the wire

@@ -9,8 +9,8 @@ from time import perf_counter, sleep
 from tests.bench.local import Bench
 from tests.bench.table import Row, median
 from tests.bench.wire import processor_s
-from tests.cluster import until
-from tests.page_world import PLATE, Units, Window, page_process, running_units
+from tests.support.cluster import until
+from tests.support.page_world import PLATE, Units, Window, page_process, running_units
 
 _SEIZURES = 300
 

@@ -15,7 +15,7 @@ from protocol.codec import Value
 from protocol.entry import EntryId, Place, make_header
 from tests.bench.wire import connections, tcp_bytes
 from tests.bench.work import certify, fill, report
-from tests.cluster import Cluster, Node, seeded, until
+from tests.support.cluster import Cluster, Node, seeded, until
 
 WAIT_S = 1200.0  # on a busy machine, a million entries
 

@@ -19,7 +19,7 @@ from pathlib import Path
 
 import trio
 
-from tests.cluster import free_ports, seeded
+from tests.support.cluster import free_ports, seeded
 
 _QUEUE_BYTES = 2 * 1024 * 1024  # that wait at the sender
 _MESSAGE_BYTES = 300

@@ -29,7 +29,7 @@ from tests.bench.local import BATCH, HAMKOR, Bench, whole
 from tests.bench.pair import WAIT_S, Pair, holding, number
 from tests.bench.table import Row, rounds, timed
 from tests.bench.work import admit, plate, report
-from tests.cluster import CHEAP, Cluster, until
+from tests.support.cluster import CHEAP, Cluster, until
 
 _WRITTEN = 8 * BATCH
 _FOUND_MS = 200  # for a whole command, beside what plain records take

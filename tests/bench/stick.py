@@ -10,7 +10,7 @@ from ledger.entries.ledger import load
 from tests.bench.local import Bench
 from tests.bench.table import Row, median
 from tests.bench.work import AUTHORS, certify, fill
-from tests.cluster import Cluster, Node, seeded
+from tests.support.cluster import Cluster, Node, seeded
 
 _MEASURED = """
 import sys, time

@@ -18,8 +18,8 @@ from tests.bench.pair import WAIT_S, number
 from tests.bench.table import Row, rounds
 from tests.bench.wire import processor_s
 from tests.bench.work import plate
-from tests.cluster import CHEAP, Cluster, until
-from tests.released import released_program
+from tests.support.cluster import CHEAP, Cluster, until
+from tests.support.released import released_program
 
 _RELEASE = "3799082"
 _ROWS_MAX = 20_000

@@ -29,10 +29,10 @@ from tests.bench.local import Bench
 from tests.bench.pair import growing
 from tests.bench.table import Row, median
 from tests.bench.work import AUTHORS, fill
-from tests.cluster import Cluster, Node
-from tests.released import released_program
 from tests.soak.net import Spaces, ip, remove_stale
 from tests.soak.plan import Shape
+from tests.support.cluster import Cluster, Node
+from tests.support.released import released_program
 
 _MODEM: Final = Shape(300, 0, 0, bit_s=9600)
 _CABLE: Final = Shape(0, 0, 0)

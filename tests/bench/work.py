@@ -14,7 +14,7 @@ from protocol.body import encode_record
 from protocol.entry import NetworkId, Place
 from protocol.frame import Run
 from protocol.limits import FRAME_ENTRIES_MAX
-from tests.cluster import Cluster, Node, seeded, sign_run
+from tests.support.cluster import Cluster, Node, seeded, sign_run
 
 AUTHORS = 50
 _REGIONS = ("UZ-SU", "UZ-TK", "UZ-SA", "UZ-AN", "UZ-QA", "UZ-BU")

@@ -14,8 +14,8 @@ from typing import Any
 import pytest
 
 from node.system.clock import machine_ms
-from tests.cluster import until
-from tests.page_world import PASSPHRASE, Units, page_process, running_units
+from tests.support.cluster import until
+from tests.support.page_world import PASSPHRASE, Units, page_process, running_units
 
 pytestmark = pytest.mark.browser
 Scene = Callable[..., Any]

@@ -40,7 +40,7 @@ from protocol.hit import (
 from protocol.question import proof_of_hit
 from sim.vectors import make_vectors
 from sim.vectors.fixtures.vector_cast import Case
-from tests.hit_world import AGENCIES, DAY_MS, Desks, key
+from tests.support.hit_world import AGENCIES, DAY_MS, Desks, key
 
 FILE = make_vectors.FOLDER / "desk.json"
 ABOUT = (

@@ -44,9 +44,9 @@ from protocol.visit import open_answer
 from sim.machines.disk import MemoryStorage
 from sim.vectors.fixtures.vector_cast import NETWORK, T0, seeded
 from tests.conformance.bundles import CHARTER, CHARTER_FILE, Case, entries_in, imported
-from tests.conformance.test_document_vectors import operation
-from tests.conformance.test_home_vectors import new_home, take_in
-from tests.conformance.test_vectors import FOLDER
+from tests.support.vector_cases import FOLDER
+from tests.support.vector_homes import new_home, take_in
+from tests.support.vector_operations import operation
 
 VECTORS = json.loads((FOLDER / "bound.json").read_text())
 

@@ -1,8 +1,5 @@
 """The vectors of SPEC.md 13: names, boxes and bodies come out as they say, and no bit of them can be changed."""
 
-import json
-from typing import Any
-
 import pytest
 
 from keys.errors import FormatError
@@ -22,14 +19,7 @@ from protocol.grant import encode_grant, handed_keys, parse_grant
 from protocol.sealed_body import Content, body_key, context_of, epoch_of, open_content
 from protocol.sealed_keys import circle_pair, encode_keys, epoch_name, parse_keys, proof_of
 from protocol.team import encode_team, parse_team
-from sim.vectors import make_vectors
-
-Case = dict[str, Any]
-FILE = json.loads((make_vectors.FOLDER / "compartment.json").read_text())
-
-
-def cases(title: str, *kinds: str) -> list[Any]:
-    return [pytest.param(case, id=f"{case['is']}: {case['name']}") for case in FILE[title] if case["is"] in kinds]
+from tests.support.vector_compartments import Case, cases
 
 
 def raw(case: Case, name: str = "hex") -> bytes:

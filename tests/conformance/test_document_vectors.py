@@ -6,22 +6,10 @@ from typing import Any
 
 import pytest
 
-from ledger.entries.ledger import Ledger
-from ledger.records.document import FIELD, FILE, LINK, RETRACTED, REVIEWED, TAG, Operation, fold
+from ledger.records.document import FIELD, FILE, LINK, RETRACTED, REVIEWED, TAG, fold
 from ledger.search.reviews import stated_ms
-from protocol.body import parse_record, parse_step
-from protocol.entry import Entry
 from tests.conformance.bundles import imported, name_of, valid
-
-
-def operation(ledger: Ledger, entry: Entry) -> Operation:
-    standing = ledger.authority.of(entry.key)
-    assert standing is not None
-    body = entry.body or b""
-    step, fields = "", parse_record(body).fields if entry.kind == "record" else {}
-    if entry.kind == "step":
-        step, fields = parse_step(body).step, parse_step(body).fields
-    return Operation(entry.id, entry.key, standing.agency, entry.time_ms, step, fields, entry.refs)
+from tests.support.vector_operations import operation
 
 
 @pytest.mark.parametrize("case", valid("document"), ids=name_of)

@@ -5,11 +5,8 @@ from io import BytesIO
 import pytest
 
 from ledger.audit import audit_bundle, audit_storage
-from ledger.entries.eraser import without_body
-from protocol.frame import Run, encode_frame
-from protocol.message import Frame
-from sim.vectors.make_vectors import bundle_bytes
 from tests.conformance.bundles import CHARTER, Case, entries_in, imported, name_of, synced, valid
+from tests.support.vector_erasures import without_texts
 
 CASES = valid("erasure")
 ORDERED_ONCE = ("a key withdraws its order", "an order after its key's cutoff is void")  # that excuses a missing text
@@ -24,15 +21,6 @@ def test_node_closes_and_erases(case: Case) -> None:
             assert sorted(entry.id.hex() for entry in held if ledger.text_state(entry) == state) == case[state]
         assert {entry.id.hex() for entry in held if entry.body is None} == {*case["closed"], *case["erased"]}
     assert not audit_storage(ledger.storage, CHARTER).faults
-
-
-def without_texts(case: Case) -> bytes:
-    """The case's bundle without the bodies of records and steps."""
-    runs = [
-        Run(entry.key, entry.seq, entry.prev, (without_body(row) if entry.kind in ("record", "step") else row,))
-        for entry, row in entries_in(bytes.fromhex(case["hex"]))
-    ]
-    return bundle_bytes(Frame(0, encode_frame(runs, compress=False)))
 
 
 @pytest.mark.parametrize("case", CASES, ids=name_of)

@@ -1,8 +1,6 @@
 """The vectors of files: key file, mark, heads."""
 
-import json
 from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -12,16 +10,8 @@ from keys.mark import Mark
 from keys.signing import PublicKey
 from node.cli.commands.admin.heads import read_heads
 from protocol.sealed_file import open_piece
-from sim.vectors import make_vectors
 from sim.vectors.fixtures.vector_cast import NETWORK, OFFICER
-
-Case = dict[str, Any]
-FOLDER = make_vectors.FOLDER
-
-
-def cases(family: str, title: str) -> list[Any]:
-    listed = json.loads((FOLDER / f"{family}.json").read_text())[title]
-    return [pytest.param(case, id=case["name"]) for case in listed]
+from tests.support.vector_files import Case, cases
 
 
 def written(case: Case, folder: Path) -> Path:

@@ -23,7 +23,7 @@ from node.home.layout import whole_address
 from protocol.message import FULL, Bye, Hello, Message, NodeCall, Routes, encode_message, read_message
 from protocol.version import FLEETS, Version
 from tests.conformance.bundles import CHARTER, Case, imported, name_of, valid
-from tests.conformance.test_link_vectors import CASES, KEYS, MS, NAMES, UPTIME_NS
+from tests.support.vector_links import CASES, KEYS, MS, NAMES, UPTIME_NS
 
 NODES = frozenset(KEYS[name] for name in "ABCDEFGN")
 MORE = {name: PublicKey(name.encode() * 32) for name in "HI"}  # with these, not all link with all

@@ -12,7 +12,7 @@ from ledger.compartments.ring import Ring
 from ledger.compartments.scope import compartment
 from ledger.search.sqlite.projection import Projection
 from tests.conformance.bundles import Case, imported, name_of, valid
-from tests.conformance.test_readers_vectors import at_node
+from tests.support.vector_readers import at_node
 
 
 @pytest.mark.parametrize("case", valid("handing"), ids=name_of)

@@ -31,8 +31,8 @@ from protocol.hit import (
 from protocol.question import DeskKey
 from tests.conformance import desk_vectors
 from tests.conformance.bundles import imported
-from tests.conformance.test_vectors import cases
-from tests.hit_world import Desks, key
+from tests.support.hit_world import Desks, key
+from tests.support.vector_cases import cases
 
 unhex = bytes.fromhex
 

@@ -1,7 +1,7 @@
 """`unit.json` and `erasing.json`: the vectors that need a node with a home."""
 
 import re
-from contextlib import closing, redirect_stderr
+from contextlib import redirect_stderr
 from hashlib import sha256
 from io import BytesIO, StringIO
 from pathlib import Path
@@ -10,44 +10,17 @@ from unittest.mock import patch
 import pytest
 
 from keys.errors import UsageError
-from keys.keyfile import COSTS, KeyOwner, create_key_file
 from keys.signing import PublicKey, SigningKey
 from ledger.compartments.shared_node import unshown_spaces
-from ledger.entries.ledger import create
-from node.app.core.session import Session
 from node.app.reading.store import open_reader, write_bundle
 from node.app.sealing.parse_readers import directory_of
 from node.app.sealing.seal import write_sealed
 from node.client import open_node
 from node.client.sealed_access import fetch
-from node.files.store import FileStore
 from node.home import Home
-from node.home.layout import Settings, create_home
 from protocol.body import encode_record
-from sim.vectors.fixtures.vector_cast import NODE
-from tests.conformance.bundles import CHARTER_FILE, Case, entries_in, first_by_default, name_of, valid
-
-
-def new_home(folder: Path, key: SigningKey = NODE) -> Home:
-    home = create_home(folder / "home", CHARTER_FILE, Settings(listen=("/ip4/127.0.0.1/tcp/0",)))
-    create_key_file(home.key_path, key, b"", KeyOwner(key.public, "node", "here", "mia", ""), cost=COSTS["none"])
-    with closing(home.open_store()) as storage:
-        create(storage, CHARTER_FILE)
-    return home
-
-
-def take_in(home: Home, bundle: str) -> None:
-    path = home.path.with_name("bundle")
-    path.write_bytes(bytes.fromhex(bundle))
-    with open_node(home) as node:
-        node.ask("import", path=str(path))
-        node.ask("status")  # fills the index
-
-
-def officer_at(home: Home, key: SigningKey) -> Session:
-    path = home.path.with_name("officer.key")
-    create_key_file(path, key, b"", KeyOwner(key.public, "officer", "ali", "mia", ""), cost=COSTS["none"])
-    return Session(home_option=home.path, key_option=path)
+from tests.conformance.bundles import Case, entries_in, first_by_default, name_of, valid
+from tests.support.vector_homes import files_of, new_home, officer_at, take_in
 
 
 def shown_before_signing(home: Home, case: Case) -> list[str]:
@@ -77,17 +50,6 @@ def test_whom_a_unit_means_and_what_its_node_opens(case: Case, tmp_path: Path) -
         else:
             opened = sealed.held.epochs.keys() - unshown_spaces(sealed.held, PublicKey(bytes.fromhex(case["node"])))
             assert [space.hex() for space in opened] == [case["space"]] * case["opens"]
-
-
-def files_of(home: Home, case: Case) -> FileStore:
-    store = FileStore(home.files_path)
-    for chunk in case["chunks"]:
-        store.save(bytes.fromhex(chunk))
-    for file, step in case["attached_here"] + case["taken"]:
-        store.note_step(bytes.fromhex(file), bytes.fromhex(step))
-    for file, _ in case["attached_here"]:
-        store.pin(bytes.fromhex(file))
-    return store
 
 
 def check_what_people_are_shown(home: Home, case: Case) -> None:

@@ -7,20 +7,14 @@ from typing import Any, NamedTuple
 
 import pytest
 
-from keys.signing import PublicKey
 from ledger.entries.disk_quota import DiskQuota
 from node.engine import events
 from node.engine.engine import Engine
 from protocol.codec import decode, encode
 from protocol.frame import decode_frame
 from protocol.limits import MESSAGE_BYTES_MAX
-from tests.conformance.bundles import CHARTER, Case, imported, valid
-
-CASES = valid("link")
-KEYS = {name: PublicKey(bytes.fromhex(key)) for name, key in CASES[0]["keys"].items()}
-NAMES: dict[bytes, str] = {key: name for name, key in KEYS.items()}
-MS = 1_000_000
-UPTIME_NS = 10**15  # of the machine, when a case begins
+from tests.conformance.bundles import CHARTER, Case, imported
+from tests.support.vector_links import CASES, KEYS, MS, NAMES, UPTIME_NS
 
 
 class Sent(NamedTuple):

@@ -29,7 +29,7 @@ from protocol.entry import EntryId
 from protocol.grant import parse_grant
 from protocol.sealed_keys import parse_keys
 from tests.conformance.bundles import CHARTER, Case, imported, name_of, valid
-from tests.conformance.test_home_vectors import new_home, officer_at, take_in
+from tests.support.vector_homes import new_home, officer_at, take_in
 
 
 class Holder(NamedTuple):

@@ -12,7 +12,7 @@ from keys.signing import SigningKey
 from protocol.stick import box_pad, open_stick
 from protocol.stick_word import unpack_words
 from sim.vectors.fixtures.vector_cast import NETWORK
-from tests.conformance.test_file_vectors import Case, cases
+from tests.support.vector_files import Case, cases
 
 
 def read(case: Case) -> list[Any]:

@@ -23,7 +23,7 @@ from protocol.stick import UNFINISHED, OpenedStick, PartKind, box_pad, open_stic
 from protocol.stick_word import Word, hashes_in, unpack_words
 from sim.vectors.fixtures.vector_cast import NETWORK
 from tests.conformance.bundles import Case, first_by_default, name_of
-from tests.conformance.test_home_vectors import new_home, take_in
+from tests.support.vector_homes import new_home, take_in
 
 unhex = bytes.fromhex
 

@@ -12,9 +12,9 @@ from protocol.body import encode_record, encode_step
 from protocol.compartment import Definition, Grantee, definition
 from protocol.entry import EntryId
 from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS
-from tests import ledgers
-from tests.compartment_world import World, person
-from tests.conformance.test_compartment_vectors import Case, cases
+from tests.support import ledgers
+from tests.support.compartment_world import World, person
+from tests.support.vector_compartments import Case, cases
 
 RECORD = EntryId(bytes(32))
 

@@ -19,7 +19,7 @@ from node.files.store import FileStore
 from protocol.message import Keep, Piece, read_message
 from protocol.version import Version
 from tests.conformance.bundles import Case, imported, name_of, valid
-from tests.conformance.test_link_vectors import KEYS
+from tests.support.vector_links import KEYS
 
 PEER = KEYS["B"]
 

@@ -1,6 +1,5 @@
 """The committed vectors: what is valid is read as it says, what is not is refused, and no bit can be changed."""
 
-import json
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from hashlib import sha256
@@ -33,20 +32,15 @@ from protocol.version import parse_version
 from sim.machines.disk import MemoryStorage
 from sim.vectors import make_vectors
 from sim.vectors.fixtures.vector_cast import NETWORK, OFFICER, ROOTS, T0, founded
+from tests.support.vector_cases import cases
 
 Case = dict[str, Any]
 ERRORS = {"format": FormatError, "admission": AdmissionError, "network": NetworkMismatchError}
-FOLDER = make_vectors.FOLDER
 PARTLY_READ = {  # a newer program wrote them, and part of what they say is ignored, by SPEC.md 9.1 and 6
     "record with a name this version does not know", "version with a name this version does not know",
     "reading with a name this version does not know", "hello of a newer program",
     "unknown name, link of version 2", "an item more, link of version 2",
 }  # fmt: skip
-
-
-def cases(family: str, title: str) -> list[Any]:
-    listed = json.loads((FOLDER / f"{family}.json").read_text()).get(title, [])
-    return [pytest.param(case, id=case["name"]) for case in listed]
 
 
 def value_of(written: object) -> object:

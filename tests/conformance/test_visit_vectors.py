@@ -30,7 +30,7 @@ from protocol.spoken_words import from_words
 from protocol.visit import Answer, GuestQuestion, open_answer, open_question, seal_question
 from sim.vectors.fixtures.vector_cast import CARDS, ROOTS, T0, filler
 from tests.conformance.bundles import Case, entries_in
-from tests.conformance.test_vectors import cases
+from tests.support.vector_cases import cases
 
 unhex = bytes.fromhex
 

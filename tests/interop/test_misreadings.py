@@ -16,6 +16,7 @@ import pytest
 import trio
 
 from keys.errors import HamkorError
+from sim.vectors import make_vectors
 from tests.conformance import test_bound_vectors as bounds
 from tests.conformance import test_document_vectors, test_link_vectors, test_references, test_vectors
 from tests.conformance import test_duty_vectors as duties
@@ -28,10 +29,10 @@ from tests.conformance import test_stick_vectors as sticks
 from tests.conformance import test_stop_vectors as stops
 from tests.conformance import test_upgrade_vectors as upgrades
 from tests.conformance import test_visit_vectors as visits
-from tests.unit import test_text_form
+from tests.protocol import test_text_form
 
 HERE = Path(__file__).parent
-FOLDER = test_vectors.FOLDER
+FOLDER = make_vectors.FOLDER
 NO_SHARED_RULES = {
     "1": "an overview",
     "3.6": "an example, which make_vectors writes",

@@ -22,6 +22,7 @@ from keys.signing import PublicKey, SigningKey, verify
 from ledger.audit import audit_bundle
 from ledger.audit.authority import HeldAct, judge
 from ledger.entries.eraser import without_body
+from ledger.entries.ledger import create
 from protocol.acts import Propose, Rekey, Revoke, encode_act, parse_act
 from protocol.bundle import BundleWriter
 from protocol.charter import Charter, SignedCharter, encode_charter_file, sign_charter
@@ -31,16 +32,56 @@ from protocol.erasure import Erasure, encode_erasure
 from protocol.frame import Run, encode_frame
 from protocol.message import Fork, Frame
 from protocol.verify_proof import check as check_proof
+from sim.machines.disk import MemoryStorage
 from sim.vectors import make_vectors
 from tests.conformance import bundles as vectors
 from tests.conformance.bundles import imported, valid
-from tests.conformance.test_erasure_vectors import without_texts
 from tests.proofs import cases as made_proofs
-from tests.property import test_authority as authority
-from tests.property.test_standing import whole
-from tests.unit import test_audit as tampering
-from tests.unit import test_audit_authority as fallen
-from tests.unit.test_audit import CHARTER, CHARTER_FILE, NETWORK, Log, World, bundle, expected_root, key, sound_world
+from tests.support.audit_world import (
+    CHARTER,
+    CHARTER_FILE,
+    NETWORK,
+    Log,
+    World,
+    bundle,
+    expected_root,
+    key,
+    record,
+    sound_world,
+)
+from tests.support.fallen_keys import CASES, IDS
+from tests.support.forked_logs import CHARTER as FORKED_CHARTER
+from tests.support.forked_logs import settle, whole
+from tests.support.random_acts import NEW, SPEAKERS, SUBJECTS, founded, signer, told_by_rule, written
+from tests.support.random_acts import key as public_key_of
+from tests.support.tampering import (
+    admin_by_admin,
+    backdate,
+    certificate_beyond_a_fork,
+    certified_by_officer,
+    certified_for_another_agency,
+    cut_short,
+    flip_in_body,
+    forged_certificate,
+    fork_of_nothing,
+    fork_without_headers,
+    grown,
+    hidden_fork,
+    not_a_frame,
+    not_a_row,
+    not_canonical,
+    other_network,
+    remove_entry,
+    sign_by_another,
+    signed_for_another_network,
+    slander,
+    slipped_in_version,
+    swap_bodies,
+    swap_rows,
+    two_chains,
+    uncertified,
+)
+from tests.support.vector_erasures import without_texts
 
 pytestmark = [pytest.mark.interop, pytest.mark.usefixtures("nodejs")]
 
@@ -141,16 +182,16 @@ def test_text_that_is_missing_was_erased_by_two_keys_or_is_a_fault(keys: tuple[s
 
 
 TAMPERING = (
-    "flip_in_body", "remove_entry", "swap_rows", "sign_by_another", "other_network", "signed_for_another_network",
-    "backdate", "swap_bodies", "hidden_fork", "slipped_in_version", "two_chains", "uncertified", "certified_by_officer",
-    "certified_for_another_agency", "admin_by_admin", "certificate_beyond_a_fork", "forged_certificate", "cut_short",
-    "grown", "not_canonical", "not_a_row", "not_a_frame", "slander", "fork_of_nothing", "fork_without_headers",
+    flip_in_body, remove_entry, swap_rows, sign_by_another, other_network, signed_for_another_network,
+    backdate, swap_bodies, hidden_fork, slipped_in_version, two_chains, uncertified, certified_by_officer,
+    certified_for_another_agency, admin_by_admin, certificate_beyond_a_fork, forged_certificate, cut_short,
+    grown, not_canonical, not_a_row, not_a_frame, slander, fork_of_nothing, fork_without_headers,
 )  # fmt: skip
 
 
-@pytest.mark.parametrize("name", TAMPERING)
-def test_tampering_is_named_alike(name: str) -> None:
-    raw = getattr(tampering, name)(sound_world())
+@pytest.mark.parametrize("tamper", TAMPERING)
+def test_tampering_is_named_alike(tamper) -> None:
+    raw = tamper(sound_world())
     (report,) = audited([raw])
     assert report["verdict"] == "faulty"
     assert found(report) == here(raw)
@@ -168,9 +209,9 @@ def test_every_byte_flip_of_a_bundle_gives_the_same_verdict() -> None:
         assert report["verdict"] == here(one)["verdict"] == "faulty"
 
 
-@pytest.mark.parametrize(("case", "_notes"), fallen.CASES, ids=fallen.IDS)
+@pytest.mark.parametrize(("case", "_notes"), CASES, ids=IDS)
 def test_what_fell_counts_alike(case: Any, _notes: set[str]) -> None:
-    ledger = fallen.settle(fallen.create(fallen.MemoryStorage(), fallen.CHARTER), case(), Random(1))
+    ledger = settle(create(MemoryStorage(), FORKED_CHARTER), case(), Random(1))
     with ledger.storage.read() as view:
         charter_file = view.get("meta", b"charter")
     assert charter_file is not None
@@ -196,7 +237,7 @@ def sound_checkpoints() -> World:
     (full,) = attested(world)
     state = {log.key: (len(log.rows), log.ids()[-1]) for log in world.logs.values()}
     world.log("node").write(full, kind="checkpoint")
-    world.log("aziza").write(tampering.record(10))
+    world.log("aziza").write(record(10))
     (changed,) = attested(world, state)
     world.log("node").write(changed, kind="checkpoint")
     return world
@@ -227,7 +268,7 @@ def another_branch() -> World:
     world = sound_checkpoints()
     del world.log("aziza").rows[8:]
     for number in range(3):
-        world.log("aziza").write(tampering.record(20 + number))
+        world.log("aziza").write(record(20 + number))
     return world
 
 
@@ -262,9 +303,9 @@ def test_what_a_checkpoint_attests_is_compared_with_what_is_held(make: Any, expe
 
 def drawn(rng: Random, acts_max: int = 24) -> tuple[Charter, list[HeldAct]]:
     agencies = rng.randint(2, 4)
-    charter = authority.founded(agencies, rng.randint(1, agencies))
+    charter = founded(agencies, rng.randint(1, agencies))
     numbers = [[rng.randrange(64) for _ in range(6)] for _ in range(rng.randint(0, acts_max))]
-    return charter, authority.written(charter, [(a, b, c, d, e, f) for a, b, c, d, e, f in numbers])
+    return charter, written(charter, [(a, b, c, d, e, f) for a, b, c, d, e, f in numbers])
 
 
 def as_json(charter: Charter, acts: Sequence[HeldAct]) -> Json:
@@ -277,7 +318,7 @@ def as_json(charter: Charter, acts: Sequence[HeldAct]) -> Json:
 
 def told(charter: Charter, acts: Sequence[HeldAct]) -> Json:
     """What `hamkor` says, in the program's terms."""
-    said = authority.told_by_rule(charter, acts)
+    said = told_by_rule(charter, acts)
     standing = [
         [who.hex(), one[0], one[1], one[2], one[3], one[5].hex() if isinstance(one[5], bytes) else None, one[6]]
         for who, one in said.standing.items()
@@ -304,7 +345,7 @@ def test_authority_is_read_alike_from_any_acts() -> None:
 
 @cache
 def names() -> dict[PublicKey, str]:
-    return {authority.key(name): name for name in {*authority.SPEAKERS, *authority.SUBJECTS, *authority.NEW}}
+    return {public_key_of(name): name for name in {*SPEAKERS, *SUBJECTS, *NEW}}
 
 
 class Writing:
@@ -364,11 +405,11 @@ class Signed:
         self.charter, self.rng = charter, rng
         self.logs: dict[PublicKey, Writing] = {}
         real: dict[bytes, bytes] = {}
-        self.records(authority.SUBJECTS)
+        self.records(SUBJECTS)
         for act in acts:
             log = self.log(act.key)
             while len(log.rows) < act.seq:
-                log.write(tampering.record(0))
+                log.write(record(0))
             body = act.body
             for known, entry in real.items():
                 body = body.replace(known, entry)
@@ -390,12 +431,12 @@ class Signed:
                 self.log(root).write(encode_act(Revoke(who, end["seq"], end["id"], "")), "act")
 
     def log(self, who: PublicKey) -> "Writing":
-        return self.logs.setdefault(who, Writing(authority.signer(names()[who]), self.charter.network_id))
+        return self.logs.setdefault(who, Writing(signer(names()[who]), self.charter.network_id))
 
     def records(self, authors: Sequence[str]) -> None:
         for name in authors:
             for number in range(self.rng.randrange(4)):
-                self.log(authority.key(name)).write(tampering.record(number))
+                self.log(public_key_of(name)).write(record(number))
 
     def aimed(self, body: bytes) -> bytes:
         """The act, mostly with its cutoff at an entry that is there, of either branch where the log forks here."""
@@ -407,7 +448,7 @@ class Signed:
             case Revoke(subject=subject, id=bytes()):
                 return encode_act(replace(act, **self.end_of(subject)))
             case Propose(change=Rekey(id=bytes()) as change):
-                return encode_act(Propose(replace(change, **self.end_of(authority.key(change.name)))))
+                return encode_act(Propose(replace(change, **self.end_of(public_key_of(change.name)))))
             case _:
                 return body
 
@@ -437,7 +478,7 @@ class Signed:
     def charter_file(self) -> bytes:
         signed = SignedCharter(self.charter, {})
         for agency in self.charter.agencies:
-            signed = sign_charter(signed, authority.signer(agency.name))
+            signed = sign_charter(signed, signer(agency.name))
         return encode_charter_file(signed)
 
 
@@ -496,12 +537,12 @@ def test_bundle_of_both_branches_counts_as_a_node_that_took_them_in() -> None:
         zip(worlds, sides, forks, bundles, answers, strict=True)
     ):
         assert found(report) == here(raw, world.charter), f"ledger {number}"
-        ledger = fallen.create(fallen.MemoryStorage(), world.charter_file())
-        chains = [whole(authority.signer(names()[run.key]), list(run.rows)) for run in runs]
-        fallen.settle(ledger, chains, rng)
+        ledger = create(MemoryStorage(), world.charter_file())
+        chains = [whole(signer(names()[run.key]), list(run.rows)) for run in runs]
+        settle(ledger, chains, rng)
         for proof in proofs:
             ledger.apply(ledger.commit([proof]))
-        assert report["root"] == fallen.settle(ledger, chains, rng).root().hex(), f"ledger {number}"
+        assert report["root"] == settle(ledger, chains, rng).root().hex(), f"ledger {number}"
 
 
 def test_hostile_ledgers_have_one_root_after_one_import_in_the_auditor_and_in_node() -> None:

@@ -21,7 +21,7 @@ from sim.machines.founding import AGENCIES, key_of
 from sim.machines.stage import Weather
 from sim.scenario import draw, play, run_case, with_set
 from sim.vectors.fixtures.vector_cast import ROOTS
-from tests.compartment_world import World, person
+from tests.support.compartment_world import World, person
 
 pytestmark = pytest.mark.sim
 

@@ -9,7 +9,7 @@ from collections.abc import Collection
 from contextlib import suppress
 from pathlib import Path
 
-from tests.cluster import Node
+from tests.support.cluster import Node
 
 _COPIED = "copied while its node wrote to it"
 _WRITES_S = 1.0  # between the halves of a store that is copied by hand

@@ -4,7 +4,7 @@ import socket
 
 from node.home.layout import socket_address
 from protocol.codec import encode
-from tests.cluster import Node
+from tests.support.cluster import Node
 
 
 def stall(node: Node) -> list[socket.socket]:

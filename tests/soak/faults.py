@@ -12,13 +12,13 @@ from pathlib import Path
 from random import Random
 
 from keys.errors import HamkorError
-from tests.cluster import Node
 from tests.soak import clients, clocks, index, stores
 from tests.soak.audits import Auditor
 from tests.soak.disks import Disk
 from tests.soak.net import Loopback, Spaces
 from tests.soak.plan import ENDING, Fault
 from tests.soak.sticks import FatStick
+from tests.support.cluster import Node
 
 START_S = 60.0
 NAMED_S = START_S + 30.0  # the node starts, a link comes, and says what time it is there

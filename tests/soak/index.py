@@ -8,8 +8,8 @@ from pathlib import Path
 from random import Random
 
 from ledger.search.sqlite.projection import Projection
-from tests.cluster import Node
 from tests.soak.plan import Acknowledged
+from tests.support.cluster import Node
 
 _HEAD_BYTES = 128 * 1024  # the first pages: that of the schema, and those at which the tables begin
 

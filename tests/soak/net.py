@@ -13,9 +13,9 @@ import threading
 from collections.abc import Sequence
 from pathlib import Path
 
-from tests.cluster import Node
 from tests.soak.plan import Shape, namespace, stale
 from tests.soak.relay import MODEM_PACKETS
+from tests.support.cluster import Node
 
 WHOLE, APART = "whole", "apart"  # the bridges
 

@@ -23,8 +23,8 @@ from node.home import Home
 from protocol.body import encode_step
 from protocol.entry import EntryId
 from protocol.frame import Draft
-from tests.cluster import CHEAP, seizure
 from tests.soak.plan import AGENCIES, TIGHT, Acknowledged
+from tests.support.cluster import CHEAP, seizure
 
 PAUSE_S = 0.3  # between two writes of one officer, on average
 BATCH_MAX = 4

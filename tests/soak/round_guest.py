@@ -12,7 +12,7 @@ from unittest.mock import patch
 
 from node.app.stick import fill as load
 from tests.soak.stick_guest import mount, power_off, put_in
-from tests.stick_round import Round
+from tests.support.stick_round import Round
 
 _READ_ONLY = 32 | 1  # MS_REMOUNT, MS_RDONLY
 

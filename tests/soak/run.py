@@ -24,7 +24,6 @@ from node.system.clock import RETRY_WAIT_S, wall_ms
 from node.transport.host import TransportLimits
 from protocol.acts import Revoke, encode_act
 from protocol.entry import EntryId
-from tests.cluster import Cluster, Node, seeded
 from tests.soak import clocks, index
 from tests.soak.audits import Auditor
 from tests.soak.disks import Disk
@@ -34,6 +33,7 @@ from tests.soak.officers import Officer, copied, make_officer
 from tests.soak.plan import AGENCIES, Acknowledged, Plan, expected
 from tests.soak.sticks import FatStick, can_have_stick
 from tests.soak.uploads import Uploads
+from tests.support.cluster import Cluster, Node, seeded
 
 OFFICERS = 6  # the first is revoked, the second's key is copied
 SYNC_S = 10

@@ -14,7 +14,7 @@ from shlex import join
 from keys.signing import SigningKey
 from node.client.connection import request
 from protocol.codec import decode, encode
-from tests.cluster import Node
+from tests.support.cluster import Node
 
 _KERNEL, _FORMAT = "linux.uml", "mkfs.vfat"
 _BOOT_S = 300

@@ -4,7 +4,7 @@ import os
 from pathlib import Path
 
 from node.app.reading.store import open_reader, write_bundle_file
-from tests.cluster import Node
+from tests.support.cluster import Node
 
 
 def hand_over(node: Node, other: Node, folder: Path) -> None:

@@ -10,8 +10,8 @@ from random import Random
 
 from keys.errors import HamkorError
 from node.files.store import FileStore
-from tests.cluster import Node
 from tests.soak.plan import Upload
+from tests.support.cluster import Node
 
 _ASK_S = 1.0  # as `hamkor fetch --wait` does
 

@@ -1,4 +1,4 @@
-"""Who may come in: the browser that `hamkor page` opened. `tests/live/test_page_gate.py` tries each row.
+"""Who may come in: the browser that `hamkor page` opened. `tests/node/web/test_gate.py` tries each row.
 
 | who | what keeps them out |
 |---|---|

@@ -1,0 +1,78 @@
+"""Programs written against a release find every module, name and argument of then.
+
+`names_0_1.txt` lists those of b68b5eb, `names_0_2.txt` what 3799082 added or changed.
+"""
+
+import subprocess
+import sys
+from importlib import import_module
+from pathlib import Path
+
+import pytest
+
+from keys.moved import table
+from tests.support.public_names import parameters
+
+MODULES = {}
+for _release in ("names_0_1.txt", "names_0_2.txt"):
+    for _line in (Path(__file__).parent / _release).read_text().splitlines():
+        _module, _, _rest = _line.partition(" ")
+        MODULES.setdefault(_module, []).append(_rest)
+
+
+@pytest.mark.parametrize("module", MODULES)
+def test_module_has_every_name_of_then(module):
+    found = import_module(module)
+    for listed in MODULES[module]:
+        name, _, told = listed.partition(" ")
+        thing = found
+        for part in name.split("."):
+            assert hasattr(thing, part), f"{module} lacks {name}"
+            thing = getattr(thing, part)
+        if told:
+            assert accepts(parameters(thing), told[1:-1]), f"{module}.{name} took {told}, and takes {parameters(thing)}"
+
+
+def accepts(now, then):
+    """Whether whatever could be given then can be given now: the same arguments in their order, others left out."""
+    if now is None or now == then:
+        return True
+    if then.split()[:1] == ["self"] and now[:1].isalpha():  # no caller names the object of a method
+        now = " ".join(["self", *now.split()[1:]])
+    by_place = [word.rstrip("=") for word in then.split("*")[0].split()]
+    if [word.rstrip("=") for word in now.split("*")[0].split()][: len(by_place)] != by_place:
+        return False
+    missing = {word.rstrip("=") for word in then.split()} - {word.rstrip("=") for word in now.split()}
+    needed = {word for word in now.split() if not word.endswith("=") and not word.startswith("*")}
+    return not missing and needed <= set(then.split())
+
+
+@pytest.mark.parametrize(
+    ("now", "then", "fits"),
+    [("a b", "a b", True), ("a b c=", "a b", True), ("a b c", "a b", False), ("b a", "a b", False), ("a", "a b", False),
+     ("a b=", "a b", True), ("a b", "a b=", False), ("a * b=", "a", True), ("a * c=", "a * b=", False)],
+)  # fmt: skip
+def test_a_new_argument_may_only_be_one_that_can_be_left_out(now, then, fits):
+    assert accepts(now, then) is fits
+
+
+def test_former_name_is_the_same_module():
+    modules, _names = table()
+    assert modules["ledger.store"] == "ledger.entries.ledger"
+    for former, now in modules.items():
+        assert import_module(former) is import_module(now)
+
+
+def test_former_name_runs_as_a_program():
+    """As a service file or a script of 0.1 may have it."""
+    for former, answer in (("node.indexer", "--help is not a hamkor home"), ("protocol.make_vectors", "usage:")):
+        run = subprocess.run([sys.executable, "-m", former, "--help"], capture_output=True, text=True, check=False)
+        assert run.stdout.startswith(answer), former
+
+
+def test_module_that_kept_its_name_looks_up_what_it_lost():
+    """In one process another former name may have put them back already, which would hide that it does not."""
+    modules, names = table()
+    for former in names.keys() - modules.keys():
+        module = import_module(former)
+        assert not hasattr(module, "__file__") or "__getattr__" in vars(module), former

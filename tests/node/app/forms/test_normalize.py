@@ -1,0 +1,142 @@
+"""What people write in a field becomes the one form that the type asks for; what has two readings is not guessed."""
+
+import pytest
+
+from keys.errors import FormatError, UsageError
+from node.app.forms.normalize import fill_record, keep_words, record_filler
+from protocol.body import encode_record, parse_record
+from protocol.limits import ITEMS_MAX
+from protocol.schema import record_problems, resolve, type_names, type_schema
+from tests.support.typed_seizure import ITEM, NOW, OWNER, nobody, seizure
+
+
+def item(**fields):
+    filled = seizure(items=[ITEM | fields])
+    assert not record_problems("seizure", filled)
+    return filled["items"][0], filled.get("items_as_written", [{}])[0]
+
+
+@pytest.mark.parametrize(
+    ("fields", "became", "words"),
+    [
+        ({"substance": "геройин"}, {"substance": "heroin"}, {"substance": "геройин"}),
+        ({"substance": "карфентанил"}, {"substance": "carfentanil"}, {"substance": "карфентанил"}),
+        ({"substance": "катинон"}, {"substance": "cathinone"}, {"substance": "катинон"}),
+        ({"substance": "nomalum"}, {"substance": "other"}, {"substance": "nomalum"}),
+        ({"unit": "ампула", "form": "жидкость"}, {"unit": "package", "form": "liquid"},
+         {"unit": "ампула", "form": "жидкость"}),
+        ({"unit": "dona", "form": "tabletka"}, {"unit": "tablet", "form": "tablet"},
+         {"unit": "dona", "form": "tabletka"}),
+        ({"amount": "1 250,5", "unit": "г"}, {"amount": "1250.5", "unit": "g", "mass_g": "1250.5"}, {}),
+        ({"amount": "1,200", "unit": "tablet", "form": "tablet"}, {"amount": "1200"}, {}),
+    ],
+)  # fmt: skip
+def test_code_keeps_the_word_that_was_given(fields, became, words):
+    filled, written = item(**fields)
+    assert {name: filled[name] for name in became} == became
+    assert written == words
+
+
+@pytest.mark.parametrize(
+    "fields",
+    [{"items": [ITEM | {"amount": "1,500"}]}, {"items": [ITEM | {"substance": "cocaina"}]},
+     {"items": [ITEM | {"unit": "dona"}]}, {"seized_at": "2026-03-31 10:00-12:00"}, {"seized_at": "01/02/2026"}],
+)  # fmt: skip
+def test_what_has_two_readings_is_refused_where_nobody_can_be_asked(fields):
+    with pytest.raises(UsageError):
+        seizure(**fields)
+
+
+@pytest.mark.parametrize("phone", ["90 123 45 6", "234-56-78", "901234567.0", "84951234567"])
+def test_number_of_no_country_is_no_phone(phone):
+    filled = fill_record("phone", {"msisdn": phone}, OWNER, NOW, nobody)
+    assert [problem.field for problem in record_problems("phone", filled)] == ["msisdn"]
+
+
+@pytest.mark.parametrize("plate", ["01A777BC (MAN)", "MAN 01A777BC", "?"])
+def test_plate_stands_alone_in_its_field(plate):
+    filled = fill_record("vehicle", {"plate": plate}, OWNER, NOW, nobody)
+    assert [problem.field for problem in record_problems("vehicle", filled)] == ["plate"]
+
+
+def test_day_without_an_hour_says_so():
+    filled = seizure(seized_at="01.02.2026")
+    assert (filled["seized_at"], filled["seized_at_as_written"]) == ("2026-02-01T00:00:00+05:00", "01.02.2026")
+    assert not record_problems("seizure", filled)
+
+
+def test_words_go_with_the_codes_that_they_were_given_for():
+    before = seizure(region="Сурхандарья", items=[ITEM | {"substance": "геройин"}, ITEM | {"substance": "карфентанил"}])
+    assert before["region_as_written"] == "Сурхандарья"
+    assert keep_words(before, {"region": "UZ-TK"}) == {"region": "UZ-TK", "region_as_written": None}
+    items = [before["items"][0] | {"amount": "3"}, before["items"][1] | {"substance": "fentanyl"}]
+    assert "items_as_written" not in keep_words(before, {"items": [items[0], before["items"][1]]})
+    assert keep_words(before, {"items": items})["items_as_written"] == [{"substance": "геройин"}, {}]
+
+
+def lists(schema, fields):
+    """(name, items) of the lists in an example, and of those that its type has and it has not."""
+    for name, part in schema["properties"].items():
+        full = resolve(part)
+        if full.get("type") == "array" and not name.endswith("_as_written"):
+            yield name, fields.get(name) or SAID.get(name) or ["imt-4"]
+
+
+SAID = {"links": ["ab" * 32], "names": ["Karimov Jasur"], "vehicles": ["01 A 777 BC"], "phones": ["90 123 45 67"],
+        "regions": ["Surxondaryo"], "items": ["geroin 24,35 kg kukun"], "targets": ["01A777BC"]}  # fmt: skip
+
+
+@pytest.mark.parametrize("type_name", type_names())
+def test_one_value_is_right_wherever_there_may_be_many(type_name):
+    schema = type_schema(type_name)
+    for example in schema["examples"]:
+        for name, items in lists(schema, example):
+            for one in (items[0], *SAID.get(name, [])):
+                alone = fill_record(type_name, example | {name: one}, OWNER, NOW, nobody)
+                assert alone == fill_record(type_name, example | {name: [one]}, OWNER, NOW, nobody)
+                assert not record_problems(type_name, alone), (name, one)
+
+
+def test_what_was_seized_is_taken_as_people_say_it():
+    filled = seizure(items="geroin 24,35 kg kukun; 1200 dona tramadol tabletka")
+    assert [(one["substance"], one["amount"], one["unit"]) for one in filled["items"]] == [
+        ("heroin", "24.35", "kg"), ("tramadol", "1200", "tablet")
+    ]  # fmt: skip
+    assert filled["items_as_written"] == [{"text": "geroin 24,35 kg kukun"}, {"text": "1200 dona tramadol tabletka"}]
+    weighed = [filled["items"][0] | {"amount": "24.41"}, filled["items"][1]]
+    assert keep_words(filled, {"items": weighed})["items_as_written"] == [{}, {"text": "1200 dona tramadol tabletka"}]
+
+
+def test_form_or_unit_that_is_not_known_is_asked_about_and_its_word_kept():
+    asked = []
+
+    def answer(question, options):
+        asked.append(question)
+        return options.index("liquid" if "form" in question else "package")
+
+    items = [ITEM | {"form": "ампула", "unit": "kanistra"}]
+    given = {"seized_at": "2026-03-14 22:40", "region": "UZ-BU", "items": items}
+    filled = fill_record("seizure", given, OWNER, NOW, answer)
+    assert [question.split(":")[0] for question in asked] == ["items[0].form", "items[0].unit"]
+    assert (filled["items"][0]["form"], filled["items"][0]["unit"]) == ("liquid", "package")
+    assert filled["items_as_written"] == [{"form": "ампула", "unit": "kanistra"}]
+    refused = record_problems("seizure", fill_record("seizure", given, OWNER, NOW, nobody))
+    assert [problem.values["value"] for problem in refused] == ['"ампула"', '"kanistra"']
+
+
+def test_a_record_among_many_is_filled_as_it_would_be_alone() -> None:
+    """What "pieces" are, and so what 1,200 is, depends on the row."""
+    said = ("tablet", "шт", "1,200", 1), ("plant", "шт", "7", 3), ("kukun", "кг", "2,5", 2)
+    items = [[ITEM | {"form": form, "unit": unit, "amount": amount}] * count for form, unit, amount, count in said]
+    rows = [{"seized_at": "14.03.2026", "region": "Бухара", "items": one} for one in (*items, *items)]
+    fill = record_filler("seizure", OWNER, NOW, nobody, typed=False)
+    filled = [*map(fill, rows)]
+    assert filled == [fill_record("seizure", row, OWNER, NOW, nobody, typed=False) for row in rows]
+    assert [one["items"][-1]["unit"] for one in filled] == ["tablet", "plant", "kg"] * 2
+
+
+def test_a_record_with_too_long_a_list_is_not_encoded() -> None:
+    assert parse_record(encode_record("case", {"tags": [0] * ITEMS_MAX})).type == "case"
+    for type_name, count in (("case", ITEMS_MAX + 1), ("", 1)):
+        with pytest.raises(FormatError):
+            encode_record(type_name, {"tags": [0] * count})

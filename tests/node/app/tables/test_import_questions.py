@@ -1,0 +1,85 @@
+"""An office's table as it is: places without regions, and columns with names that nobody foresaw."""
+
+from collections.abc import Sequence
+from contextlib import AbstractContextManager
+from pathlib import Path
+
+import pytest
+
+from node.app.forms.regions import regions_named
+from tests.support.sealed_town import Person, Town, prompted, town  # noqa: F401
+
+HEAD = "No;Date;Place;Substance;Weight, g;Whose\n"
+
+
+class Clerk(Person):
+    """Gives its answers in order: the start of an option, or yes and no."""
+
+    def __init__(self, answers: Sequence[str]) -> None:
+        self.answers, self.questions = list(answers), list[str]()
+
+    def choose(self, question: str, options: Sequence[str]) -> int:
+        self.questions.append(question)
+        answer = self.answers.pop(0)
+        return next(at for at, option in enumerate(options) if option.startswith(answer))
+
+    def agree(self, question: str, *, default: bool) -> bool:
+        self.questions.append(question)
+        return self.answers.pop(0) == "yes"
+
+
+def saying(*answers: str) -> AbstractContextManager[list[str]]:
+    return prompted(Clerk(answers))
+
+
+def write(*places: str) -> None:
+    rows = [f"{at};0{at}.02.2025;{place};heroin;{at}0;Rahimov {at}\n" for at, place in enumerate(places, 1)]
+    Path("t.csv").write_text(HEAD + "".join(rows), "utf-8")
+
+
+def written(office: Town, field: str) -> dict[str, object]:
+    return {hit["fields"]["place"]: hit["fields"].get(field) for hit in office.json("find type:seizure")["hits"]}
+
+
+@pytest.mark.parametrize(("place", "regions"), [
+    ("Termez", ["UZ-SU"]), ("Денау", ["UZ-SU"]), ("пост Сариасия", ["UZ-SU"]), ("Samarqand", ["UZ-SA"]),
+    ("г. Ташкент", ["UZ-TK"]), ("Tashkent", ["UZ-TK", "UZ-TO"]), ("tj-du", ["TJ-DU"]),
+    ("ул. Навои 5", []), ("Navoiy ko‘chasi", []), ("трасса Термез", []), ("ул. Навои 5, Бухара", ["UZ-BU"]),
+    ("граница с Афганистаном", []), ("г. Термез, ул. Навои 5", ["UZ-SU"]), ("трасса Ташкент - Термез, 45 км", []),
+])  # fmt: skip
+def test_the_region_of_a_place(place: str, regions: list[str]) -> None:
+    assert regions_named(place) == regions
+
+
+def test_without_a_terminal_no_region_is_guessed(town: Town) -> None:  # noqa: F811
+    write("Termez", "Tashkent", "Qorasuv ko‘chasi")
+    told = town.json("import t.csv --yes", "Karimov")
+    assert written(town, "region") == {"Termez": "UZ-SU"}
+    several, unknown = (problem["reason"] for problem in told["problems"])
+    assert several.startswith("Tashkent: in which region?")
+    assert unknown.startswith("Qorasuv ko‘chasi: its region is not known")
+
+
+def test_a_person_says_where_it_was_and_what_a_column_holds(town: Town) -> None:  # noqa: F811
+    write("Termez", "Qorasuv ko‘chasi")
+    with saying("Andijan", "no", "Whose", "suspects", "yes"):
+        screen = town.ok("import t.csv", "Karimov")
+    assert screen.count("NOT READ: Whose (Rahimov 1).") == 1
+    assert "left out: Whose\n" in screen
+    assert "line 3 would be signed" not in screen
+    assert written(town, "region") == {"Termez": "UZ-SU", "Qorasuv ko‘chasi": "UZ-AN"}
+    assert written(town, "suspects") == {"Termez": ["Rahimov 1"], "Qorasuv ko‘chasi": ["Rahimov 2"]}
+    write("Termez", "Qorasuv ko‘chasi", "Denov")
+    with saying():  # all answers are kept
+        assert "1 written, 2 were here already" in town.ok("import t.csv", "Karimov")
+    assert written(town, "suspects")["Denov"] == ["Rahimov 3"]
+
+
+def test_a_reading_that_refused_rows_is_shown_again_and_can_be_left(town: Town) -> None:  # noqa: F811
+    Path("t.csv").write_text(HEAD + "1;soon;Termez;heroin;10;Rahimov\n", "utf-8")
+    with saying("yes"):
+        assert "--refused refused.xlsx" in town.refused("import t.csv", "Karimov")
+    with saying("no", "none"):
+        screen = town.refused("import t.csv", "Karimov")
+    assert 'region = "Place"' in screen
+    assert "Every agency will read it." in screen  # though nothing came to be signed

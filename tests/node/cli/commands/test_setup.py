@@ -1,0 +1,237 @@
+"""A network is founded and grows as people do it: typed at terminals of 80 by 24, over a call or by mail."""
+
+import codecs
+import fcntl
+import os
+import pty
+import re
+import select
+import struct
+import subprocess
+import sys
+import termios
+import time
+from collections.abc import Iterator
+from pathlib import Path
+from typing import ClassVar
+
+import pytest
+
+from node.home import open_home
+from node.system.accounts import machine_home
+from protocol.card import Card, encode_card_file
+from tests.support.cluster import HANGS_S, free_ports, until
+from tests.support.office import Office
+from tests.support.paths import ROOT
+
+pytestmark = pytest.mark.live
+CODE = re.compile(r"^  hamkor (?:found|setup) \S+ (\S+)\r?$", re.M)
+TEXT = re.compile(r"BEGIN HAMKOR (\w+)\r\n.*?END HAMKOR \1", re.S)
+
+
+class Terminal:
+    """Somebody who types one command, and answers what it asks."""
+
+    begun: ClassVar[list[subprocess.Popen]] = []  # in this test
+
+    def __init__(self, folder: Path, command: str) -> None:
+        self._folder = folder
+        self._ours, theirs = pty.openpty()
+        fcntl.ioctl(theirs, termios.TIOCSWINSZ, struct.pack("4H", 24, 80, 0, 0))
+        env = {**os.environ, "PYTHONPATH": str(ROOT), "TERM": "xterm", "LANG": "C.UTF-8", "HOME": str(folder)}
+        env.pop("HAMKOR_HOME", None)
+        folder.mkdir(exist_ok=True)
+        if machine_home() is not None:  # the package is installed here, and its node is none of ours
+            (folder / ".hamkor").mkdir(exist_ok=True)
+        self._process = subprocess.Popen(
+            [sys.executable, "-m", "node.cli", *command.split()[1:]], stdin=theirs, stdout=theirs, stderr=theirs,
+            cwd=folder, env=env, start_new_session=True,
+        )  # fmt: skip
+        os.close(theirs)
+        self.seen = ""
+        self._read = 0
+        self._decoder = codecs.getincrementaldecoder("utf-8")()  # a letter may come in two pieces
+        Terminal.begun.append(self._process)
+
+    def _look(self) -> None:
+        self.seen += self._decoder.decode(os.read(self._ours, 1 << 16))
+
+    def reads(self, told: str) -> str:
+        """Wait until this stands there, after what was read before; gives all between."""
+        give_up = time.monotonic() + HANGS_S
+        while told not in self.seen[self._read :]:
+            assert time.monotonic() < give_up, f"{told!r} never came: {self.seen[-2000:]}"
+            if select.select([self._ours], [], [], 0.2)[0]:
+                try:
+                    self._look()
+                except OSError:
+                    assert told in self.seen[self._read :], f"it ended without {told!r}: {self.seen[-2000:]}"
+        start, self._read = self._read, self.seen.index(told, self._read) + len(told)
+        return self.seen[start : self._read]
+
+    def answers(self, question: str, answer: str) -> None:
+        """Wait for a question, and type."""
+        self.reads(question)
+        os.write(self._ours, answer.encode() + b"\n")
+
+    def ends(self, status: int = 0) -> None:
+        """Wait for the end of the command."""
+        while select.select([self._ours], [], [], HANGS_S)[0]:
+            try:
+                self._look()
+            except OSError:
+                break
+        assert self._process.wait(HANGS_S) == status, self.seen
+        os.close(self._ours)
+        seen = re.sub("\x1b\\[[0-9;?]*[a-z]", "", self.seen).replace(str(self._folder), "~")
+        wide = [line for line in seen.splitlines() if len(line) > 80]
+        assert not wide, wide
+
+    def stop(self) -> None:
+        """End a node."""
+        self._process.terminate()
+        self._process.wait(HANGS_S)
+        os.close(self._ours)
+
+
+@pytest.fixture(autouse=True)
+def _no_command_outlives_its_test() -> Iterator[None]:
+    yield
+    while Terminal.begun:
+        with Terminal.begun.pop() as process:
+            process.kill()
+
+
+def founder(folder: Path, command: str, agency: str, port: int, network: tuple[str, ...] = ()) -> Terminal:
+    """Types `hamkor found`, and answers what it asks first."""
+    at = Terminal(folder, f"{command} --no-passphrase --kdf interactive --listen /ip4/0.0.0.0/tcp/{port}")
+    at.answers("in short", agency)
+    at.answers("full name", f"Agency {agency.upper()}")
+    if network:
+        at.answers("network called", network[0])
+        at.answers("How many agencies", network[1])
+    at.answers("node called", f"{agency}-hq")
+    at.answers("Which unit", f"{agency}-hq")
+    at.answers("passphrase", "secret")
+    at.answers("Once more", "secret")
+    return at
+
+
+def linked(folder: Path, count: int) -> bool:
+    from node.client.connection import request
+
+    status = request(open_home(folder / ".hamkor").socket_path, {"op": "status"})
+    assert isinstance(status, dict)
+    return status["peers"] == count
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_three_agencies_and_four_nodes_are_set_up_over_a_call(tmp_path: Path) -> None:
+    ports = free_ports(4)
+    first = founder(tmp_path / "mia", "hamkor found", "mia", ports[0], ("Uzbekistan", "3"))
+    first.reads("hamkor found")
+    first.reads("\r\n")
+    found = CODE.search(first.seen)
+    assert found is not None, first.seen
+    code = f"127.0.0.1:{ports[0]} {found[1]}"
+    others = [
+        founder(tmp_path / agency, f"hamkor found {code}", agency, port)
+        for agency, port in (("scc", ports[1]), ("sss", ports[2]))
+    ]
+    words = set()
+    for terminal in (first, *others):
+        words.add(terminal.reads("the same for all?").splitlines()[-2].strip())
+        terminal.answers("[y/N]", "y")
+    assert len(words) == 1
+    for terminal in (first, *others):
+        terminal.reads("The network is founded")
+        terminal.ends()
+    nodes = [Terminal(tmp_path / agency, "hamkor run") for agency in ("mia", "scc", "sss")]
+    try:
+        for node in nodes:
+            node.reads("ready")
+        host = Terminal(tmp_path / "scc", "hamkor invite --key scc.key")
+        host.answers("Passphrase", "secret")
+        host.reads("Waiting")
+        found = CODE.search(host.seen)
+        assert found is not None, host.seen
+        team = Terminal(
+            tmp_path / "team",
+            f"hamkor setup 127.0.0.1:{ports[1]} {found[1]} --no-passphrase --listen /ip4/0.0.0.0/tcp/{ports[3]}",
+        )
+        team.answers("Which agency", "")
+        team.answers("node called", "imt-4")
+        team.answers("Which unit", "imt-4")
+        team.answers("megabyte paid for here? [y/N]", "")
+        host.reads("node imt-4 of scc")
+        host.answers("[Y/n]", "")
+        team.reads("scc has certified it")
+        host.answers("key of its officer? [Y/n]", "")
+        code = host.reads("Waiting").split()[-2]
+        team.answers("Make yours now? [Y/n]", "")
+        for question, answer in (("Your name", "O‘ktam Aliyev"), ("passphrase", "mine"), ("Once more", "mine")):
+            team.answers(question, answer)
+        team.answers("  > ", f"127.0.0.1:{ports[1]} {code}")
+        host.reads("officer O‘ktam Aliyev of scc, unit imt-4")
+        host.answers("[Y/n]", "")
+        team.reads("scc has certified the key of O‘ktam Aliyev")
+        team.ends()
+        host.ends()
+        nodes.append(Terminal(tmp_path / "team", "hamkor run"))
+        nodes[-1].reads("ready")
+        for agency in ("mia", "scc", "sss", "team"):
+            until(lambda agency=agency: linked(tmp_path / agency, 3), 60, f"{agency} is linked to all")  # type: ignore[misc]
+        assert len(Terminal.begun) == 9
+        officer = Terminal(tmp_path / "team", "hamkor add case title=x")
+        officer.answers("Passphrase for O‘ktam Aliyev", "mine")
+        officer.ends()
+    finally:
+        for node in nodes:
+            node.stop()
+
+
+def test_two_agencies_found_by_mail(tmp_path: Path) -> None:
+    ports = free_ports(2)
+    first = founder(tmp_path / "mia", "hamkor found --mail", "mia", ports[0], ("Uzbekistan", "2"))
+    second = founder(tmp_path / "scc", "hamkor found --mail --join", "scc", ports[1])
+
+    def mail(sender: Terminal, reader: Terminal) -> None:
+        """The next text goes over, quoted and with a signature below."""
+        reader.reads("Paste the text here")
+        sender.reads("Send this")
+        text = sender.reads("END HAMKOR").rpartition("BEGIN HAMKOR")[2] + sender.reads("\r\n").rstrip()
+        lines = f"Salom!\nBEGIN HAMKOR{text}\n-- \nA.".splitlines()
+        os.write(reader._ours, "".join(f"> {line}\n" for line in lines).encode())
+
+    first.answers("Paste the text here", "BEGIN HAMKOR CARD\nABC\nEND HAMKOR CARD")
+    first.reads("copy it again")
+    mail(second, first)  # card
+    mail(first, second)  # charter
+    for terminal in (first, second):
+        terminal.answers("the same for all?", "y")
+    mail(second, first)  # signed
+    mail(first, second)  # invitation
+    mail(second, first)  # its certificate
+    for terminal in (first, second):
+        terminal.reads("The network is founded")
+        terminal.ends()
+    nodes = [Terminal(tmp_path / agency, "hamkor run") for agency in ("mia", "scc")]
+    try:
+        for node in nodes:
+            node.reads("ready")
+    finally:
+        for node in nodes:
+            node.stop()
+
+
+def test_a_team_that_pays_for_each_megabyte_is_set_to_one_link(tmp_path: Path) -> None:
+    office = Office(tmp_path / "net", 1)
+    first = office.nodes[0]
+    first.home.card_path.write_bytes(encode_card_file(Card("node", first.key.public, first.name, "mia"), first.key))
+    office.ok(0, "invite", "-o", tmp_path / "invitation")
+    team = Terminal(tmp_path / "team", "hamkor setup ../invitation --agency mia --name v --unit v --no-passphrase")
+    team.answers("the same words?", "y")
+    team.answers("Is each megabyte paid for here?", "y")
+    team.ends()
+    assert open_home(tmp_path / "team" / ".hamkor").settings.links == 1

@@ -1,0 +1,139 @@
+"""Intelligence, a correction and an exhibit, by somebody who knows only the first word of each command."""
+
+import shlex
+import sys
+from contextlib import chdir
+
+import pytest
+
+from node.cli import main
+from tests.support.sealed_town import Town
+
+SEIZURE = "add seizure seized_at=now region=Buxoro 'items=heroin 2.35 kg powder; opium 5 g powder'"
+
+
+@pytest.fixture(scope="module")
+def town(tmp_path_factory):
+    with chdir(tmp_path_factory.mktemp("forms")):
+        Town().found()
+        yield Town()
+
+
+@pytest.fixture
+def sit(town, monkeypatch, capsys):
+    """Runs a command at a terminal, where exactly these lines are typed; gives the screen."""
+
+    def run(command, *typed, by="Karimov", status=0):
+        lines = list(typed)
+
+        def line(prompt, _there=""):
+            sys.stderr.write(f"{prompt}\n")
+            return lines.pop(0)
+
+        with monkeypatch.context() as patch:
+            for stream in (sys.stdin, sys.stderr):
+                patch.setattr(stream, "isatty", lambda: True, raising=False)
+            for module in (
+                "cli.terminal.prompt",
+                "cli.terminal.prompter",
+                "cli.views.questionnaire",
+                "app.teamwork.exhibits",
+            ):
+                patch.setattr(f"node.{module}.line", line)
+            patch.setattr("getpass.getpass", lambda _prompt: "a long pass phrase 1")
+            patch.setenv("HAMKOR_KEY", f"{by}.key")
+            ended = main(["--home", "mia-hq", *shlex.split(command)])
+        screen = capsys.readouterr()
+        assert (ended, lines) == (status, []), screen.err
+        return screen
+
+    return run
+
+
+def fields(town, screen, by="Karimov"):
+    return town.json(f"show {screen.out.split()[0]}", by)["fields"]
+
+
+def test_intelligence_for_one_agency_takes_a_text_and_two_grades(town, sit):
+    screen = sit("--lang ru new", "1", "3", "Синяя фура", "В", "2", "7", "срочно", "9", "Термез", "9", "14.03.2025", "")
+    sent = fields(town, screen, "Tosheva")
+    assert sent.pop("report_no").startswith("mia-hq/")
+    assert sent == {
+        "narrative": "Синяя фура", "source_grade": "B", "info_grade": "2", "precedence": "priority", "place": "Термез",
+        "region": "UZ-SU", "reporting_unit": "mia-hq", "activity_at": "2025-03-14T00:00:00+05:00",
+        "activity_at_as_written": "2025-03-14",
+    }  # fmt: skip
+    assert screen.err.index("Tosheva") < screen.err.index("Что известно?")
+    assert "Umarov" not in screen.err
+    assert town.json(f"show {screen.out.split()[0]}", "Tosheva")["sealed"]
+
+
+def test_add_asks_for_what_it_lacks_and_a_region_follows_its_place(town, sit):
+    screen = sit("add location", "Termiz", "", "1", "Buxoro", "")
+    assert fields(town, screen) == {"address": "Buxoro", "region": "UZ-BU"}
+    assert fields(town, sit("add vehicle make=MAN", "01 A 777 BC", "", "")) == {"make": "MAN", "plate": "01A777BC"}
+
+
+@pytest.mark.parametrize("command", ["new", "add", "add intel", "evidence", "evidence give", "evidence take 1234"])
+def test_without_a_terminal_nothing_is_asked(town, command):
+    assert town.run(command, "Karimov")[0] == 2
+
+
+def test_a_correction_keeps_the_form_and_a_thousandfold_one_is_asked_about(town, sit):
+    record = town.json(SEIZURE, "Karimov")["ids"][0]
+    assert "975-fold" in sit(f"fix {record} items[0].amount=2.410 items[0].unit=g", "", status=2).err
+    screen = sit(f"--lang uz fix {record}", "3", "geroin 2,410 g", "1", "", "", "3", "geroin 2,410 g", "2", "")
+    assert "2 g 410 mg. Farq 975 baravar" in screen.err
+    items = town.json(f"show {record}")["fields"]["items"]
+    assert [(item["mass_g"], item["form"]) for item in items] == [("2410", "powder"), ("5", "powder")]
+
+
+def test_an_exhibit_is_registered_given_and_taken_by_questions(town, sit):
+    seizure = town.json(SEIZURE.replace("2.35", "7").replace("Buxoro", "Navoiy"), "Karimov")["ids"][0]
+    exhibit = fields(town, sit("evidence", "1", "1", "2", "E-1", "A 004411", "2410,5", "", ""))
+    assert (exhibit["record"], exhibit["object"], exhibit["net_mass_g"]) == (seizure, "opium 5 g powder", "2410.5")
+    sit(f"evidence give {seizure}", "", "scc", "", "", "")
+    assert "no exhibit waits" in sit("evidence take", by="Aliyev", status=2).err
+    assert "2.5 g LESS" in sit("evidence take --seal А 004411", "", "some", "2.408", "2", "", by="Tosheva").err
+    (row,) = town.json("evidence list")["rows"]
+    sit(f"evidence give --to lab --mass 2408 --seal B7 {row['short']}", by="Tosheva")
+    first, second = town.json("evidence list")["rows"][0]["moves"]
+    assert (first["give"]["to"], first["difference_g"], first["seal_differs"]) == ("scc-hq", "-2.5", False)
+    assert second["give"]["seal_no"] == "B7"
+
+
+def test_a_seizure_without_an_exhibit_leads_to_registering_one(town, sit):
+    seizure = town.json(SEIZURE.replace("2.35", "90").replace("Buxoro", "Xorazm"), "Karimov")["ids"][0]
+    sit(f"evidence give {seizure} --to lab", "", "1", "", "C 1", "90 kg", "", "", "", "", "")
+    (move,) = next(row for row in town.json("evidence list")["rows"] if row["seal_no"] == "C 1")["moves"]
+    assert (move["give"]["to"], move["give"]["net_mass_g"]) == ("lab", "90000")
+
+
+def test_lines_with_several_answers_are_taken_apart(town, sit):
+    screen = sit(
+        "seizure", "14.03.2025 at 2 pm", "Termiz", "75 A 128 BB white Nexia", "", "Ergashev Botir 1988, Qodirov Aziz",
+        "2", "", "heroin 2 kg 350 g powder, 40 tablets of tramadol", "", "in the tank", "", "",
+    )  # fmt: skip
+    sent = fields(town, screen)
+    assert (sent["seized_at"], sent["vehicles"]) == ("2025-03-14T14:00:00+05:00", ["75A128BB"])
+    assert sent["suspects"] == ["Ergashev Botir 1988", "Qodirov Aziz"]
+    assert [(item["substance"], item["amount"]) for item in sent["items"]] == [("heroin", "2.350"), ("tramadol", "40")]
+    assert sent["narrative"] == "in the tank; white Nexia"
+    record = screen.out.split()[0]
+    told = sit(f"fix {record}", "3", "75A128BB with a trailer", "").err
+    assert told.index("Attached files stay") < told.index("Every agency will read it") < told.index("Sign and send?")
+    assert town.json(f"show {record}")["fields"]["narrative"] == "in the tank; white Nexia; with a trailer"
+
+
+def test_the_seizure_that_happened_last_comes_first_and_a_taker_hears_that_all_agrees(town, sit, monkeypatch):
+    monkeypatch.setattr("node.app.forms.defaults._SEARCHED_MAX", 2)
+    last = town.json(SEIZURE.replace("2.35", "11").replace("Buxoro", "Jizzax"), "Karimov")["ids"][0]
+    for day in ("2024-01-05", "2024-02-05"):
+        town.json(SEIZURE.replace("now", day), "Karimov")
+    screen = sit("evidence", "1", "1", "1", "E-9", "D 9", "35,5", "", "")
+    assert fields(town, screen)["record"] == last
+    exhibit = screen.out.split()[0]
+    sit(f"evidence give {exhibit} --to scc-hq --seal D9 --mass 35.5")
+    told = sit(f"--lang ru evidence take {exhibit}", "D9", "35,5", by="Tosheva").err
+    assert "совпадают с переданными: D9, 35,5 г" in told
+    assert told.index("ведомств") < told.index("пломбы")

@@ -1,0 +1,241 @@
+"""Writing question by question: what is typed becomes the record, and none of it is lost before it is sent."""
+
+import json
+import re
+import sys
+from pathlib import Path
+
+import pytest
+
+from keys.errors import BusyError
+from keys.keyfile import KeyOwner, create_key_file
+from keys.signing import SigningKey
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
+from node.app.forms.questions import questions_of
+from node.cli import main
+from node.cli.commands.write import add, new
+from node.cli.terminal import prompt as asking
+from node.cli.terminal import prompter
+from node.cli.terminal.editor import Typed
+from node.cli.terminal.prompter import TerminalPrompter
+from node.cli.views import questionnaire as questions
+from node.text import i18n
+from protocol.schema import type_names
+from tests.support.cluster import CHEAP
+
+SEIZURE = [
+    "22:40", "Sariosiyo posti", "01 A 777 BC", "", "Aliyev Vali", "Karimov Olim", "",
+    "geroin 24,35 kg kukun", "gashish 3,2 kg plant", "tramadol 1200 tabletka", "", "", "",
+]  # fmt: skip
+
+
+class Desk:
+    """An officer at a terminal: what they type, what they are told, and what is sent."""
+
+    def __init__(self, folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+        signer = SigningKey.from_seed(bytes(32))
+        self.key = folder / "tosheva.key"
+        create_key_file(
+            self.key, signer, b"", KeyOwner(signer.public, "officer", "Tosheva", "scc", "imt-4"), cost=CHEAP
+        )
+        self.typed: list[str] = []
+        self.prompts: list[tuple[str, str]] = []
+        self.sent: list[dict] = []
+        self.refuse = False
+        for module in (questions, asking, prompter):
+            monkeypatch.setattr(module, "line", self.line)
+        monkeypatch.setattr(TerminalPrompter, "is_present", lambda _self: True)
+        monkeypatch.setattr(questions, "known", lambda *_: "")
+        monkeypatch.setattr(questions, "offered", lambda *_: {})
+        monkeypatch.setattr(new, "whole_ids", lambda _args, _type, fields: fields)
+        monkeypatch.setattr(new, "write_records", self.write)
+
+    def line(self, prompt: str, typed: str = "") -> str:
+        self.prompts.append((prompt, typed))
+        if not self.typed:
+            raise KeyboardInterrupt
+        said = self.typed.pop(0)
+        return typed if said == "KEEP" else said
+
+    def write(self, _args, _type, records, readers):
+        if self.refuse:
+            raise BusyError("the node does not answer")
+        self.sent += [fields for fields, _draft in records]
+        return WriteResult((bytes(32),))
+
+    def run(self, *typed: str, kind: str = "seizure", fields: tuple[str, ...] = ()) -> int:
+        self.typed = list(typed)
+        outcome = new.new(Session(command=kind, key_option=self.key), type_=kind, fields=list(fields), photo=[])
+        return 0 if isinstance(outcome, WriteResult) and outcome.ids else outcome
+
+    @property
+    def drafts(self) -> Path:
+        return self.key.with_name("tosheva.key.drafts")
+
+
+@pytest.fixture
+def desk(tmp_path, monkeypatch):
+    return Desk(tmp_path, monkeypatch)
+
+
+def test_answers_become_the_record(desk):
+    assert desk.run(*SEIZURE, "") == 0
+    (sent,) = desk.sent
+    assert sent["seized_at"].endswith("T22:40:00+05:00")
+    assert (sent["region"], sent["place"], sent["vehicles"]) == ("UZ-SU", "Sariosiyo posti", ["01A777BC"])
+    assert sent["suspects"] == ["Aliyev Vali", "Karimov Olim"]
+    assert [(item["substance"], item["amount"]) for item in sent["items"]] == [
+        ("heroin", "24.35"), ("hashish", "3.2"), ("tramadol", "1200")]  # fmt: skip
+    assert (sent["counting_agency"], sent["items"][0]["mass_g"]) == ("scc", "24350")
+    assert not desk.drafts.exists()
+
+
+@pytest.mark.parametrize("typed", range(1, len(SEIZURE)))
+def test_whatever_was_typed_is_offered_again(desk, typed):
+    assert desk.run(*SEIZURE[:typed]) == 130
+    assert desk.drafts.stat().st_mode & 0o777 == 0o600
+    kept = json.dumps(json.loads(desk.drafts.read_text()), ensure_ascii=False)
+    assert all(json.dumps(said, ensure_ascii=False) in kept for said in SEIZURE[:typed] if said)
+    assert desk.run("") == 130  # go on with it: what is not asked anew stands
+    prompts = "".join(prompt for prompt, _typed in desk.prompts[typed + 1 :])
+    assert "[Y/n]" in prompts
+
+
+def test_line_about_which_more_was_asked_is_offered_again(desk):
+    """`gashish` without a form: the question what it was is left with Ctrl-C."""
+    before = SEIZURE[: SEIZURE.index("gashish 3,2 kg plant")]
+    assert desk.run(*before, "gashish 3,2 kg") == 130
+    asked = len(desk.prompts)
+    assert desk.run("", "KEEP", "KEEP") == 130
+    assert [typed for _prompt, typed in desk.prompts[asked + 1 :]][:2] == ["geroin 24,35 kg kukun", "gashish 3,2 kg"]
+
+
+def test_draft_that_was_gone_on_with_is_sent_and_gone(desk):
+    assert desk.run(*SEIZURE[:6]) == 130
+    assert desk.run("", "KEEP", "KEEP", "", *SEIZURE[7:], "") == 0
+    assert desk.sent[0]["suspects"] == ["Aliyev Vali", "Karimov Olim"]
+    assert not desk.drafts.exists()
+
+
+def test_what_could_not_be_sent_is_kept(desk):
+    desk.refuse = True
+    with pytest.raises(BusyError):
+        desk.run(*SEIZURE, "")
+    desk.refuse = False
+    assert desk.run("", "") == 0
+    assert len(desk.sent) == 1
+
+
+def test_back_leads_to_the_answers_as_they_stand(desk):
+    assert desk.run("22:40", "Denov", "<", "Sariosiyo posti", *["KEEP"] * 30) == 130
+    assert ("Denov" in [typed for _prompt, typed in desk.prompts]) is True
+
+
+def test_line_that_is_emptied_goes_and_the_others_stay(desk):
+    assert desk.run(*SEIZURE, "<", "KEEP", "KEEP", "KEEP", "", "", "KEEP", "", *["KEEP"] * 3, *[""] * 4, "") == 0
+    assert desk.sent[0]["suspects"] == ["Karimov Olim"]
+    assert desk.sent[0]["vehicles"] == ["01A777BC"]
+    assert len(desk.sent[0]["items"]) == 3
+
+
+def test_mistake_is_asked_about_again_with_what_was_typed(desk, capsys):
+    desk.run("22:40", "Denov", "01A777BC 01B204CA")
+    assert "plate" in capsys.readouterr().err
+    assert desk.prompts[-1][1] == "01A777BC 01B204CA"
+
+
+def test_answer_that_is_no_choice_is_told_what_is(desk, capsys):
+    desk.run("22:40", "Denov", "", "", "gashish 3,2 kg", "tramadol 1200 tabletka", "2")
+    assert "'tramadol 1200 tabletka' is none of these; type a number from 1 to 7" in capsys.readouterr().err
+
+
+def test_draft_of_what_is_to_be_sealed_is_not_left_in_plain(desk, monkeypatch):
+    monkeypatch.setattr("node.app.sealing.seal.readers_sentence", lambda *_: "Tosheva")
+    assert desk.run(*SEIZURE[:8], fields=("handling.tlp=RED",)) == 130
+    assert not desk.drafts.exists()
+
+
+def test_who_will_read_is_said_before_the_signature(desk, capsys):
+    assert desk.run(*SEIZURE) == 130
+    assert (desk.prompts[-1][0].startswith("Sign and send?"), desk.sent) == (True, [])
+    assert "Every agency will read it" in capsys.readouterr().err
+
+
+def test_nothing_is_asked_where_all_was_said(desk):
+    example = ("region=UZ-SU", "seized_at=now", "items[0].substance=heroin", "items[0].form=powder",
+               "items[0].amount=2", "items[0].unit=kg")  # fmt: skip
+    assert desk.run(fields=example) == 0
+    assert (desk.prompts, len(desk.sent)) == ([], 1)
+
+
+def test_any_type_is_asked_for_by_its_schema(desk):
+    assert desk.run("Aliyev Vali", "", "1985", "", "", "", "5", "UZZ", kind="person") == 130
+    assert (desk.prompts[-1][0].startswith("Citizenship?"), desk.prompts[-1][1]) == (True, "UZZ")
+    assert desk.run("", "5", "UZ", "", kind="person") == 0
+    assert desk.sent == [{"names": [{"name": "Aliyev Vali"}], "date_of_birth": "1985", "citizenship": "UZ"}]
+
+
+def test_parts_of_a_field_are_asked_for_one_by_one(desk):
+    typed = ["search", "2026-03-14 22:00", "2026-03-15 06:00", "38.41", "67.96", "2000"]
+    assert desk.run(*typed, "", "", kind="operation") == 0
+    (sent,) = desk.sent
+    assert sent["window"] == {"from": "2026-03-14T22:00:00+05:00", "to": "2026-03-15T06:00:00+05:00"}
+    assert sent["area"] == {"point": {"latitude": "38.41", "longitude": "67.96"}, "radius_m": 2000}
+    assert sent["lead_unit"] == "imt-4"
+
+
+def test_one_enter_goes_on_after_a_refused_line(desk):
+    desk.run("22:40", "Denov", "01A777BC", "white Nexia (old)", "")
+    assert ["Another vehicle" in prompt for prompt, _typed in desk.prompts[-3:]] == [True, True, False]
+    assert desk.prompts[-1][0].startswith("People?")
+
+
+def test_enter_does_not_make_hashish_a_plant(desk):
+    assert desk.run("22:40", "Denov", "", "", "hashish 400 g", *[""] * 5) == 0
+    assert desk.sent[0]["items"][0]["form"] == "unspecified"
+
+
+def test_a_number_that_was_misread_is_asked_about_again_when_it_is_typed_again(desk):
+    typed = "geroin 2,410 g kukun"
+    assert desk.run("22:40", "Denov", "", "", typed, "1", "", "", "", "3", typed, "2", "") == 0
+    assert desk.sent[0]["items"][0]["mass_g"] == "2410"
+
+
+@pytest.mark.parametrize("code", ["en", "ru", "uz"])
+def test_no_question_is_a_format_and_none_is_asked_twice(code):
+    i18n.use(code)
+    for name in type_names():
+        titles = [i18n._(question.title) for question in questions_of(name, 0)]
+        assert len(set(titles)) == len(titles), name
+        assert [title for title in titles if re.search(r"ISO|E\.164|_|\d", title)] == []
+
+
+def test_editor_comes_back_with_the_mistake_marked(desk, monkeypatch, tmp_path):
+    """What is no JSON, or does not fit the type, is not lost."""
+    texts = ['{"title": "Termiz",}', '{"title": "Termiz", "deadline": "soon"}', '{"title": "Termiz"}']
+    seen = []
+
+    def edit(before):
+        seen.append(before)
+        return texts[len(seen) - 1]
+
+    monkeypatch.setattr(Typed, "edit", lambda _self, before: edit(before))
+    monkeypatch.setattr(sys.stdin, "isatty", lambda: True, raising=False)
+    owner = KeyOwner(SigningKey.from_seed(bytes(32)).public, "officer", "Tosheva", "scc", "imt-4")
+    assert add._edited("case", {"title": ""}, owner, Typed(tmp_path / "case")) == {"title": "Termiz"}
+    assert "not JSON" in seen[1]
+    assert '"title": "Termiz",}' in seen[1]
+    assert ">>> deadline" in seen[2]
+    assert '"deadline": "soon"' in seen[2]
+
+
+@pytest.mark.parametrize(
+    ("typed", "words"),
+    [(["sei"], ["seizure"]), (["evidence", ""], ["give", "take", "list"]), (["seizure", "pl"], ["place="]),
+     (["new", "per"], ["person"]), (["find", "--li"], ["--limit"]), (["nothing", "x"], []),
+     (["hamkor", "sei"], ["seizure"]), (["find", "ask", "s"], []), (["nothing", "ask", "s"], [])],
+)  # fmt: skip
+def test_shell_completes_what_is_typed(typed, words, capsys):
+    assert main(["completion", "words", "--", *typed]) == int(not words)
+    assert capsys.readouterr().out.split() == words

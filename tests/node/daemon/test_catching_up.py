@@ -1,0 +1,63 @@
+"""A newcomer behind a slow link says that it lacks entries, in place of "is well" and "nothing on record"."""
+
+import json
+import socket
+import threading
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from node.home.layout import peer_id, write_settings
+from tests.support.cluster import until
+from tests.support.office import Office
+
+pytestmark = pytest.mark.live
+
+
+def forward(source: socket.socket, sink: socket.socket, fast: threading.Event) -> None:
+    """A kilobyte a second, until `fast` is set."""
+    with suppress(OSError):  # a node has ended
+        while part := source.recv(1 << 16 if fast.is_set() else 100):
+            sink.sendall(part)
+            fast.wait(0.1)
+
+
+def test_a_newcomer_says_how_much_is_here_and_only_find_ends_otherwise(tmp_path: Path) -> None:
+    office, fast = Office(tmp_path), threading.Event()
+    full, newcomer = office.nodes
+    office.cluster.fill(full, 2000)
+    with socket.create_server(("127.0.0.1", 0)) as modem:
+        address = f"/ip4/127.0.0.1/tcp/{modem.getsockname()[1]}/p2p/{peer_id(full.key.public)}"
+        write_settings(replace(newcomer.home, settings=replace(newcomer.home.settings, listen=(), peers=(address,))))
+        write_settings(replace(full.home, settings=replace(full.home.settings, peers=())))
+        office.cluster.start(linked=False)
+        modem.settimeout(120)
+        try:
+            with modem.accept()[0] as near, socket.create_connection(("127.0.0.1", full.port)) as far:
+                for ends in ((near, far), (far, near)):
+                    threading.Thread(target=forward, args=(*ends, fast), daemon=True).start()
+                until(lambda: bool(newcomer.status()["coming"]), 60, "it knows what it lacks")
+                said = " ".join(office.ok(1, "status", "--check").split())
+                assert "is catching up: 6 of 20" in said
+                assert "entries are here; the rest is on its way" in said
+                for words, ending in ((("find", "heroin"), 9), (("stats",), 1), (("alert", "list"), 1)):
+                    status, _, told = office.run(1, *words)
+                    assert (status, "not all searched: 6 of 20" in told, "on record" in told) == (ending, True, False)
+                status, shown, _ = office.run(1, "find", "heroin", "--json")
+                assert (status, json.loads(shown)["coming"]["entries"] >= 2000) == (9, True)
+                fast.set()
+                until(lambda: office.run(1, "find", "heroin")[0] == 0, 60, "all has come")
+                assert "is well" in office.ok(1, "status")
+                used = office.json(1, "peers")["peers"][0]["month_bytes"]
+                assert used["entries"] > 10 * used["comparing"] > used["files"] == 0
+                assert newcomer.stop() == 0
+            newcomer.start()
+            office.cluster.ready(newcomer)
+            kept = json.loads(office.run(1, "peers", "--json")[1])["peers"][0]["month_bytes"]
+            assert kept["entries"] >= used["entries"]
+            assert kept["upkeep"] > 0
+            assert "Megabytes this month" in office.run(1, "peers", "-v")[1]
+        finally:
+            office.cluster.stop()

@@ -1,0 +1,91 @@
+"""Check that the links and the `make` targets in every Markdown file of the repository exist."""
+
+import os
+import re
+from collections import Counter
+from collections.abc import Iterator
+from pathlib import Path
+from urllib.parse import unquote
+
+import pytest
+
+from tests.support.paths import ROOT
+
+GENERATED_FOLDERS = {"node_modules", "build", "dist", "__pycache__"}
+FENCED_CODE = re.compile(r"^ *```.*?^ *```", re.DOTALL | re.MULTILINE)
+INDENTED_CODE = re.compile(r"^ {4}.*", re.MULTILINE)
+INLINE_CODE = re.compile(r"`[^`]+`")
+LINK = re.compile(r"\]\(([^)\s]+)[^)]*\)|^\[[^\]]+\]: +(\S+)|\b(?:src|href)=\"([^\"]+)\"", re.MULTILINE)
+MAKE = re.compile(r"(?:^|[`$;&]|\bsudo)\s*make +(?:-\w+ +)*([a-z][\w-]*)", re.MULTILINE)
+
+
+def markdown_files() -> Iterator[str]:
+    for folder, subfolders, names in os.walk(ROOT):
+        subfolders[:] = [name for name in subfolders if not name.startswith(".") and name not in GENERATED_FOLDERS]
+        yield from (Path(folder, name).relative_to(ROOT).as_posix() for name in names if name.endswith(".md"))
+
+
+PAGES = sorted(markdown_files())
+
+
+def anchors(page: Path) -> set[str]:
+    """Return the anchors of a page's headings, named as GitHub names them."""
+    headings = re.findall(r"^#+ +(.*?) *$", FENCED_CODE.sub("", page.read_text()), re.MULTILINE)
+    titles = (re.sub(r"\]\([^)]*\)", "", heading) for heading in headings)
+    counts = Counter(re.sub(r"[^\w\- ]", "", title.lower()).replace(" ", "-") for title in titles)
+    return {f"{name}-{repeat}" if repeat else name for name, count in counts.items() for repeat in range(count)}
+
+
+def broken_links(page: Path) -> list[str]:
+    """Return the relative links of a page whose file or heading does not exist."""
+    prose = INLINE_CODE.sub("", FENCED_CODE.sub("", page.read_text()))
+    broken = []
+    for link in map("".join, LINK.findall(prose)):
+        if re.match(r"[a-z]+:", link):
+            continue
+        path, _, anchor = unquote(link).partition("#")
+        target = page.parent / path if path else page
+        if not target.exists() or (anchor and target.suffix == ".md" and anchor not in anchors(target)):
+            broken.append(link)
+    return broken
+
+
+def named_make_targets(text: str) -> set[str]:
+    """Return the targets of the `make` commands in a page's code. In prose, "make" is an ordinary word."""
+    prose = FENCED_CODE.sub("", text)
+    code = [*FENCED_CODE.findall(text), *INDENTED_CODE.findall(prose), *INLINE_CODE.findall(prose)]
+    return {target for snippet in code for target in MAKE.findall(snippet)}
+
+
+def test_pages_are_found_in_all_folders() -> None:
+    assert {"README.md", "docs/setup.md", "protocol/SPEC.md"} <= set(PAGES)
+
+
+@pytest.mark.parametrize("page", PAGES)
+def test_links_lead_to_existing_files_and_headings(page: str) -> None:
+    assert broken_links(ROOT / page) == []
+
+
+@pytest.mark.parametrize("page", PAGES)
+def test_named_make_targets_exist(page: str) -> None:
+    rules = re.findall(r"^([a-z][\w -]*):(?!=)", (ROOT / "Makefile").read_text(), re.MULTILINE)
+    targets = {target for rule in rules for target in rule.split()}
+    assert named_make_targets((ROOT / page).read_text()) <= targets
+
+
+def test_missing_files_and_headings_are_reported(tmp_path: Path) -> None:
+    (tmp_path / "other.md").write_text("# A.5 The `status` command\n## Twice\n## Twice\n```sh\n# comment\n```\n")
+    page = tmp_path / "page.md"
+    page.write_text(
+        "# Top\n"
+        "[a](other.md#a5-the-status-command) [b](other.md#twice-1) [c](#top) [d](https://example.org/x) `[e](code)`\n"
+        "[f](gone.md) ![g](gone.png) [h](other.md#comment) [i](#bottom)\n"
+        "[j]: missing.md\n"
+    )
+    assert broken_links(page) == ["gone.md", "gone.png", "other.md#comment", "#bottom", "missing.md"]
+
+
+def test_make_targets_are_read_from_code_and_not_from_prose() -> None:
+    text = "To make sure, run `make one`.\n\n    make two  # to make more\n\n"
+    text += "```console\n$ make -s three && make four\n```\n"
+    assert named_make_targets(text) == {"one", "two", "three", "four"}

@@ -1,0 +1,150 @@
+"""Make the message catalogues again: extract, merge into the translations, compile. Called by `make words`.
+
+Prints what is not translated yet. The compiled files are committed: nothing is needed to run in any language.
+"""
+
+import ast
+import json
+import re
+import sys
+from functools import cache
+from pathlib import Path
+
+from babel.messages.catalog import Catalog
+from babel.messages.mofile import write_mo
+from babel.messages.pofile import read_po, write_po
+from jinja2 import Environment
+from jinja2.ext import extract_from_ast
+
+from keys import errors
+from tests.support.paths import ROOT
+
+FOLDER = ROOT / "node" / "locale"
+KEYWORDS = {  # which argument is a sentence that somebody sees
+    "_": 0, "noted": 0, "told": 0, "Problem": 1,
+    "mapping": 1, "exactly": 2, "_array": 3, "take": 1, "read_file": 2, "_body": 2,  # what is wrong, by its name
+    **{name: int(name == "AdmissionError") for name, kind in vars(errors).items() if isinstance(kind, type)},
+}  # fmt: skip
+LANGUAGES = ("uz", "ru")
+SAID = [  # files whose functions return sentences that somebody sees
+    ROOT / path for path in ("ledger/entries/what_if.py", "node/home/health.py", "node/daemon/indexer/process.py")
+]
+LOGGED = (ROOT / "protocol" / "message.py",)  # what a peer sent wrongly: only the log of a node says so, in English
+SOURCES = sorted(
+    path
+    for floor in ("keys", "protocol", "ledger", "node", "sim/exercise")
+    for path in (ROOT / floor).rglob("*.py")
+    if path not in LOGGED and "vectors" not in path.parts
+)
+
+
+@cache
+def parsed(path: Path) -> ast.Module:
+    """A source file's syntax tree."""
+    return ast.parse(path.read_text("utf-8"))
+
+
+@cache
+def extracted() -> Catalog:
+    """Every message that a person may see: in the code, in templates, and in the schemas of the types."""
+    catalogue = Catalog(project="hamkor", charset="utf-8")
+    for path in SOURCES:
+        for message in messages(parsed(path), whole=path in SAID):
+            catalogue.add(message)
+    for path in sorted((ROOT / "protocol" / "types").glob("*.json")):
+        for description in descriptions(json.loads(path.read_text("utf-8"))):
+            catalogue.add(description)
+    for path in sorted((ROOT / "node" / "web" / "templates").glob("*.html")):
+        for _line, _function, message in extract_from_ast(Environment().parse(path.read_text("utf-8")), ["_"]):
+            if message:
+                catalogue.add(message)
+    return catalogue
+
+
+def messages(source: ast.AST, *, whole: bool) -> list[str]:
+    """What is handed to KEYWORDS as plain text, wherever it stands in the code; whole: every sentence in it.
+
+    Read from the syntax tree, the same in every Python: Babel reads tokens, and since 3.12 those show what is called
+    inside an f-string, which until then was one token.
+    """
+    found = []
+    for node in ast.walk(source):
+        place = KEYWORDS.get(called(node))
+        if place is not None and isinstance(node, ast.Call) and len(node.args) > place:
+            found += texts(node.args[place])
+        elif whole and isinstance(node, ast.Return) and node.value is not None:
+            found += [text for text in texts(node.value) if " " in text]
+    return found
+
+
+def texts(node: ast.expr) -> list[str]:
+    """The plain text that an expression is, or may be."""
+    if isinstance(node, ast.IfExp):
+        return texts(node.body) + texts(node.orelse)
+    return [node.value] if isinstance(node, ast.Constant) and isinstance(node.value, str) and node.value else []
+
+
+def called(node: ast.AST) -> str:
+    """The name of what is called here, or nothing."""
+    return getattr(node.func, "id", getattr(node.func, "attr", "")) if isinstance(node, ast.Call) else ""
+
+
+def descriptions(value: object) -> list[str]:
+    """All texts under "description" in a schema."""
+    if isinstance(value, dict):
+        own = [value["description"]] if isinstance(value.get("description"), str) else []
+        inner = value if not own else {name: item for name, item in value.items() if name != "description"}
+        return own + [text for item in inner.values() for text in descriptions(item)]
+    return [text for item in value for text in descriptions(item)] if isinstance(value, list) else []
+
+
+def translated(language: str) -> Catalog:
+    """The catalogue of a language as it is committed."""
+    path = FOLDER / language / "LC_MESSAGES" / "hamkor.po"
+    if not path.exists():
+        return Catalog(locale=language)
+    with path.open("rb") as file:
+        return read_po(file, locale=language)
+
+
+def faults(language: str) -> list[str]:
+    """Messages without a translation, or whose translation has other placeholders."""
+    catalogue = translated(language)
+    found = []
+    for message in extracted():
+        if not message.id:
+            continue
+        known = catalogue.get(message.id)
+        if known is None or not known.string or known.fuzzy:
+            found.append(f"{language}: not translated: {message.id!r}")
+        elif placeholders(message.id) != placeholders(known.string):
+            found.append(f"{language}: other placeholders: {message.id!r} -> {known.string!r}")
+    return found
+
+
+def placeholders(text: str) -> list[str]:
+    """What is filled in."""
+    return sorted(re.findall(r"\{\w*\}|%\(\w+\)\w|%s", text))
+
+
+def main() -> int:
+    """Write the catalogues; 1 when something is not translated."""
+    template = extracted()
+    for language in LANGUAGES:
+        catalogue = translated(language)
+        template.creation_date = catalogue.creation_date  # the same words give the same files
+        catalogue.update(template, no_fuzzy_matching=True)
+        catalogue.obsolete.clear()
+        folder = FOLDER / language / "LC_MESSAGES"
+        folder.mkdir(parents=True, exist_ok=True)
+        with (folder / "hamkor.po").open("wb") as file:
+            write_po(file, catalogue, width=120, omit_header=False, sort_output=True, no_location=True)
+        with (folder / "hamkor.mo").open("wb") as file:
+            write_mo(file, catalogue)
+    found = [fault for language in LANGUAGES for fault in faults(language)]
+    sys.stderr.write("\n".join(found[:50]) + "\n" if found else "")
+    return 1 if found else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

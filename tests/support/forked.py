@@ -1,0 +1,64 @@
+"""Nodes for tests that start in a tenth of the time: forked from a process that has loaded their code already.
+
+They run the same `main`, as processes of their own. `tests/node/cli/test_running_node.py` starts them as people do.
+"""
+
+import multiprocessing
+import os
+import signal
+import subprocess
+import sys
+from collections.abc import Callable
+from pathlib import Path
+
+_CONTEXT = multiprocessing.get_context("forkserver")
+_CONTEXT.set_forkserver_preload(["node.daemon.main", "node.cli.commands.admin.run", "node.cli.toplevel.dispatch"])
+
+
+class Forked:
+    """`hamkor WORDS`, with the part of `subprocess.Popen` that tests use. output: where what it prints is added."""
+
+    def __init__(self, words: list[str], output: Path, before: Callable[[], None] | None = None) -> None:
+        self._process = _CONTEXT.Process(target=_run, args=(words, str(output), dict(os.environ), before), daemon=True)
+        self._process.start()
+        assert self._process.pid is not None
+        self.pid: int = self._process.pid
+
+    @property
+    def returncode(self) -> int | None:
+        """The exit status, minus the signal that ended it, or None while it runs."""
+        return self._process.exitcode
+
+    def poll(self) -> int | None:
+        """The same."""
+        return self._process.exitcode
+
+    def wait(self, timeout: float | None = None) -> int:
+        """Wait for its end."""
+        self._process.join(timeout)
+        if self._process.exitcode is None:
+            raise subprocess.TimeoutExpired(str(self.pid), timeout or 0.0)
+        return self._process.exitcode
+
+    def send_signal(self, number: int) -> None:
+        """Send it a signal, unless it has ended."""
+        if self.poll() is None:
+            os.kill(self.pid, number)
+
+    def kill(self) -> None:
+        """kill -9."""
+        self.send_signal(signal.SIGKILL)
+
+
+def _run(words: list[str], output: str, environment: dict[str, str], before: Callable[[], None] | None) -> None:
+    os.setsid()
+    file = os.open(output, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o644)
+    os.dup2(file, 1)
+    os.dup2(file, 2)
+    os.environ.clear()
+    os.environ.update(environment)
+    if before is not None:
+        before()
+    from node.cli import main
+
+    sys.exit(main(words))

@@ -1,0 +1,220 @@
+"""Two units with real nodes, a page served for one of them, and a client that behaves as its window does."""
+
+import asyncio
+import io
+import json
+import random
+import re
+import subprocess
+from collections.abc import Iterator, Sequence
+from contextlib import closing, contextmanager, redirect_stdout
+from dataclasses import dataclass
+from html import unescape
+from http.client import HTTPConnection, HTTPMessage
+from pathlib import Path
+from queue import Queue
+from threading import Thread
+from typing import Any
+from urllib.parse import urlencode, urlsplit
+
+from keys.keyfile import KeyOwner, create_key_file
+from ledger.entries.ledger import load
+from ledger.storage.lmdb_store import open_lmdb
+from node.app.core.session import Session
+from node.cli.parsing.adapter import session_of
+from node.cli.toplevel.dispatch import dispatch
+from node.cli.toplevel.parser import parse
+from node.system.clock import wall_ms
+from node.system.subprocesses import python
+from node.web.core.shift import Workplace
+from node.web.server import PageServer
+from protocol.acts import Certify, encode_act
+from protocol.zone import written
+from tests.support.cluster import CHEAP, HANGS_S, Cluster, seeded, sign_run, until
+
+PASSPHRASE = "kuzatuv posti 7"
+OFFICERS = {
+    short: KeyOwner(seeded(short).public, "officer", *about)
+    for short, about in {"tosheva": ("Z. Tosheva", "scc", "imt-4"), "karimov": ("A. Karimov", "mia", "oct")}.items()
+}
+PLATE = "01B204CA"
+
+
+class Units:
+    """Tosheva serves at the first node, Karimov at the last."""
+
+    def __init__(self, folder: Path, nodes: int) -> None:
+        self.folder = folder
+        self.cluster = Cluster.found(folder, nodes, 0, units=("imt-4", "oct"))
+        self.nodes = {"tosheva": self.cluster.nodes[0], "karimov": self.cluster.nodes[-1]}
+        for short, owner in OFFICERS.items():
+            self.key(short).parent.mkdir()
+            create_key_file(self.key(short), seeded(short), PASSPHRASE.encode(), owner, cost=CHEAP)
+            root = seeded("test", owner.agency)
+            act = Certify(owner.public, "officer", owner.name, owner.agency, owner.unit, ("coordinator", "officer"))
+            for node in self.cluster.nodes:
+                with closing(open_lmdb(node.home.store_path)) as storage:
+                    ledger = load(storage)
+                    run = sign_run(ledger.network_id, root, Cluster.place(ledger, root), [("act", encode_act(act))], 1)
+                    ledger.apply(ledger.commit([(run,)]))
+
+    def key(self, officer: str) -> Path:
+        return self.folder / officer / f"{officer}.key"
+
+    def run(self, officer: str, *words: str) -> Any:
+        """What an officer's command prints with --json."""
+        args = parse(["--home", str(self.nodes[officer].home.path), *words, "--json"])
+        session = session_of(args)
+        session.key_option = self.key(officer)
+        session.memory.unlocked[self.key(officer)] = seeded(officer), OFFICERS[officer]
+        with redirect_stdout(io.StringIO()) as output:
+            dispatch(args, session)
+        return json.loads(output.getvalue())
+
+    def write(self, officer: str, *words: str) -> str:
+        return self.run(officer, *words)["ids"][-1]
+
+    def fill(self, seizures: int) -> None:
+        """Invented work: a month of seizures whose people and vehicles hang together, and a shift's messages."""
+        draw, path = random.Random(1), self.folder / "seizures.jsonl"
+        families = ("Aliyev", "Yusupov", "Nazarov", "Qodirov", "Ergashev", "Sobirov", "Hamidov", "Umarov", "Zokirov")
+        people = [
+            f"{family} {name}" for name in ("Anvar", "Botir", "Farhod", "Jasur", "Olim", "Timur") for family in families
+        ]
+        places = {
+            "UZ-SU": "Sariosiyo posti",
+            "UZ-TO": "Yallama posti",
+            "UZ-SA": "Jartepa posti",
+            "UZ-AN": "Do‘stlik posti",
+        }
+        plates, rows = [PLATE], []
+        for number in range(seizures):
+            plates.append(f"{draw.choice((10, 30, 60, 75))}{draw.choice('AHKM')}{100 + number * 7 % 900}BA")
+            region = draw.choice([*places, "UZ-SU", "UZ-FA", "UZ-BU", "UZ-QA", "UZ-TK"])
+            rows.append({
+                "seized_at": written(wall_ms() - (seizures - number) * 28 * 86_400_000 // seizures), "region": region,
+                "vehicles": [plates[number // 4], plates[-1]], "suspects": [people[number * 2 // 3 % len(people)]],
+                "items": f"{draw.choice(('geroin', 'opiy', 'gashish'))} {draw.randint(5, 400) * 10} g kukun",
+                **({"place": places[region]} if region in places else {}),
+            })  # fmt: skip
+        path.write_text("\n".join(map(json.dumps, rows)))
+        self.write("karimov", "add", "seizure", "--file", str(path))
+        self.write("karimov", "add", "person", "names=Saidov Rustam", f"vehicles={PLATE}", "phones=901234567")
+        question = self.write("tosheva", "ask", "oct", "Is Saidov Rustam known to you?")
+        self.write("tosheva", "add", "evidence", "exhibit_no=4-117", "object=12 packages", "seal_no=A 4411")
+        self.write(
+            "karimov", "alert", "send", "--to=imt-4", f"--target={PLATE}", "Left Termiz. Stop it; search the tanks."
+        )
+        self.write("karimov", "rfi", "new", "--to=imt-4", "--urgency=urgent", "Did 01A777BC pass Sariosiyo today?")
+        for officer in OFFICERS:
+            self.write(
+                officer, "op", "add", "--kind=search", "--from=+1h", "--to=+8h", "--at=38.41,67.96", "--radius=2000"
+            )
+        until(lambda: self.nodes["karimov"].ask("record", prefix=question) is not None, 30, "the question")
+        self.write("karimov", "reply", question, "Yes: detained in 2024, case 2-114.")
+
+
+@contextmanager
+def running_units(folder: Path, nodes: int) -> Iterator[Units]:
+    units = Units(folder, nodes)
+    try:
+        units.cluster.start()
+        yield units
+    finally:
+        units.cluster.stop()
+
+
+@dataclass
+class Reply:
+    status: int
+    headers: HTTPMessage
+    content: bytes
+
+    @property
+    def text(self) -> str:
+        return self.content.decode()
+
+    @property
+    def json(self) -> Any:
+        return json.loads(self.content)
+
+
+class Window:
+    """Comes in with a ticket, and sends the headers that a browser sends."""
+
+    def __init__(self, ticket: str) -> None:
+        self.host = urlsplit(ticket).netloc
+        self.headers = {"Origin": f"http://{self.host}", "Sec-Fetch-Site": "same-origin"}
+        self.welcome = self.request("GET", urlsplit(ticket).path)
+        self.headers["Cookie"] = self.welcome.headers["set-cookie"].partition(";")[0]
+
+    def request(self, method: str, path: str, body: bytes | None = None, **headers: str | None) -> Reply:
+        """headers: with _ for -; None leaves one out."""
+        sent = self.headers | {name.replace("_", "-"): value for name, value in headers.items()}
+        with closing(HTTPConnection(self.host, timeout=HANGS_S)) as connection:
+            connection.request(method, path, body, {name: value for name, value in sent.items() if value is not None})
+            response = connection.getresponse()
+            return Reply(response.status, response.headers, response.read())
+
+    def get(self, path: str, **headers: str) -> str:
+        reply = self.request("GET", path, **headers)
+        assert reply.status == 200, reply.text
+        return reply.text
+
+    def post(self, path: str, fields: dict[str, Any] | None = None) -> Reply:
+        return self.request("POST", path, urlencode(fields or {}, doseq=True).encode(), Accept="application/json")
+
+    def send(self, path: str, fields: dict[str, Any] | None = None, press: Sequence[str] = ()) -> str:
+        """Send a form, press these buttons in its dialogs; the address that it leads to."""
+        fields = {**(fields or {}), ":answer": []}
+        for words in press:
+            fields[":answer"].append(buttons(self.post(path, fields).json["dialog"])[words])
+        answer = self.post(path, fields).json
+        assert "go" in answer, answer
+        return answer["go"]
+
+    def enter(self, passphrase: str = PASSPHRASE) -> Reply:
+        return self.post("/enter", {"officer": OFFICERS["tosheva"].public.hex(), ":passphrase": passphrase})
+
+
+def buttons(html: str) -> dict[str, str]:
+    """The words of each answer to a question -> its token."""
+    return {unescape(words): token for token, words in re.findall(r'"([0-9a-f]{16}\.\d+)"[^>]*>([^<]*)</button', html)}
+
+
+@dataclass
+class Served:
+    server: PageServer
+    workplace: Workplace
+    window: Window
+    thread: Thread
+
+
+@contextmanager
+def serving(units: Units, key: Path | None = None) -> Iterator[Served]:
+    """Tosheva's page, in a thread of this process; nobody has entered."""
+    workplace = Workplace(Session(home_option=units.nodes["tosheva"].home.path, key_option=key or units.key("tosheva")))
+    server, tickets = PageServer(workplace), Queue[str]()
+    thread = Thread(target=asyncio.run, args=(server.serve(units.folder / "tickets", tickets.put),))
+    thread.start()
+    try:
+        yield Served(server, workplace, Window(tickets.get(timeout=HANGS_S)), thread)
+    finally:
+        server.stop()
+        thread.join()
+        workplace.close()
+
+
+@contextmanager
+def page_process(units: Units) -> Iterator[tuple[int, str]]:
+    """`hamkor page` as Tosheva starts it, with folders of its own: its process id and its first address."""
+    home, folder = units.nodes["tosheva"].home.path, str(units.folder)
+    command, environment = python(
+        "node.cli", "--home", str(home), "page", "--no-window", f"--key={units.key('tosheva')}"
+    )
+    own = {**environment, "XDG_RUNTIME_DIR": folder, "TMPDIR": folder, "HOME": folder, "LC_ALL": "C.UTF-8"}
+    with subprocess.Popen(command, env=own, stdout=subprocess.PIPE, text=True) as process:
+        try:
+            yield process.pid, process.stdout.readline().strip()
+        finally:
+            process.terminate()

@@ -1,0 +1,78 @@
+"""A released program (one of RELEASES), from the repository's history, for tests that run it beside today's.
+
+released = released_program(tmp_path_factory.getbasetemp())     # skips the test where there is no git, no history
+cluster.nodes[1].program = released                             # a node of a cluster that runs it
+"""
+
+import io
+import os
+import shutil
+import subprocess
+import sys
+import tarfile
+from pathlib import Path
+
+import pytest
+
+from node.home import Home
+from tests.support.paths import ROOT
+
+RELEASES = ("b68b5eb", "3799082", "7219bace")
+RELEASED = RELEASES[0]
+
+
+def released_program(folder: Path, commit: str = RELEASED) -> Path:
+    """A folder that holds the released program's source, made in `folder` when it is first asked for.
+
+    To run it: this Python, `-m node.cli`, with that folder as working directory or alone on PYTHONPATH.
+    """
+    pytest.importorskip("fastecdsa", reason="released programs need fastecdsa, which is installed on x86-64 only")
+    program = folder / f"released-{commit}"
+    if program.exists():
+        return program
+    command = ["git", "-C", str(ROOT), "archive", "--format=tar", commit]
+    try:
+        done = subprocess.run(command, capture_output=True, check=False)
+    except FileNotFoundError:
+        pytest.skip("git is not here, and with it the released program")
+    if done.returncode:
+        pytest.skip(f"the history has no commit {commit}, the released program: {done.stderr.decode().strip()}")
+    with tarfile.open(fileobj=io.BytesIO(done.stdout)) as archive:
+        archive.extractall(program, filter="data")
+    return program
+
+
+def released_store(program: Path, home: Home, *bundles: Path) -> None:
+    """Make a home's store anew with the released program, and let that import these bundles, one after another."""
+    shutil.rmtree(home.store_path)
+    home.search_path.unlink(missing_ok=True)
+    _run(program, "-c", _CREATE, str(home.path))
+    for bundle in bundles:
+        _run(program, "-m", "node.cli", "--home", str(home.path), "import", str(bundle))
+
+
+def without_additions(today, then):
+    """Today's answer less the keys that the release did not have."""
+    if isinstance(today, dict) and isinstance(then, dict):
+        return {name: without_additions(value, then[name]) for name, value in today.items() if name in then}
+    if isinstance(today, list) and isinstance(then, list) and len(today) == len(then):
+        return list(map(without_additions, today, then))
+    return today
+
+
+def _run(program: Path, *words: str) -> None:
+    env = os.environ | {"PYTHONPATH": str(program)}
+    done = subprocess.run([sys.executable, *words], cwd=program, env=env, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stderr
+
+
+_CREATE = """
+import sys
+from pathlib import Path
+from ledger.lmdb_store import open_lmdb
+from ledger.store import create
+home = Path(sys.argv[1])
+storage = open_lmdb(home / "store")
+create(storage, (home / "charter").read_bytes())
+storage.close()
+"""
