@@ -2,6 +2,7 @@
 
 import sys
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 from setuptools import setup
 
@@ -9,4 +10,6 @@ sys.path.insert(0, str(Path(__file__).resolve().parent))  # a build does not hav
 
 from node.package.version import build_version
 
-setup(version=build_version())
+# With its usual folder `build`, setuptools would put files into the wheel that were deleted since the last build.
+with TemporaryDirectory(prefix="hamkor-build-") as build_folder:
+    setup(version=build_version(), options={"build": {"build_base": build_folder}})

@@ -19,7 +19,7 @@ PYTHONS: Final = ("3.11", "3.12", "3.13", "3.14")  # of Debian 12, Ubuntu 24.04,
 GLIBC_MINOR: Final = 28  # no wheel may need a newer glibc than 2.28
 RUN_LOCK: Final = "requirements-run.lock"
 _FLOORS: Final = ("keys", "protocol", "ledger", "node", "sim")
-PLAIN_SOURCES: Final = "python-baseconv,varint"  # have no wheels, and nothing to compile
+_PLAIN_SOURCES: Final = "python-baseconv,varint"  # have no wheels, and nothing to compile
 _UNUSED: Final = (  # what wheels bring along and nothing imports
     "bin",
     "docs",
@@ -66,7 +66,7 @@ def _locked(source: Path, python: str, machine: str) -> list[str]:
         f"--python-version={python}",
         *(f"--platform={system}_{machine}" for system in systems),
         "--only-binary=:all:",
-        f"--no-binary={PLAIN_SOURCES}",
+        f"--no-binary={_PLAIN_SOURCES}",
         "--require-hashes",
         "-r",
         str(source / RUN_LOCK),
@@ -76,7 +76,7 @@ def _locked(source: Path, python: str, machine: str) -> list[str]:
 def copy_source(source: Path, copy: Path) -> Path:
     """Copy what a wheel is built from into the new folder `copy`, and return that folder.
 
-    In the repository itself, setuptools would add the files that an earlier build left in `build/`.
+    setuptools writes into the folder that it builds, and `sudo make install` must leave no files in a checkout.
     """
     for name in _FLOORS:
         copytree(source / name, copy / name, ignore=ignore_patterns("__pycache__"))

@@ -13,7 +13,7 @@ from shutil import copyfile, rmtree, which
 from tempfile import TemporaryDirectory
 from typing import Final
 
-from node.package.folder import PLAIN_SOURCES, RUN_LOCK, PackageError, copy_source
+from node.package.folder import RUN_LOCK, PackageError, copy_source
 from node.package.share import COMPLETIONS, DOCS, MAN_PAGE, write_share
 from node.package.version import build_version
 from node.system.subprocesses import python
@@ -104,10 +104,9 @@ def _make_environment(source: Path, environment: Path, source_copy: Path) -> Non
     if subprocess.run(command, env=variables, check=False).returncode:
         raise PackageError(f"cannot create a virtual environment in {environment}; on Debian, install python3-venv")
     pip = [str(environment / "bin/pip"), "install", "--quiet", "--disable-pip-version-check"]
-    locked = ["--require-hashes", "--only-binary=:all:", f"--no-binary={PLAIN_SOURCES}", "-r"]
     for wanted in (
-        [*locked, str(source / "requirements-build.lock")],
-        [*locked, str(source / RUN_LOCK)],
+        ["--require-hashes", "-r", str(source / "requirements-build.lock")],
+        ["--require-hashes", "-r", str(source / RUN_LOCK)],
         [str(copy_source(source, source_copy))],
     ):
         if subprocess.run([*pip, "--no-deps", "--no-build-isolation", *wanted], check=False).returncode:

@@ -5,7 +5,7 @@ import subprocess
 from collections.abc import Iterator
 from importlib.metadata import Distribution, PackageMetadata
 from pathlib import Path
-from shutil import copyfile, copytree
+from shutil import copyfile
 from typing import Final
 
 # Paths below a `share` folder such as /usr/share.
@@ -29,10 +29,9 @@ def write_share(source: Path, share: Path, command: Path, lib: Path) -> None:
     """
     for name in _PAGES:
         copyfile(source / name, _with_parents(share / DOCS / name))
-    if (source / "docs").is_dir():
-        copytree(source / "docs", share / DOCS / "docs", copy_function=copyfile)
-    for page in (share / DOCS).glob("docs/hamkor.1"):
-        _with_parents(share / MAN_PAGE).write_bytes(gzip.compress(page.read_bytes(), mtime=0))
+    for path in filter(Path.is_file, (source / "docs").rglob("*")):
+        copyfile(path, _with_parents(share / DOCS / path.relative_to(source)))
+    _with_parents(share / MAN_PAGE).write_bytes(gzip.compress((source / "docs/hamkor.1").read_bytes(), mtime=0))
     for shell, name in COMPLETIONS.items():
         _with_parents(share / name).write_text(_completion_script(command, shell), "utf-8")
     (share / NOTICES).write_text(licence_notices(lib), "utf-8")

@@ -34,6 +34,8 @@ def test_what_needs_git_or_history_never_skips_in_ci(tmp_path: Path) -> None:
 def test_installed_package_has_every_file_but_tests_and_vectors(tmp_path: Path) -> None:
     folders = ("keys", "protocol", "ledger", "node", "sim")
     source = copy_source(ROOT, tmp_path / "source")
+    (source / "build/lib/keys").mkdir(parents=True)
+    (source / "build/lib/keys/left_by_an_earlier_build.py").touch()
     command = [sys.executable, "-m", "pip", "wheel", "--no-deps", "--no-build-isolation", "--wheel-dir", "..", "."]
     subprocess.run([*command, "--disable-pip-version-check"], cwd=source, check=True, capture_output=True)
     (wheel,) = tmp_path.glob(f"hamkor-{build_version()}-*.whl")

@@ -1,5 +1,6 @@
 """The parts of `make package` that need no network. What it builds is tried by `make service`."""
 
+import gzip
 import re
 import subprocess
 import sys
@@ -59,7 +60,7 @@ def test_same_folder_gives_the_same_bytes(tmp_path: Path, monkeypatch: pytest.Mo
 
 
 @pytest.mark.skipif(which("dpkg-deb") is None, reason="needs dpkg-deb")
-def test_deb_has_the_docs_completion_and_licences_where_debian_looks(tmp_path: Path) -> None:
+def test_deb_has_the_docs_man_page_completion_and_licences_where_debian_looks(tmp_path: Path) -> None:
     bundled = {
         "lib/a-1.dist-info/METADATA": "Name: a\nVersion: 1\nLicense-Expression: MIT\n",
         "lib/a-1.dist-info/licenses/vendor/terms.txt": "The terms of a.",
@@ -72,6 +73,7 @@ def test_deb_has_the_docs_completion_and_licences_where_debian_looks(tmp_path: P
     pages = [ROOT / "README.md", ROOT / "CHANGELOG.md", ROOT / "protocol/SPEC.md", *ROOT.glob("docs/**/*.*")]
     for page in pages:
         assert (share / "doc/hamkor" / page.relative_to(ROOT)).read_bytes() == page.read_bytes()
+    assert gzip.decompress((share / "man/man1/hamkor.1.gz").read_bytes()) == (ROOT / "docs/hamkor.1").read_bytes()
     licences = (share / "doc/hamkor/copyright").read_text()
     for text in ("The terms of hamkor.", "a 1\nLicense-Expression: MIT", "The terms of a.", "b 2\nLicense: BSD"):
         assert text in licences
