@@ -1,7 +1,7 @@
 """Reads the arguments of a request. Any program may send one, so no type is taken for granted."""
 
 from collections.abc import Mapping
-from typing import Final
+from typing import Annotated, Final
 
 from keys.errors import UsageError
 from protocol.codec import Value
@@ -41,3 +41,23 @@ def ids_in(request: Request, name: str) -> list[bytes]:
     """The ids or keys in a list; anything else is left out."""
     given = request.get(name)
     return [one for one in given if isinstance(one, bytes)] if isinstance(given, list) else []
+
+
+def _read_required_text(raw: Value, name: str) -> str:
+    return text_in({name: raw}, name)
+
+
+def _read_whole_number(raw: Value, name: str) -> int:
+    return number_in({name: raw}, name)
+
+
+def _read_limit(raw: Value, _name: str) -> int:
+    return limit_in({"limit": raw}, 0)
+
+
+# Types for the arguments of request classes. Each names the function that `NodeRequest.parse` reads it with.
+RequiredText = Annotated[str, _read_required_text]  # not blank; surrounding spaces are removed
+AnyText = Annotated[str, lambda raw, _name: str(raw or "")]  # any other value is converted to text
+WholeNumber = Annotated[int, _read_whole_number]
+RowLimit = Annotated[int, _read_limit]  # from 1 to LIMIT_MAX
+Truthy = Annotated[bool, lambda raw, _name: bool(raw)]  # any value but an empty one or 0 means True

@@ -89,7 +89,15 @@ NEVER = {  # what a command loads at once, before it is known what it needs
     "node/cli/run.py": NETWORK | {"node.daemon", "nacl", "lmdb"},
 }
 FILES_IN_A_FOLDER_MAX = 18
-FOLDERS_WITH_ONE_JOB = {"keys", "protocol", "ledger/audit", "ledger/entries", "node/engine", "sim/exercise"}
+FOLDERS_WITH_ONE_JOB = {
+    "keys",
+    "protocol",
+    "ledger/audit",
+    "ledger/entries",
+    "node/api/calls",
+    "node/engine",
+    "sim/exercise",
+}
 FILES = sorted(
     path.relative_to(ROOT).as_posix()
     for folder in ("keys", "protocol", "ledger", "node", "sim")

@@ -42,6 +42,7 @@ from protocol.codec import Value
 from protocol.ids import EntryId
 
 if TYPE_CHECKING:
+    from node.api.request import Purpose
     from node.client.sealed_access import Mine
     from protocol.frame import Draft
 
@@ -245,7 +246,7 @@ class Session:
                 unlocked[path] = bare
         return unlocked.get(path)
 
-    def purpose(self, why: str | None = None) -> dict[str, Value]:
+    def purpose(self, why: str | None = None) -> "Purpose":
         """The "why" and "command" arguments of a request; {} if no purpose was given."""
         said = (why or self.why or os.environ.get("HAMKOR_WHY") or "").strip()
         return {"why": said, "command": self.command} if said else {}

@@ -1,0 +1,96 @@
+"""Requests about erasing texts (SPEC.md 14). No answer includes a text."""
+
+from collections.abc import Sequence
+from typing import NotRequired, TypedDict
+
+from node.api.arguments import AnyText, RequiredText
+from node.api.calls.records import ErasureOrderRow
+from node.api.calls.rows import Author
+from node.api.request import NodeRequest
+
+
+class LinkingRecord(TypedDict):
+    id: str
+    short: str
+    relation: str
+
+
+class PastReading(TypedDict):
+    """A logged reading of a marked record."""
+
+    user: str
+    officer: Author | None
+    time_ms: int
+
+
+class NodeErasureState(TypedDict):
+    node: Author
+    program: str
+    state: str  # "gone", "unheard", or "keeps" if its program is too old to erase
+    last_ms: int | None  # when it last wrote an entry
+
+
+class LostNode(TypedDict):
+    """A revoked or removed node that may still have the text. No erasure reaches it."""
+
+    node: Author
+    ended_ms: int | None
+
+
+class SealedStepRow(TypedDict):
+    """A sealed entry that is erased together with the record."""
+
+    id: str
+    agency: str
+    hit: NotRequired[bool]  # it is a target or question of hit/no-hit, not a step
+
+
+class ErasureAnswer(TypedDict):
+    id: str
+    short: str
+    kind: str
+    time_ms: int
+    author: Author
+    can_go: bool  # entries of this kind can be erased
+    may: bool  # the caller's key may order it
+    state: str  # "kept", "closed" or "erased"
+    words: list[ErasureOrderRow]
+    steps: int
+    steps_by_others: dict[str, int]  # by agency
+    sealed_steps: list[SealedStepRow]
+    links: list[LinkingRecord]
+    read_by: list[PastReading]
+    nodes: list[NodeErasureState]
+    lost_nodes: list[LostNode]
+
+
+class ErasureRequest(NodeRequest[ErasureAnswer | None]):
+    """Get the facts to review before erasing a text, and the progress afterwards; None if no id has that prefix."""
+
+    op = "erasure"
+    prefix: AnyText
+    key: bytes | None = None  # the caller's
+
+
+class VoidAnswer(TypedDict):
+    author: Author | None
+    ids: list[bytes]
+    kinds: dict[str, int]  # how many of them are of each kind
+    closed: int  # how many wait for a second order
+    agencies: list[str]  # that are responsible for them
+    may: bool  # the caller's key may order their erasure
+
+
+class VoidRequest(NodeRequest[VoidAnswer]):
+    """List the void entries of a revoked key whose texts are still here."""
+
+    op = "void"
+    name: RequiredText  # the key's owner, or its first digits
+    key: bytes | None = None  # the caller's
+
+
+class GoneRequest(NodeRequest[list[bytes]]):
+    """Ask which of these entries have had their text erased here."""
+
+    op = "gone"
+    ids: Sequence[bytes]

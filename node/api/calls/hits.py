@@ -1,0 +1,99 @@
+"""Requests of hit/no-hit (SPEC.md 20)."""
+
+from collections.abc import Sequence
+from typing import NotRequired, TypedDict
+
+from node.api.arguments import Truthy
+from node.api.calls.rows import Author, SignedRow
+from node.api.request import NodeRequest
+
+
+class DesksRequest(NodeRequest[list[SignedRow]]):
+    """Get the entries by which agencies name their desks, as they were signed."""
+
+    op = "desks"
+
+
+class HitCallRow(TypedDict):
+    """An agency's "call us" about some selectors."""
+
+    selectors: list[str]
+    words: str  # to say on the telephone
+
+
+class HitAgencyRow(TypedDict):
+    """What one agency's desk has answered about a target."""
+
+    agency: str
+    own: bool
+    progress: str  # "none", "waits", "partly" or "done"
+    phone: str
+    nodes: list[str]  # the keys of the nodes at that desk
+    calls: list[HitCallRow]
+
+
+class HitAskerRow(TypedDict):
+    """Somebody who has asked about the selectors of a target."""
+
+    name: str
+    agency: str
+    unit: str
+    phone: str
+    why: str
+    words: str  # that they will say on the telephone
+    time_ms: int
+    selectors: list[str]
+    keeps: bool  # they go on asking
+
+
+class HitTargetRow(TypedDict):
+    id: str
+    author: Author
+    time_ms: int
+    until_ms: int
+    mode: str  # "once", "keep" or "silent"
+    why: str
+    selectors: list[str]
+    record: str | None
+    readers: list[list[bytes | str]]  # [the agency's root key, unit, name]
+    answers: list[HitAgencyRow]
+    askers: list[HitAskerRow]
+
+
+class HitApprovalRow(TypedDict):
+    """Targets or questions that wait for a second person at the desk."""
+
+    agency: str
+    name: str  # "" for the questions of another agency, which have none of the optional keys
+    ids: list[bytes]
+    count: int  # of selectors
+    own: NotRequired[bool]
+    silent: NotRequired[bool]
+    selectors: NotRequired[list[str]]
+    why: NotRequired[str]
+
+
+class HitsAnswer(TypedDict, total=False):
+    """One of four: empty if the agency has no desk; only "busy"; only "arrivals"; or all the other keys."""
+
+    busy: bool  # the node has not compared everything yet, so ask again
+    arrivals: list[int]  # the officer's key opens more than the node's, so open these entries with it
+    rows: list[HitTargetRow]  # the latest last
+    total: int
+    at_desk: bool
+    now_ms: int
+    more: int  # inquiries that were too many to report one by one
+    waiting: list[HitApprovalRow]
+    no_desk: list[str]  # the agencies that have no desk
+
+
+class HitsRequest(NodeRequest[HitsAnswer]):
+    """List the targets that a key may read."""
+
+    op = "hits"
+    key: bytes | None = None  # the officer's; by default the node's
+    ids: Sequence[bytes] | None = None  # only these targets
+    news: Truthy = False  # the targets that had a hit or were asked about, and those in `ids`
+    words: str | None = None  # only targets with this id, selector or telephone words
+    limit: int | None = None
+    settle: Truthy = False  # wait longer for the search index

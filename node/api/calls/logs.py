@@ -1,0 +1,55 @@
+"""Requests about entries as they stand in their logs."""
+
+from typing import Annotated, TypedDict
+
+from node.api.arguments import RowLimit, WholeNumber, text_in
+from node.api.calls.rows import Author, EntryView, SealedCoverage
+from node.api.request import NodeRequest, StreamRequest
+
+_KeyName = Annotated[str, lambda raw, name: text_in({name: raw}, name) if raw else None]
+
+
+class LogRow(EntryView):
+    arrival: int
+
+
+class LogAnswer(SealedCoverage):
+    entries: list[LogRow]
+    cursor: int  # pass this to get the next page
+
+
+class LogRequest(NodeRequest[LogAnswer]):
+    """List entries in the order in which they arrived here, or one key's entries in the order of its log."""
+
+    op = "log"
+    cursor: WholeNumber = 0  # the first arrival, or with `key` the first seq
+    limit: RowLimit = 100
+    key: _KeyName | None = None  # the key's owner, or its first digits
+    newest: bool = False  # the last entries, instead of those from `cursor` on
+
+
+class FollowLogRequest(StreamRequest[LogRow]):
+    """Follow the entries as they arrive. The arguments are those of `LogRequest`."""
+
+    op = "log"
+    cursor: int | None = None  # by default, from now on
+    limit: RowLimit = 100
+    key: _KeyName | None = None
+
+
+class ArrivalsRequest(StreamRequest[int]):
+    """Follow the number of entries that have arrived: it is sent at once, and whenever it grows."""
+
+    op = "arrivals"
+
+
+class ForkRow(TypedDict):
+    author: Author
+    seq: int
+    ids: list[str]  # of the two entries
+
+
+class ForksRequest(NodeRequest[list[ForkRow]]):
+    """List the keys that are proved to have signed two entries at the same position."""
+
+    op = "forks"

@@ -1,0 +1,125 @@
+"""Requests about a node's links to its peers, and those that change how it runs."""
+
+from typing import Annotated, NotRequired, TypedDict
+
+from node.api.arguments import Truthy
+from node.api.calls.checkpoints import EntryBacklog
+from node.api.calls.rows import SilentNode
+from node.api.request import NodeRequest
+
+
+class MonthBytes(TypedDict):
+    """The bytes that links to one node have carried this month, by purpose."""
+
+    entries: int
+    files: int
+    comparing: int
+    upkeep: int
+
+
+class SendQueue(TypedDict):
+    entries: int
+    bytes: int
+
+
+class PeerTraffic(TypedDict):
+    month_bytes: MonthBytes
+    rate: int | None  # bytes a second
+    waiting: NotRequired[SendQueue]  # only while it is linked
+    through: NotRequired[str | None]  # only while it is not: the peer through which it is reached
+
+
+class PeerRow(PeerTraffic):
+    key: str
+    name: str
+    unit: str
+    agency: str
+    program: str
+    can: list[str]  # its capabilities
+    up: bool  # it is linked
+    unlinked: bool  # this node does not link with its agency
+    banned: bool
+    ended: bool  # its key was revoked
+    has_run: bool
+    heard_ms: int | None
+    refused: dict[str, int]  # what this node has refused from it, by reason
+    lacks: EntryBacklog | None  # entries that it is not known to have
+    troubles: list[str] | None  # what it says is wrong with it; None if that is not known
+    # Only while it is linked:
+    since_ms: NotRequired[int]
+    same_ms: NotRequired[int | None]  # when both last held the same entries
+    eager: NotRequired[bool]  # it is sent new entries at once
+    admitted: NotRequired[int]
+    duplicates: NotRequired[int]
+    owed: NotRequired[int]  # logs of which it is still to be sent entries
+
+
+class StrangerRow(TypedDict):
+    """A key that tried to link and was refused."""
+
+    key: str
+    times: int
+    addresses: list[str]
+
+
+class PeersAnswer(TypedDict):
+    peers: list[PeerRow]
+    strangers: list[StrangerRow]
+    metered: NotRequired[bool]  # this node's traffic is paid for
+
+
+class PeersRequest(NodeRequest[PeersAnswer]):
+    """Get the state of the running node's link to every other node."""
+
+    op = "peers"
+
+
+class QuietLink(TypedDict):
+    name: str
+    heard_ms: int
+
+
+class HeardAnswer(TypedDict):
+    answering: int
+    silent: list[QuietLink]  # linked, but it did not answer
+    resting: list[QuietLink]  # not asked, because its traffic is paid for
+    not_heard: list[SilentNode]
+
+
+class HeardRequest(NodeRequest[HeardAnswer]):
+    """Have the node check which of its links work right now."""
+
+    op = "heard"
+
+
+class LinksAnswer(TypedDict):
+    offline: bool
+
+
+class LinksRequest(NodeRequest[LinksAnswer]):
+    """Take the running node offline, or bring it back online."""
+
+    op = "links"
+    up: bool
+
+
+class UnlinkAnswer(TypedDict):
+    unlinked: list[str]  # all agencies with which the node does not link now
+
+
+class UnlinkRequest(NodeRequest[UnlinkAnswer]):
+    """Stop linking with the nodes of an agency."""
+
+    op = "unlink"
+    agency: Annotated[str, lambda raw, _name: str(raw)]
+    undo: Truthy = False  # link with them again
+
+
+class ReindexAnswer(TypedDict):
+    entries: int  # to be indexed
+
+
+class ReindexRequest(NodeRequest[ReindexAnswer]):
+    """Have the running node rebuild its search index. It answers once the old index is gone."""
+
+    op = "reindex"

@@ -1,0 +1,93 @@
+"""Requests that list and log who reads marked records (SPEC.md 12).
+
+Any request with a purpose may also carry "officer" and "sign". The node then answers with a `SignatureWanted` and
+holds the real answer back: see `node/api/signed_reading.py`. The client's wrapper of `Node` does that exchange, so
+only the two requests here that take part in it directly declare it.
+"""
+
+from collections.abc import Sequence
+from typing import Any, NotRequired, TypedDict
+
+from node.api.arguments import AnyText, RowLimit
+from node.api.calls.rows import Author, SealedCoverage
+from node.api.request import NodeRequest
+
+
+class RecordReference(TypedDict):
+    id: str
+    short: str
+
+
+class ReadingRow(TypedDict):
+    """One reading of marked records."""
+
+    time_ms: int
+    officer: Author | None
+    user: str  # the account on the node's machine
+    why: str
+    command: str
+    records: list[RecordReference]  # empty for a search that found nothing
+    signed: bool  # by the officer
+
+
+class LoggedReading(ReadingRow):
+    """A reading that has become an entry."""
+
+    id: str
+    short: str
+    node: Author
+    status: str
+    sealed: NotRequired[bool]
+
+
+class ConsultationsAnswer(SealedCoverage):
+    rows: list[LoggedReading]  # newest first
+    pending: list[ReadingRow]  # in this node's journal, and not entries yet
+    total: int
+
+
+class ConsultationsRequest(NodeRequest[ConsultationsAnswer]):
+    """List who has read marked records."""
+
+    op = "consultations"
+    about: AnyText | None = None  # the first digits of a record's id, an officer or an account
+    since: AnyText | None = None  # a time as in a query
+    until: AnyText | None = None
+    limit: RowLimit = 100
+
+
+class ReadingStatement(TypedDict):
+    """What an officer signs before being shown marked records."""
+
+    network_id: bytes
+    node: bytes
+    read: bytes  # a Merkle root over the records
+    time_ms: int
+
+
+class SignatureWanted(TypedDict):
+    to_sign: ReadingStatement
+    cursor: NotRequired[int]  # of the answer that is held back, if it has one
+
+
+class ConsultRequest(NodeRequest[int | SignatureWanted]):
+    """Log a reading by a command that reads the store itself. The answer is how many of the records are here."""
+
+    op = "consult"
+    records: Sequence[bytes]
+    searched: bool = False  # log it even if none of them is here
+    officer: bytes | None = None
+    sign: bool = False  # the officer will sign the reading
+
+
+class SignedAnswer(TypedDict):
+    answer: Any  # the answer that was held back, of whichever request
+    read: list[list[Any]]  # [salt, ids of records] for each part of the reading
+
+
+class SignedRequest(NodeRequest[SignedAnswer]):
+    """Send the signature for a `ReadingStatement`, and get the answer that was held back for it."""
+
+    op = "signed"
+    time_ms: int
+    signature: bytes

@@ -1,0 +1,209 @@
+"""Requests about one entry or record. Their answer is None if no id begins with `prefix`."""
+
+from collections.abc import Sequence
+from typing import NotRequired, TypedDict, final
+
+from node.api.arguments import RequiredText
+from node.api.calls.rows import (
+    Author,
+    EntryView,
+    Fields,
+    FieldValue,
+    FieldVersion,
+    LinkRow,
+    ProposedChange,
+    SentenceParts,
+    Validity,
+)
+from node.api.request import NodeRequest
+
+# A link from another record to this one. "from" is a keyword, so the class syntax cannot declare it.
+BackLink = TypedDict(
+    "BackLink",
+    {
+        "relation": str,
+        "from": str,
+        "short": str,
+        "marked": str,
+        "masked": NotRequired[bool],
+        "sealed": NotRequired[bool],
+    },
+)
+
+
+class FileRow(TypedDict):
+    """An attached file: who attached it when, and the fields of that step."""
+
+    by: Author
+    time_ms: int
+    name: NotRequired[FieldValue]
+    size: NotRequired[FieldValue]
+    sha256: NotRequired[FieldValue]
+    chunks: NotRequired[FieldValue]
+    media: NotRequired[FieldValue]
+    key: NotRequired[FieldValue]
+    sealed: NotRequired[bool]
+
+
+class LastReview(TypedDict, total=False):
+    """Who last decided to keep a record. It is empty in a masked row."""
+
+    time_ms: int
+    author: Author
+    reason: str
+
+
+class ReviewState(TypedDict, total=False):
+    """When a record must be reviewed (SPEC.md 10.3)."""
+
+    review_ms: int
+    due: bool
+    closed: bool  # the review is so long overdue that searches leave the record out
+    reviewed: LastReview
+
+
+class ErasureOrderRow(TypedDict):
+    """An order to erase a text, or the cancellation of one."""
+
+    id: str
+    author: Author
+    seq: int
+    time_ms: int
+    ground: str | None  # None: it cancels its author's earlier order
+    reason: str
+    counts: bool
+
+
+class ErasedState(TypedDict, total=False):
+    """Why a text is not here. It is empty in a masked row."""
+
+    state: str  # "erased", or "closed" while it waits for a second order
+    words: list[ErasureOrderRow]
+
+
+class FieldChange(TypedDict):
+    """What one operation did to one field."""
+
+    field: str
+    replaces: list[FieldVersion]
+    value: NotRequired[FieldValue]
+    removed: NotRequired[bool]
+
+
+class HistoryRow(TypedDict):
+    """One operation on a record."""
+
+    id: str
+    short: str
+    step: str  # "created" for the record itself
+    time_ms: int
+    author: Author
+    changes: list[FieldChange]
+    fields: Fields  # of a step that changes no field
+    state: str  # "" if it simply applies
+    not_here: NotRequired[list[str]]  # the entries that it refers to and that have not arrived
+    # A step that is sealed or does not count has the keys of an `EntryView` too.
+    kind: NotRequired[str]
+    type: NotRequired[str]
+    seq: NotRequired[int]
+    refs: NotRequired[list[str]]
+    status: NotRequired[str]
+    marked: NotRequired[str]
+    header_ms: NotRequired[int]
+    record: NotRequired[str]
+    note: NotRequired[str]
+    told: NotRequired[SentenceParts | None]
+    sealed: NotRequired[bool]
+
+
+class ShowAnswer(EntryView, ReviewState):
+    """An entry. For a readable record, "fields" is its current state, and the keys from "summary" on are present."""
+
+    steps: list[EntryView]
+    waits_for: NotRequired[str]  # for a step: its record, which has not arrived
+    gone: NotRequired[ErasedState]
+    withdrawn: NotRequired[bool | None]  # a sealed record whose agency has hidden its text from other readers
+    summary: NotRequired[str]
+    conflicts: NotRequired[dict[str, list[FieldVersion]]]  # the fields that have several values
+    proposals: NotRequired[list[ProposedChange]]
+    tags: NotRequired[list[str]]
+    links: NotRequired[list[LinkRow]]
+    linked_from: NotRequired[list[BackLink]]
+    files: NotRequired[list[FileRow]]
+    left_out: NotRequired[int | None]  # operations without effect, because their agency had no room left
+    history: NotRequired[list[HistoryRow]]  # only if it was asked for
+
+
+class ShowRequest(NodeRequest[ShowAnswer | None]):
+    """Get an entry, or a record as it stands now with its steps."""
+
+    op = "show"
+    prefix: RequiredText
+    history: bool = False  # include the history, so that both count as one reading
+
+
+@final
+class UnopenedRecord(TypedDict):
+    """The answer about a sealed entry that was not opened. The caller's own key may open it."""
+
+    sealed: str  # its id
+
+
+@final
+class HistoryAnswer(Validity):
+    """Tell it from an `UnopenedRecord` with `"history" in answer`."""
+
+    record: str
+    short: str
+    history: list[HistoryRow]
+    marked: str
+    masked: NotRequired[bool]
+    sealed: NotRequired[bool]
+    # Only for an alert, as are the keys of `Validity`:
+    id: NotRequired[str]
+    type: NotRequired[str]
+    author: NotRequired[Author]
+
+
+class HistoryRequest(NodeRequest[HistoryAnswer | UnopenedRecord | None]):
+    """Get everything that happened to a record: who changed which field when, and its earlier value."""
+
+    op = "history"
+    prefix: RequiredText
+
+
+class OpenProposal(TypedDict):
+    set: Fields
+    agency: str
+
+
+@final
+class RecordAnswer(Validity):
+    """Tell it from an `UnopenedRecord` with `"record" in answer`."""
+
+    record: bytes
+    named: str  # the entry that the prefix names: the record, or a step on it
+    type: str
+    agency: str
+    author: Author
+    to: list[str]
+    marked: str
+    masked: NotRequired[bool]
+    values: Fields
+    live: dict[str, list[str]]  # for each slot, the operations that hold its current values
+    conflicting: dict[str, list[list[FieldValue]]]  # for each field with several values, [operation, value] pairs
+    proposals: dict[str, OpenProposal]  # by operation
+
+
+class RecordRequest(NodeRequest[RecordAnswer | UnopenedRecord | None]):
+    """Get what is needed to write a step on a record. `prefix` may also name a step on that record."""
+
+    op = "record"
+    prefix: RequiredText
+
+
+class MarksRequest(NodeRequest[list[str]]):
+    """Get the handling marks of records, in the same order; "" for a record without one."""
+
+    op = "marks"
+    records: Sequence[bytes]

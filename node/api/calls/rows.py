@@ -1,0 +1,170 @@
+"""The rows that several answers share.
+
+Without a purpose, the row of a marked record is masked (`node/api/masking.py`). It keeps its keys, but its content is
+blanked: a text becomes "", a list or map becomes empty, and a number or flag becomes None. The types allow for that.
+"""
+
+from typing import Any, NotRequired, TypedDict
+
+FieldValue = Any  # the value of a record's own field: any program may have written it, so check it before use
+Fields = dict[str, FieldValue]
+SentenceParts = str | list[Any]  # a sentence that can still be translated: see `keys.translatable.joined`
+SignedRow = list[bytes | None]  # an entry as it was signed: header, signature, and body (None if it is not here)
+
+
+class Author(TypedDict):
+    """The owner of a key. For a key without a certificate, the rank is "uncertified" and the names are empty."""
+
+    key: str
+    name: str
+    agency: str
+    unit: str  # the unit that the key speaks for
+    rank: str
+    claims: NotRequired[str]  # a unit in its certificate that belongs to another agency
+
+
+class SilentNode(TypedDict):
+    """A node that cannot be reached now, so its latest entries may be missing here."""
+
+    name: str
+    unit: str
+    heard_ms: int | None  # None: never
+
+
+class Maskable(TypedDict):
+    """A row that shows the content of one record, unless it is masked."""
+
+    marked: str  # the record's handling mark; "" if it has none
+    masked: NotRequired[bool]
+    retracted: NotRequired[str | None]  # the reason, if the record was retracted
+
+
+class RelatedAlert(Maskable):
+    """An alert that cancels or updates another, or that is cancelled or updated."""
+
+    id: str
+    short: str
+    time_ms: int
+    author: Author
+    to: list[str]
+    relation: str  # "cancels", "updates" or ""
+    text: str
+    binding: NotRequired[bool]  # only in "followed_by": it is from the agency that raised the earlier alert
+    order_ms: NotRequired[int]  # only in "followed_by": its time, but never before the alert that it names
+    sealed: NotRequired[bool]
+
+
+class Validity(TypedDict, total=False):
+    """Whether a record is still in force (SPEC.md 11.2). While it simply is, none of these keys is present."""
+
+    ended_ms: int  # when it expired
+    retracted: str | None  # the reason
+    followed_by: list[RelatedAlert]  # later alerts that cancel or update it, the decisive one first
+    follows: list[RelatedAlert]  # the alerts that it cancels or updates
+
+
+class ReaderRow(TypedDict):
+    """An agency, unit or person that may read a sealed record."""
+
+    reader: str
+    people: list[str]
+    list: NotRequired[str]  # the named list that makes it a reader
+    told_by: NotRequired[Author]  # who shared the record with it later
+    told_ms: NotRequired[int]
+
+
+class FormerReader(Author):
+    ended: bool  # the key was revoked or is forked
+
+
+class SealedAccess(TypedDict):
+    """Who may read a sealed entry, and who defined its compartment when."""
+
+    readers: list[ReaderRow]
+    since_ms: int | None
+    author: Author | None
+    former: NotRequired[list[FormerReader]]  # they are no longer readers, but they hold its key
+
+
+class RecordRow(Validity):
+    """What every row about one entry or record has. It is also a `Maskable`."""
+
+    id: str
+    short: str  # the shortest unambiguous beginning of the id
+    type: str  # of the record or step; "" for most other entries
+    author: Author
+    time_ms: int
+    marked: str
+    masked: NotRequired[bool]
+    sealed: NotRequired[bool | SealedAccess | None]  # it was decrypted; only "show" says who its readers are
+
+
+class SummaryRow(RecordRow):
+    """A record in a list."""
+
+    summary: str
+
+
+class EntryView(RecordRow):
+    """One entry of a log."""
+
+    kind: str
+    seq: int
+    refs: list[str]
+    status: str  # "ok", or why it does not count or cannot be read
+    fields: Fields
+    header_ms: NotRequired[int]  # the date in its header, if that differs from "time_ms"
+    record: NotRequired[str]  # for a step: the record that it is on
+    note: NotRequired[str]  # for an entry without fields: an English sentence about it
+    told: NotRequired[SentenceParts | None]  # the same sentence, for translation
+
+
+class FieldVersion(TypedDict):
+    """A value of a field, and the operation that set it."""
+
+    op: str
+    short: str
+    author: Author
+    time_ms: int
+    value: NotRequired[FieldValue]
+    removed: NotRequired[bool]  # the operation removed the field
+
+
+class ProposedChange(FieldVersion):
+    """An amendment by another agency that the record's own agency has not accepted yet."""
+
+    set: Fields
+
+
+class LinkRow(TypedDict):
+    """A link from a record to another."""
+
+    relation: str
+    to: str
+    by: list[str]  # the agencies that added it
+    sealed: NotRequired[bool]
+
+
+class KeysAwaited(TypedDict):
+    """How many sealed entries a reader cannot open yet, and who can provide their keys."""
+
+    count: int
+    helpers: list[str]  # nodes, which provide them without being asked
+    people: list[str]
+
+
+class SealedCoverage(TypedDict, total=False):
+    """What an answer says about the sealed entries that it could not include. Absent if there are no sealed entries."""
+
+    sealed_unread: int  # how many nobody here can read
+    keys_awaited: KeysAwaited
+    must_run: bool  # the node's key has a passphrase, so only the running node opens them
+
+
+class IncomingEntries(TypedDict):
+    """The progress of a long download from other nodes."""
+
+    here: int
+    entries: int  # still to come
+    seconds: int | None  # the estimated time left
+    linked: bool

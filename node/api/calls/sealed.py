@@ -1,0 +1,100 @@
+"""Requests for a client that opens sealed entries with an officer's own key (SPEC.md 13)."""
+
+from collections.abc import Sequence
+from typing import Annotated, Any, NotRequired, TypedDict
+
+from keys.errors import UsageError
+from node.api.calls.rows import Author, KeysAwaited, SignedRow
+from node.api.request import NodeRequest
+from protocol.codec import Value
+
+LogPosition = list[Any]  # [key, seq]
+
+
+class ActsAnswer(TypedDict):
+    rows: list[SignedRow]
+    after: LogPosition | None  # pass this to get the next page; None after the last one
+    forks: list[LogPosition]  # where each forked log first forks
+
+
+def _read_position(raw: Value, _name: str) -> LogPosition | None:
+    match raw:
+        case [bytes() as key, seq] if type(seq) is int:
+            return [key, seq]
+        case _:
+            return None
+
+
+class ActsRequest(NodeRequest[ActsAnswer]):
+    """Get a page of acts as they were signed, ordered by key and seq."""
+
+    op = "acts"
+    after: Annotated[LogPosition, _read_position] | None = None
+
+
+class SealedAnswer(TypedDict):
+    rows: list[list[Any]]  # [arrival, whether it is disputed, header, signature, body]
+    cursor: int | None  # pass this to get the next page; None after the last one
+    places: NotRequired[list[SignedRow]]  # headers of the entries that these keys name (SPEC.md 13.5); not from 0.2
+
+
+def _read_cursor(raw: Value, name: str) -> int:
+    if type(raw) is not int or raw < 0:
+        raise UsageError("{name} must be a whole number", name=name)
+    return raw
+
+
+class SealedRequest(NodeRequest[SealedAnswer]):
+    """Get a page of the entries of kinds `readers`, `keys` and `sealed`, as they were signed."""
+
+    op = "sealed"
+    cursor: Annotated[int, _read_cursor] = 0  # the first arrival
+    only: Sequence[int] | None = None  # the arrivals of the `sealed` entries to send; by default all
+    but: Sequence[bytes] = ()  # the compartments whose `sealed` entries are not to be sent
+
+
+class ListChange(TypedDict):
+    """The last change by which somebody put the officer on a list of readers, or took them off it."""
+
+    list: str
+    added: bool
+    author: Author
+    arrival: int
+
+
+class CrossedListChange(TypedDict):
+    """A reader whom one person added to a list while another removed them."""
+
+    list: str
+    reader: str
+    added_by: Author
+    removed_by: Author
+
+
+class UnreadForAnswer(TypedDict):
+    """Only "arrivals" is present if the node holds no sealed entries."""
+
+    arrivals: list[int]
+    awaited: NotRequired[KeysAwaited | None]
+    lists: NotRequired[list[ListChange]]
+    crossed_lists: NotRequired[list[CrossedListChange]]
+    keyless: NotRequired[list[int]]  # arrivals of entries for the officer or the node that neither can open yet
+
+
+class UnreadForRequest(NodeRequest[UnreadForAnswer]):
+    """Ask which sealed entries the node cannot read and an officer's key may."""
+
+    op = "unread_for"
+    key: bytes | None
+    brief: bool = False  # one of the arrivals is enough
+
+
+class SealedStateAnswer(TypedDict):
+    basis: bytes  # when this changes, discard what was opened
+    progress: list[int]  # when this changes, more has arrived
+
+
+class SealedStateRequest(NodeRequest[SealedStateAnswer]):
+    """Ask a running node whether a cache of opened entries is still valid."""
+
+    op = "sealed_state"

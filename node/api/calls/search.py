@@ -1,0 +1,81 @@
+"""Requests that search for records."""
+
+from typing import NotRequired, TypedDict, final
+
+from node.api.arguments import RequiredText, RowLimit, Truthy
+from node.api.calls.rows import EntryView, FieldVersion, IncomingEntries, LinkRow, SealedCoverage, SilentNode
+from node.api.request import NodeRequest, StreamRequest
+
+
+@final
+class SearchMatch(EntryView):
+    """A record that matches, with its current fields; or a step whose record cannot be read here."""
+
+    summary: str
+    arrival: int
+    matched: list[str]  # the steps in which the words were found
+    alike: NotRequired[bool | None]  # it matches only by a similar spelling
+    conflicts: NotRequired[dict[str, list[FieldVersion]]]
+    proposals: NotRequired[int | None]
+    tags: NotRequired[list[str]]
+    links: NotRequired[list[LinkRow]]  # only if they were asked for
+    remarks: NotRequired[list[EntryView]]  # the latest replies and comments
+    remarks_more: NotRequired[int]
+    # Only for a partial match:
+    fits: NotRequired[list[str]]  # the words of the query that it matches
+    fit: NotRequired[int | None]  # their weight
+    weak: NotRequired[bool | None]  # it shares a single word
+
+
+class FindAnswer(SealedCoverage):
+    """The matches, newest first, and what the search could not cover."""
+
+    format: int
+    hits: list[SearchMatch]
+    total: NotRequired[int]  # only if it was asked for; it stops at COUNTED_MAX
+    cursor: int  # how many arrivals the index had
+    not_heard: list[SilentNode]
+    unreadable: int  # matches on damaged parts of the store
+    sealed: bool  # there may be sealed entries that were not searched
+    marked_left_out: int  # marked records that were not searched, because no purpose was given
+    closed: int  # records left out because their review is overdue
+    not_searched: NotRequired[int]  # entries that the index lacks
+    coming: NotRequired[IncomingEntries]
+    sealed_cursor: NotRequired[int]  # only within the node, for "watch"
+    searched: NotRequired[int]  # marked records that were searched; the node logs and removes this key
+
+
+class FindRequest(NodeRequest[FindAnswer]):
+    """Search for the records that match a query."""
+
+    op = "find"
+    words: RequiredText
+    limit: RowLimit = 50
+    after: int | None = None  # only records that arrived or changed after this arrival
+    total: bool = False  # also count the matches beyond the limit
+    partly: bool = False  # fill the list with records that match only some of the words
+    links: bool = False  # include each record's links
+
+
+class IndexLag(TypedDict):
+    missing: int  # entries that the search index lacks
+    why: str
+
+
+@final
+class IndexLagItem(TypedDict):
+    """A warning in a stream of matches. Tell it from a match with `"behind" in item`."""
+
+    behind: IndexLag
+
+
+class WatchRequest(StreamRequest[SearchMatch | IndexLagItem]):
+    """Follow the records and steps that match a query, as they arrive.
+
+    A client that opens sealed records adds "unread_for" with the officer's key. It then also gets items
+    {"unread": arrivals}, which it replaces with the matches among those entries.
+    """
+
+    op = "watch"
+    words: RequiredText
+    tell_behind: Truthy = False  # send an `IndexLagItem` when the index falls behind

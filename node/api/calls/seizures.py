@@ -1,0 +1,122 @@
+"""Requests that count seizures, and that help to count each one only once (SPEC.md 10.2)."""
+
+from collections.abc import Sequence
+from typing import Annotated, Any, NotRequired, TypedDict
+
+from keys.errors import UsageError
+from node.api.arguments import RequiredText, Truthy
+from node.api.calls.rows import Author, Fields, IncomingEntries, Maskable, SealedCoverage, SilentNode
+from node.api.request import NodeRequest
+from protocol.codec import Value
+
+
+class StatsRow(TypedDict):
+    key: str  # the substance, region, month or agency
+    count: int
+    mass_g: str  # a decimal number
+    other: dict[str, str]  # amounts that have no mass, by unit
+
+
+class UncountedItems(TypedDict):
+    """The drugs that only the second report of a seizure names. They are not in the totals."""
+
+    report: str  # short ids
+    counted: str
+    agency: str  # of the report that is counted
+    items: list[dict[str, str]]  # "substance", "amount" and "unit", as far as they are given
+
+
+class StatsAnswer(SealedCoverage):
+    by: str
+    rows: list[StatsRow]
+    same: int  # reports that are not counted, because another report of the same seizure is
+    possibly: list[list[str]]  # pairs of short ids that only one side calls the same seizure
+    marked_left_out: int
+    erased: int
+    not_heard: list[SilentNode]
+    not_searched: NotRequired[int]  # entries that the index lacks
+    coming: NotRequired[IncomingEntries]
+    # Only with `twins`:
+    alike: NotRequired[list[list[str]]]  # pairs of short ids that look like one seizure
+    compared: NotRequired[int]  # how many reports were compared, if that was not all; else 0
+    repeated: NotRequired[list[str]]  # the ids of the reports in "same"
+    uncounted: NotRequired[list[UncountedItems]]
+    uncompared: NotRequired[int]  # sealed reports that were not compared with the plain one that is counted
+    # The node logs and removes these:
+    counted: NotRequired[list[bytes]]  # the marked records in the figures
+    searched: NotRequired[int]
+
+
+def _read_grouping(raw: Value, _name: str) -> str:
+    if raw not in ("substance", "region", "month", "agency"):
+        raise UsageError("statistics are by substance, region, month or agency")
+    return str(raw)
+
+
+class StatsRequest(NodeRequest[StatsAnswer]):
+    """Count the seizures that match a query. A joint seizure is counted once."""
+
+    op = "stats"
+    by: Annotated[str, _read_grouping]
+    words: str = ""
+    twins: bool = False  # also compare the reports with each other
+
+
+class SameSeizureRow(Maskable):
+    record: bytes
+    agency: str
+    same: list[list[Any]]  # [id of a sealed report, the agencies that call it the same seizure]
+
+
+class SameAnswer(TypedDict):
+    rows: list[SameSeizureRow]
+
+
+class SameRequest(NodeRequest[SameAnswer]):
+    """List the plain seizures that are among `records`, or that are linked to a sealed report as the same seizure."""
+
+    op = "same"
+    records: Sequence[bytes] = ()
+
+
+class SeizureFactsAnswer(TypedDict):
+    rows: list[list[Any]]  # the fields of `ledger.search.likeness.SeizureFacts`, with the amounts as text
+    more: bool  # the list was cut
+
+
+class SeizureFactsRequest(NodeRequest[SeizureFactsAnswer]):
+    """Get the facts by which seizures are compared, except for those that `unit` of `agency` reported."""
+
+    op = "seizure_facts"
+    days: Sequence[int]  # since 1970
+    agency: str | None = None
+    unit: str | None = None
+
+
+class SeizureBrief(TypedDict):
+    """Who reported a seizure, and when, where and what was seized."""
+
+    id: str
+    short: str
+    author: Author
+    fields: Fields
+
+
+class SeizureBriefsRequest(NodeRequest[list[SeizureBrief | None]]):
+    """Get a brief of each seizure, in the same order; None for one that is marked, sealed or retracted."""
+
+    op = "seizure_briefs"
+    records: Sequence[bytes]
+
+
+class SeizureQuestionsAnswer(TypedDict):
+    pairs: list[list[SeizureBrief]]  # [ours, theirs]
+    more: bool  # there may be further pairs
+
+
+class SeizureQuestionsRequest(NodeRequest[SeizureQuestionsAnswer]):
+    """List the seizures of `agency` that another agency calls the same as its own, where `agency` has not answered."""
+
+    op = "seizure_questions"
+    agency: RequiredText
+    alike: Truthy = False  # also list the pairs that look the same and that nobody has linked

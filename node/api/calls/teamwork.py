@@ -1,0 +1,268 @@
+"""Requests for the boards of open work: questions, alerts, procedures, exhibits and operations."""
+
+from collections.abc import Sequence
+from typing import Annotated, NotRequired, TypedDict, final
+
+from node.api.arguments import AnyText
+from node.api.calls.rows import Author, Fields, FieldValue, SealedCoverage, SilentNode, SummaryRow
+from node.api.request import NodeRequest
+from protocol.codec import Value
+
+
+class BoardRow(SummaryRow):
+    """What the rows of all boards have."""
+
+    to: list[str]
+    for_us: bool  # it is addressed to this node's unit
+    conflicts: int | None  # how many fields have several values
+
+
+class BoardAnswer(SealedCoverage):
+    """What the answers of all boards have besides their rows."""
+
+    total: int  # there may be more records than rows
+    not_heard: list[SilentNode]
+
+
+class UnauthorisedStep(TypedDict):
+    """A step written in a unit's name by somebody who may not speak for it."""
+
+    short: str
+    time_ms: int
+    step: str
+    author: Author
+
+
+class RfiUnit(TypedDict):
+    """Where a request for information stands with one unit."""
+
+    unit: str
+    state: str  # "undelivered", "open", "acknowledged", "delayed", "replied" or "refused"
+    received_ms: int | None
+    due_ms: int | None  # None: the clock has not started
+    overdue: bool
+    answer: str | None  # the id of the reply or refusal
+    others: list[UnauthorisedStep]
+
+
+@final
+class RfiRow(BoardRow):
+    """A request for information."""
+
+    question: FieldValue
+    urgency: FieldValue
+    units: list[RfiUnit]
+    open: bool  # some unit has not answered
+    due_ms: int | None  # the earliest deadline of those units; 2**53 if no clock has started
+    late: list[str]  # the units that are overdue
+
+
+class RfisAnswer(BoardAnswer):
+    rows: list[RfiRow]
+    now_ms: int
+
+
+class RfisRequest(NodeRequest[RfisAnswer]):
+    """List the requests for information, newest first."""
+
+    op = "requests"
+    due: bool = False  # only the unanswered ones, the most urgent first
+
+
+class AlertUnit(TypedDict):
+    """How far an alert has come with one unit."""
+
+    unit: str
+    delivered_ms: int | None
+    read_ms: int | None
+    acknowledged_ms: int | None
+    others: list[UnauthorisedStep]
+
+
+@final
+class AlertRow(BoardRow):
+    units: list[AlertUnit]
+    message: str  # its whole text
+    kind: FieldValue
+    status: FieldValue
+    headline: FieldValue
+    instruction: FieldValue
+    valid_until: FieldValue
+
+
+class AlertsAnswer(BoardAnswer):
+    rows: list[AlertRow]
+
+
+class AlertsRequest(NodeRequest[AlertsAnswer]):
+    """List the alerts, newest first."""
+
+    op = "alerts"
+
+
+class Acknowledger(Author):
+    time_ms: int
+
+
+class ProcedureRow(BoardRow):
+    title: FieldValue
+    version: FieldValue
+    in_force_from: FieldValue
+    units: list[str]  # empty if it is for everybody
+    acknowledged: list[Acknowledger]
+    missing: list[Author]  # the officers who have not acknowledged it
+
+
+class ProceduresAnswer(BoardAnswer):
+    rows: list[ProcedureRow]
+
+
+class ProceduresRequest(NodeRequest[ProceduresAnswer]):
+    """List the standing procedures."""
+
+    op = "procedures"
+
+
+class CustodyStep(TypedDict):
+    """A step that gives or takes an exhibit, with its fields."""
+
+    id: str
+    short: str
+    time_ms: int
+    author: Author
+    seal_no: FieldValue
+    net_mass_g: FieldValue
+    to: NotRequired[FieldValue]
+    reason: NotRequired[FieldValue]
+    give: NotRequired[FieldValue]
+    remark: NotRequired[FieldValue]
+
+
+class CustodyMove(TypedDict):
+    """One handover of an exhibit, as both sides recorded it."""
+
+    give: CustodyStep
+    take: CustodyStep | None  # None while it is pending
+    difference_g: str | None  # between the two masses, as a decimal number
+    seal_differs: bool
+
+
+@final
+class ExhibitRow(BoardRow):
+    exhibit_no: FieldValue
+    object: FieldValue
+    seal_no: FieldValue
+    net_mass_g: FieldValue
+    moves: list[CustodyMove]
+
+
+class CustodyAnswer(BoardAnswer):
+    rows: list[ExhibitRow]
+
+
+class CustodyRequest(NodeRequest[CustodyAnswer]):
+    """List the exhibits. If not all fit, those with a pending handover come first."""
+
+    op = "custody"
+
+
+class MoveRow(CustodyMove):
+    """A handover with its exhibit. In a masked row, "give" and "take" are empty and "seal_differs" is None."""
+
+    record: str
+    marked: str
+    masked: NotRequired[bool]
+    retracted: NotRequired[str | None]
+
+
+class MovesRequest(NodeRequest[list[MoveRow]]):
+    """Get the handovers of one exhibit, in order to write the next one."""
+
+    op = "moves"
+    record: bytes
+
+
+class OverlappingOperation(TypedDict):
+    id: str
+    short: str
+    lead_unit: str
+
+
+class OperationRow(BoardRow):
+    kind: FieldValue
+    window: FieldValue
+    area: FieldValue
+    lead_unit: FieldValue
+    participants: FieldValue
+    meets: list[OverlappingOperation]  # other units' operations in the same place at the same time
+
+
+class OperationsAnswer(BoardAnswer):
+    rows: list[OperationRow]
+    answer: str  # "conflict" if any overlap; else "unknown" if some may be missing here; else "none"
+    now_ms: int
+
+
+class OperationsRequest(NodeRequest[OperationsAnswer]):
+    """List the operations that have not ended, and which of them overlap."""
+
+    op = "operations"
+    all: bool = False  # include those that have ended
+
+
+class InventoryRow(BoardRow):
+    fields: Fields  # including what a later move, service or score has changed
+    latest: str  # the latest such step and its unit; "" if there is none
+
+
+class RecordsAnswer(BoardAnswer):
+    rows: list[InventoryRow]
+
+
+class RecordsRequest(NodeRequest[RecordsAnswer]):
+    """List the records of one type with their fields."""
+
+    op = "records"
+    type: Annotated[str, lambda raw, _name: str(raw)]
+
+
+WaitingRow = AlertRow | RfiRow | ExhibitRow  # narrow it by a key: "message", "question" or "moves" `in row`
+
+
+class WaitingAnswer(SealedCoverage):
+    rows: list[WaitingRow]
+    total: int
+    now_ms: int
+
+
+def _read_names(raw: Value, _name: str) -> list[str]:
+    """Read a list of names, or a single one."""
+    return [name for name in (raw if isinstance(raw, list) else [raw]) if isinstance(name, str)]
+
+
+class WaitingRequest(NodeRequest[WaitingAnswer]):
+    """List the open alerts and questions that are addressed to a unit, or that it has sent."""
+
+    op = "waiting"
+    unit: AnyText
+    by: bytes | None = None  # also those that this key wrote
+    exhibits: bool = False  # also the exhibits that the unit holds
+    given: Annotated[Sequence[str], _read_names] = ()  # also exhibits given to one of these names and not yet taken
+
+
+class ProgressRow(TypedDict):
+    id: str
+    time_ms: int
+    units: list[AlertUnit]
+    sealed: NotRequired[bool]
+
+
+class ProgressAnswer(SealedCoverage):
+    rows: list[ProgressRow]
+
+
+class ProgressRequest(NodeRequest[ProgressAnswer]):
+    """Ask how far alerts or questions have come with each unit. The answer has none of their content."""
+
+    op = "progress"
+    records: Sequence[bytes]

@@ -1,0 +1,55 @@
+"""Requests for the records that need a decision: those with conflicts, and those that are due for review."""
+
+from typing import NotRequired, TypedDict
+
+from node.api.arguments import AnyText
+from node.api.calls.rows import FieldVersion, Maskable, ProposedChange, SealedCoverage, SummaryRow
+from node.api.request import NodeRequest
+
+
+class ConflictRow(Maskable):
+    id: str
+    short: str
+    type: str
+    agency: str
+    summary: str
+    conflicts: dict[str, list[FieldVersion]]
+    proposals: list[ProposedChange]
+    sealed: NotRequired[bool]
+
+
+class ConflictsRequest(NodeRequest[list[ConflictRow]]):
+    """List the records that have a field with several values, or a proposal that nobody has answered."""
+
+    op = "conflicts"
+    prefix: AnyText | None = None  # only records whose id begins with this
+
+
+class ReviewRow(SummaryRow):
+    kind: str
+    due_ms: int
+    closed: bool  # the review is so long overdue that searches leave the record out
+
+
+class ReviewTermRow(TypedDict):
+    """The review term that an agency has set for one type of record."""
+
+    agency: str
+    type: str
+    months: int
+    closed_days: int
+
+
+class ReviewAnswer(SealedCoverage):
+    rows: list[ReviewRow]  # the longest overdue first
+    count: int  # of all that are due
+    now_ms: int
+    months: dict[str, int]  # the default term of each type
+    said: list[ReviewTermRow]
+
+
+class ReviewRequest(NodeRequest[ReviewAnswer]):
+    """List the records that are due for review (SPEC.md 10.3)."""
+
+    op = "review"
+    agency: str | None = None  # "*" for all agencies; by default the node's own
