@@ -1,4 +1,4 @@
-"""Carries errors from a node to the command that asked, which raises them again in the user's language."""
+"""Carries errors from a node to the client that asked, which raises them again in the user's language."""
 
 from collections.abc import Mapping
 from typing import cast
@@ -10,19 +10,19 @@ from protocol.codec import Value
 
 
 def error_value(error: HamkorError) -> dict[str, Value]:
-    """An error as it goes to the client."""
-    told_in_parts = cast("Value", parted(error.told))
-    value: dict[str, Value] = {"kind": type(error).__name__, "message": str(error), "told": told_in_parts}
-    return value | {"reason": error.reason} if isinstance(error, AdmissionError) else value
+    """Return an error in the form in which it is sent to the client."""
+    message_parts = cast("Value", parted(error.told))
+    fields: dict[str, Value] = {"kind": type(error).__name__, "message": str(error), "told": message_parts}
+    return fields | {"reason": error.reason} if isinstance(error, AdmissionError) else fields
 
 
 def raised(error: Mapping[str, Value]) -> HamkorError:
-    """The error that the node reported, as an error of the same class. A node of 0.1 gives its text alone."""
+    """Rebuild the error that the node reported, with the same class. From a node of 0.1 it cannot be translated."""
     kind, message = str(error.get("kind")), joined(error.get("told")) or told(str(error.get("message")))
     error_class = getattr(errors, kind, LocalError)
     if error_class is AdmissionError:
         return AdmissionError(str(error.get("reason", "")), message)
-    if error_class is errors.DamagedError:  # where in the store, is of use there only
+    if error_class is errors.DamagedError:  # the position of the damage is of use only within the node
         return errors.StorageError(message)
     if isinstance(error_class, type) and issubclass(error_class, HamkorError):
         return error_class(message)
@@ -30,5 +30,5 @@ def raised(error: Mapping[str, Value]) -> HamkorError:
 
 
 def not_understood() -> FormatError:
-    """The error for an answer whose form this program does not know."""
+    """Return the error for an answer whose form this program does not know."""
     return FormatError("the node's answer is not understood; command line and node differ in version")

@@ -51,7 +51,7 @@ def with_missing(op: object, answer: Value, missing: int, why: str) -> "Value | 
 def with_coming(op: object, answer: "Value | Partial", coming: dict[str, Value]) -> "Value | Partial":
     """The answer to `op`, with the note that entries are still to come if they could change it."""
     asked = row_of(op)
-    if not (asked.index and asked.answers and asked.answer and not asked.action):
+    if not (asked.index and asked.answers and asked.subject and not asked.action):
         return answer
     partial = answer if isinstance(answer, Partial) else Partial(answer, 0)
     value = {**partial.value, "coming": coming} if asked.counts and isinstance(partial.value, dict) else partial.value

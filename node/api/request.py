@@ -16,7 +16,7 @@ Type checkers treat these classes as frozen dataclasses. They are not real ones,
 hundred times as long as defining a plain class, and every command would pay for that when it starts.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from types import NoneType, UnionType
 from typing import (
     Annotated,
@@ -39,6 +39,8 @@ from node.api.errors import not_understood
 from protocol.codec import Value
 
 Answer = TypeVar("Answer")
+Context = TypeVar("Context")
+Handler = Callable[[Context, Mapping[str, Value]], object]  # checks a map from the socket, and answers it
 Purpose = dict[str, Any]  # the arguments "why" and "command", to pass on with `**`; empty if no purpose was given
 
 
@@ -158,6 +160,16 @@ class NodeRequest(_PurposeArguments[Answer]):
     """A request that the node answers once. See `send`."""
 
     plain: bool = False  # leave out the sealed records that the node could open
+
+    @classmethod
+    def answered_by(
+        cls, function: "Callable[[Context, Self], Answer | Awaitable[Answer]]"
+    ) -> "tuple[str, Handler[Context]]":
+        """Return a row for one of the node's tables: the operation, and a handler that parses it for `function`.
+
+        This is where type checkers verify that `function` takes this request and returns its answer.
+        """
+        return cls.op, lambda context, raw: function(context, cls.parse(raw))
 
 
 class StreamRequest(_PurposeArguments[Answer]):

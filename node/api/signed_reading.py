@@ -1,12 +1,13 @@
 """How an officer signs a reading of marked records before seeing the results (SPEC.md 12).
 
     ask {..., "why", "command", "officer": key, "sign": true}
-        -> {"to_sign": {"network_id", "node", "read", "time_ms"}}, or the answer, where there is nothing to sign
+        -> {"to_sign": {"network_id", "node", "read", "time_ms"}}, or the answer, if there is nothing to sign
     ask {"op": "signed", "time_ms", "signature"}
         -> {"answer", "read": [[salt, ids], ...]}
 
-The node holds the answer until the signature has arrived and is logged. `read` is a root over the answer's records, and
-reveals nothing about them. Their ids come with the answer, so the signer can check that they match what is shown.
+The node holds the answer back until the signature has arrived and is logged. `read` is a root over the answer's
+records, and reveals nothing about them. Their ids come with the answer, so the signer can check that they match what
+is shown.
 """
 
 import re
@@ -35,18 +36,21 @@ def check_purpose(why: str) -> None:
 def to_be_signed(
     reads: Sequence[Consultation], officer: PublicKey, time_ms: int, salts: Sequence[bytes]
 ) -> tuple[bytes, list[Consultation]]:
-    """The root that an officer signs for a batch of consultations, and those consultations, still unsigned."""
+    """Return the root that an officer signs for a batch of consultations, and those consultations, still unsigned."""
     leaves = [read_leaf(salt, read.records) for salt, read in zip(salts, reads, strict=True)]
     root, paths = inclusion_proofs(leaves, range(len(leaves)))
-    found = []
-    for at, read in enumerate(reads):
-        waiting = Reading(Signature(b""), time_ms, salts[at], at, len(leaves), tuple(paths[at]))
-        found.append(replace(read, officer=officer, signed=waiting))
-    return root, found
+    unsigned_reads = []
+    for position, read in enumerate(reads):
+        placeholder = Reading(Signature(b""), time_ms, salts[position], position, len(leaves), tuple(paths[position]))
+        unsigned_reads.append(replace(read, officer=officer, signed=placeholder))
+    return root, unsigned_reads
 
 
 def sign_reading(signer: SigningKey, given: Value, command: str, why: str) -> dict[str, Value]:
-    """The arguments of the request "signed". given: the node's "to_sign". Raises FormatError if that is malformed."""
+    """Sign the node's "to_sign", which is `given`, and return the arguments of the request "signed".
+
+    Raises FormatError if `given` is malformed.
+    """
     match given:
         case {
             "network_id": bytes() as network,
@@ -54,24 +58,28 @@ def sign_reading(signer: SigningKey, given: Value, command: str, why: str) -> di
             "read": bytes() as root,
             "time_ms": int() as time_ms,
         }:
-            said = statement(NetworkId(network), PublicKey(node), time_ms, root, command, why)
-            return {"time_ms": time_ms, "signature": signer.sign(said)}
+            message = statement(NetworkId(network), PublicKey(node), time_ms, root, command, why)
+            return {"time_ms": time_ms, "signature": signer.sign(message)}
         case _:
             raise not_understood()
 
 
 def check_read(given: Value, read: Value, shown: Container[bytes] | None) -> None:
-    """Raise FormatError where the node had another reading signed than it gives. shown: the records; None: figures."""
+    """Check that the reading that the officer signed is about the records that the node then showed.
+
+    `given` is the node's "to_sign", `read` is its list of [salt, ids], and `shown` has the marked records in its
+    answer, or is None if the answer has only figures. Raises FormatError.
+    """
     leaves: list[bytes] = []
-    known: list[EntryId] = []
+    read_ids: list[EntryId] = []
     for part in read if isinstance(read, list) else ():
         match part:
             case [bytes() as salt, list() as ids] if len(salt) == SALT_BYTES:
-                records = [EntryId(one) for one in ids if isinstance(one, bytes)]
+                records = [EntryId(record) for record in ids if isinstance(record, bytes)]
                 leaves.append(read_leaf(salt, records))
-                known += records
+                read_ids += records
             case _:
                 leaves.append(b"")
-    signed = given.get("read") if isinstance(given, dict) else None
-    if tree_root(leaves) != signed or (shown is not None and any(one not in shown for one in known)):
+    signed_root = given.get("read") if isinstance(given, dict) else None
+    if tree_root(leaves) != signed_root or (shown is not None and any(record not in shown for record in read_ids)):
         raise FormatError("the node had you sign for other records than it shows; tell its agency")

@@ -1,7 +1,7 @@
 """Signs entries on this machine, and reports the result of submitting them. Used by the client and the daemon.
 
-The order is what makes a signature safe: prepare (where does the log stand?), build and sign the rows, make
-the high-water mark durable, and only then let the rows out. After a crash between the last two steps the mark
+The order of the steps is what makes a signature safe: ask where the log ends, build and sign the rows, make the
+high-water mark durable, and only then submit the rows. After a crash between the last two steps, the mark
 still holds the rows, and they are submitted again before anything else is signed.
 """
 
@@ -9,10 +9,11 @@ from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, cast
 
 from keys.entropy import Entropy
-from keys.errors import AdmissionError, FormatError, LocalError, MarkError, StorageError
+from keys.errors import AdmissionError, LocalError, MarkError, StorageError
 from keys.mark import Mark
 from keys.signing import PublicKey, SigningKey, verify
-from keys.translatable import told
+from keys.translatable import told, with_advice
+from node.api.calls.writing import SubmitAnswer, SubmitRequest
 from protocol.body import SALT_BYTES, with_acts, with_salt
 from protocol.codec import Value, decode, pack
 from protocol.entry import EntryId, NetworkId, Place, open_row, signed_bytes
@@ -26,23 +27,24 @@ from protocol.limits import (
     ROOT_ENTRIES_MAX,
 )
 
-if TYPE_CHECKING:  # the client signs, and admits nothing
+if TYPE_CHECKING:  # a client only signs, so it should not load the code that admits entries
     from ledger.entries.ingest import Outcome
     from ledger.entries.ledger import CommitResult, Ledger
+    from node.api.calls.imports import ImportAnswer
 
-_HEADER_BYTES = 400  # of an entry beside its body and refs, generously
+_HEADER_BYTES = 400  # a generous estimate of an entry's size without its body and refs
 _REF_BYTES = 34
 BATCH_MAX = 500  # entries signed and submitted together
 _REQUEST_BYTES_MAX = 2 * FRAME_BYTES_MAX
 
 
 def naming(drafts: Sequence[Draft], acts: Sequence[EntryId]) -> list[Draft]:
-    """The drafts, the first of which also names `acts` in its refs, as many as fit: what its writer knew."""
+    """Return the drafts, with as many of `acts` as fit added to the refs of the first, to show what its writer knew."""
     (kind, body, refs), *rest = drafts
-    named = [act for act in acts if act not in refs][: REFS_MAX - len(refs)]
-    if kind == "step" and named:
-        body = with_acts(body, named)
-    return [(kind, body, (*refs, *named)), *rest]
+    added = [act for act in acts if act not in refs][: REFS_MAX - len(refs)]
+    if kind == "step" and added:
+        body = with_acts(body, added)
+    return [(kind, body, (*refs, *added)), *rest]
 
 
 def salted(drafts: Sequence[Draft], entropy: Entropy) -> list[Draft]:
@@ -59,7 +61,7 @@ def salted(drafts: Sequence[Draft], entropy: Entropy) -> list[Draft]:
 
 
 def batch_size(drafts: Sequence[Draft]) -> int:
-    """How many of `drafts` go into one batch: one at least, then as many as fit in FRAME_BYTES_TARGET.
+    """Return how many of `drafts` go into one batch: at least one, then as many as fit in FRAME_BYTES_TARGET.
 
     A batch that the control socket or the mark could not hold would be signed and then never be handed in.
     """
@@ -82,9 +84,9 @@ def sign_batch(
 ) -> tuple[Run, list[EntryId]]:
     """Sign `drafts` as the next entries at `place`; the mark is durable when this returns.
 
-    time_ms: of all of them; not before the log's last entry. spaces: as for `sign_run`. Returns the run to submit and
-    its entries' ids.
-    Raises FormatError on a draft that is too large, and LocalError on too many.
+    All entries are dated `time_ms`, which must not be before the log's last entry. For `spaces`, see `sign_run`.
+    Returns the run to submit and the ids of its entries.
+    Raises FormatError if a draft is too large, and LocalError if there are too many.
     """
     if not 0 < len(drafts) <= FRAME_ENTRIES_MAX:
         raise LocalError("a batch is of 1 to {frame_entries_max} entries", frame_entries_max=FRAME_ENTRIES_MAX)
@@ -94,76 +96,78 @@ def sign_batch(
 
 
 def remember(mark: Mark, run: Run, ids: Sequence[EntryId]) -> None:
-    """Let the mark hold a run that was signed just now; durable when this returns, and only then may it be let out."""
+    """Store a newly signed run in the mark, durably. Only after this returns may the run leave the process."""
     mark.advance(run.end - 1, ids[-1], (bytes(pack(run_request(run))),), first_seq=run.seq)
 
 
 def run_request(run: Run) -> dict[str, Value]:
-    """The request that submits a run, its keys in canonical order."""
+    """Return the message that submits a run, with its keys in canonical order."""
     return {"key": run.key, "op": "submit", "prev": run.prev, "rows": list(run.rows), "seq": run.seq}
 
 
 def read_run(request: Mapping[str, Value]) -> Run:
-    """The run in a submit request. Raises FormatError on a wrong shape; its content is for admission to check."""
-    match request:
-        case {"key": bytes() as key, "seq": int() as seq, "prev": None | bytes() as prev, "rows": [*rows]} if rows:
-            if len(key) != 32 or seq < 0 or not all(isinstance(row, bytes) for row in rows):
-                raise FormatError("a submitted run has a 32-byte key, a seq, and rows of bytes")
-            return Run(PublicKey(key), seq, cast("EntryId | None", prev), tuple(cast("list[bytes]", rows)))
-        case _:
-            raise FormatError('a submitted run is {"key", "seq", "prev", "rows"}')
+    """Return the run in a "submit" message. Raises FormatError on a wrong shape; admission checks the content."""
+    return run_of(SubmitRequest.parse(request))
+
+
+def run_of(request: SubmitRequest) -> Run:
+    """Return the signed entries that a request submits."""
+    return Run(PublicKey(request.key), request.seq, cast("EntryId | None", request.prev), tuple(request.rows))
 
 
 def pending_runs(mark: Mark) -> list[Run]:
-    """The runs that were signed last and may not have been admitted."""
-    found = []
-    for blob in mark.pending:
-        value = decode(blob, size_max=_REQUEST_BYTES_MAX)
-        if isinstance(value, dict):
-            found.append(read_run(value))
-    return found
+    """Return the runs that were signed last and may not have been admitted."""
+    messages = (decode(blob, size_max=_REQUEST_BYTES_MAX) for blob in mark.pending)
+    return [read_run(message) for message in messages if isinstance(message, dict)]
 
 
 def refuse_other_network(mark: Mark, network_id: NetworkId, size: int = 0) -> None:
-    """Raise where the key signed last for another network. The mark names none, but a signature does."""
+    """Raise an error if the key last signed for another network. The mark names no network, but a signature does.
+
+    `size` is the length of the key's log in this network.
+    """
     for run in pending_runs(mark)[:1]:
         entry = open_row(run.rows[0], run.place)
         if not verify(entry.key, signed_bytes(network_id, entry.header), entry.signature):
             why = told(
                 "key {public} has signed in another network, such as an exercise or an earlier founding. Nothing was "
-                "signed. A key serves one network: check --home and --key, or make a key for this network",
+                "signed. A key serves one network",
                 public=mark.public.hex()[:12],
             )
-            raise other_network_error(mark, size, why)
+            advice = told("check --home and --key, or make a key for this network")
+            raise other_network_error(mark, size, with_advice(why, advice))
 
 
 def log_is_full(key: PublicKey) -> AdmissionError:
-    """The refusal of an entry beyond the limit of a council key's log (SPEC.md 4.4.4)."""
+    """Return the error for an entry beyond the limit of a council key's log (SPEC.md 4.4.4)."""
     return AdmissionError(
         "revoked",
-        "key {key} was proposed as a root key, so its log ends at {most} entries; make a new key (hamkor rekey), have "
-        "it certified, and write the rest with that",
+        "key {key} was proposed as a root key, so its log ends at {most} entries",
         key=key.hex()[:12],
         most=ROOT_ENTRIES_MAX,
+        hint="make a new key (hamkor rekey), have it certified, and write the rest with that",
     )
 
 
 def other_network_error(mark: Mark, size: int, why: str) -> AdmissionError | MarkError:
-    """The refusal, with the released exit status: the node's if the mark's rows would continue a log of `size`."""
+    """Return the error for a key that has signed in another network, with the exit status that releases have used.
+
+    That is the status of a refusal by the node if the mark's rows would continue a log of `size` entries.
+    """
     return AdmissionError("signature", why) if mark.pending and mark.first_seq == size else MarkError(why)
 
 
-def submit_answer(outcome: "Outcome") -> dict[str, Value]:
-    """The answer to a writer: how many entries are durable. Raises the reason if they were refused."""
+def submit_answer(outcome: "Outcome") -> SubmitAnswer:
+    """Return how many submitted entries are durable. Raises the reason if they were refused or set aside."""
     if outcome.refused is not None:
         raise outcome.refused
     for aside in outcome.set_aside:
         if aside.reason == "uncertified":
             raise AdmissionError(
                 "uncertified",
-                "key {key} has no certificate chain to the charter; have its card certified by its agency "
-                "(hamkor certify) and the certificate synced here",
+                "key {key} has no certificate chain to the charter",
                 key=aside.key.hex()[:12],
+                hint="have its card certified by its agency (hamkor certify) and the certificate synced here",
             )
         if aside.reason == "forked":
             raise AdmissionError("forked", "log {key} is forked; nothing can be added to it", key=aside.key.hex()[:12])
@@ -186,13 +190,13 @@ def submit_answer(outcome: "Outcome") -> dict[str, Value]:
 
 def commit_bundle(ledger: "Ledger", path: str) -> "CommitResult":
     """Admit the bundle in a file wholly or not at all; the caller applies the result. See `Import.commit`."""
-    from node.home.bundle_import import Import  # not above: the client signs, and reads no bundles
+    from node.home.bundle_import import Import  # imported late: most clients read no bundles
 
     return Import(path).commit(ledger)
 
 
-def import_answer(outcome: "Outcome") -> dict[str, Value]:
-    """The counts of a bundle's import."""
+def import_answer(outcome: "Outcome") -> "ImportAnswer":
+    """Return how many entries of an imported bundle had each outcome."""
     reasons = outcome.aside()
     return {
         "admitted": sum(stretch.count for stretch in outcome.new),

@@ -1,132 +1,112 @@
-"""Every request to a node, one row each; and the commands that read the store themselves.
+"""What clients and the node need to know about each request, and the commands that read the store themselves.
 
-These are all the ways by which content leaves a node. Marked records are shown only for a purpose, which is noted first
-(SPEC.md 12); without one, no answer may depend on them. `node/requests/audit_log/disclosure.py` and
-`node/requests/audit_log/marked_search.py` see to that for requests; the commands in `BESIDE` do so themselves.
-`tests/node/requests/test_doors.py` tries each with a marked record.
+These are all the ways by which content leaves a node. Marked records are shown only for a purpose, which is logged
+first (SPEC.md 12); without a purpose, no answer may depend on them. `node/requests/audit_log` sees to that for
+requests, and the commands in `BESIDE` do so themselves. The test `test_doors` tries each way with a marked record.
 
-Rows name their functions as text, because every command loads this table and few need the code behind it.
+The arguments and answers are in `node/api/calls/`. The functions that answer are in `node/requests/handlers/table.py`.
 """
 
 from dataclasses import dataclass
-from importlib import import_module
-from typing import Any, Final
+from typing import Final
 
 
 @dataclass(frozen=True, slots=True)
 class Asked:
-    """One request.
+    """How one kind of request is treated."""
 
-    content: where the answer has rows that say in "marked" whether they may be shown: the name of their list; "" where
-    it is one row, "[]" where it is a list of them; None where no content of a single record is in it.
-    answer: "file:function" of this folder, called with (sources, request); or "part.method" of `Sources`.
-    join: "file:NAME" of the `Join` that adds sealed records to the answer.
-    action: the method of the node that answers in place of the desk, called with (request). If only `LiveRequests` has
-    it and `Direct` has not, the node must run.
-    stream: the method of a running node that keeps sending, called with (request, send_items).
-    """
-
+    # Where the answer has rows whose "marked" says whether they may be shown: the key of their list; "" if the answer
+    # is one row; "[]" if it is a list of rows; None if it has no content of any single record.
     content: str | None = None
     index: bool = True  # it is looked up in the search index, which may lack entries
-    whole: bool = False  # needs a complete index, or a record that is not found would be written twice
-    answers: bool = True  # it tells a person something; False: it only helps to write
-    counts: bool = False  # it says within the answer how many entries were not searched
+    whole: bool = False  # it needs a complete index, or a record that is not found would be written twice
+    answers: bool = True  # a person reads the answer; False if it only helps to write
+    counts: bool = False  # the answer itself says how many entries were not searched
     long: bool = False  # it may read the whole index
-    answer: str = ""
-    join: str = ""
-    action: str = ""
-    stream: str = ""
-    rows_of: str | None = None  # the request whose rows its stream sends
-    operating: bool = False  # only the account that runs the node may ask
+    subject: str = ""  # if a ledger and its index can answer it: its module in `node/api/calls/`
+    action: bool = False  # the node itself answers it. A stopped node can carry out only some actions
+    stream: bool = False  # a running node can keep sending items
+    rows_of: str | None = None  # the request whose rows that stream sends
+    operating: bool = False  # only the account that runs the node may send it
 
     def streams(self, follow: object) -> bool:
-        """Whether the asker stays connected. follow: that argument of the request."""
-        return bool(self.stream and (follow or not self.answer))
+        """Return whether the client stays connected. `follow` is the request's argument of that name."""
+        return self.stream and (bool(follow) or not self.subject)
 
 
 TABLE: Final = {
-    # one record
-    "show": Asked("", answer="handlers.record:show", join="sealed.merge:SHOW"),
-    "history": Asked("", answer="handlers.record:history", join="sealed.merge:HISTORY"),
-    "record": Asked("", answer="handlers.record:record", answers=False),
-    "erasure": Asked(answer="handlers.record:erasure", join="sealed.merge:ERASURE"),
-    # many records
-    "find": Asked("hits", answer="handlers.search:find", join="sealed.merge:HITS", counts=True, long=True),
-    "watch": Asked(stream="stream_hits", rows_of="find"),
-    "stats": Asked(answer="handlers.search:stats", join="sealed.merge:TOTALS", counts=True, long=True),
-    "conflicts": Asked("[]", answer="handlers.search:conflicts", join="sealed.merge:LIST"),
-    "news": Asked("rows", answer="handlers.search:news", join="sealed.merge:NEWS", long=True),
-    "same": Asked("rows", answer="handlers.search:same", answers=False),
-    "seizure_facts": Asked(answer="handlers.seizures:facts", answers=False, long=True),
-    "seizure_briefs": Asked(answer="handlers.seizures:briefs", answers=False),
-    "seizure_questions": Asked(answer="handlers.seizures:questions", long=True),
-    "imported": Asked(answer="handlers.search:imported", whole=True, answers=False),
-    "imported_by_0_1": Asked(answer="handlers.search:imported_by_0_1", whole=True, answers=False),
-    "marks": Asked(answer="handlers.search:marks", answers=False),
-    "review": Asked("rows", answer="reviews.review", join="sealed.merge:REVIEWS"),
-    # teamwork
-    "requests": Asked("rows", answer="boards.requests", join="sealed.merge:ROWS"),
-    "alerts": Asked("rows", answer="boards.alerts", join="sealed.merge:ROWS"),
-    "procedures": Asked("rows", answer="boards.procedures", join="sealed.merge:ROWS"),
-    "custody": Asked("rows", answer="boards.custody", join="sealed.merge:ROWS"),
-    "operations": Asked("rows", answer="boards.operations", join="sealed.merge:OPERATIONS", long=True),
-    "records": Asked("rows", answer="boards.records", join="sealed.merge:ROWS"),
-    "waiting": Asked("rows", answer="handlers.waiting:waiting", join="sealed.merge:ROWS", long=True),
-    "progress": Asked(answer="handlers.waiting:progress", join="sealed.merge:ROWS"),
-    "moves": Asked("[]", answer="boards.moves", answers=False),
-    # hits
-    "desks": Asked(answer="handlers.members:desks", index=False, answers=False),
-    "hits": Asked(action="on_hits"),
-    # who read what
-    "consultations": Asked(answer="handlers.consultations:consultations", join="sealed.merge:ROWS"),
-    "consult": Asked(answer="handlers.consultations:consult", answers=False),
-    "signed": Asked(answer="handlers.consultations:signed", index=False, answers=False),
-    # logs
-    "log": Asked("entries", answer="handlers.logs:log", join="sealed.merge:LOG", stream="stream_log", index=False),
-    "arrivals": Asked(stream="stream_arrivals", index=False),
-    "forks": Asked(answer="handlers.logs:forks", index=False),
-    "void": Asked(answer="handlers.logs:void"),
-    "gone": Asked(answer="handlers.logs:erased", index=False, answers=False),
-    "acts": Asked(answer="handlers.logs:acts", index=False, answers=False),
-    "sealed": Asked(answer="handlers.logs:sealed", index=False, answers=False),
-    "unread_for": Asked(action="on_unread_for"),
-    "sealed_state": Asked(action="on_sealed_state"),
-    # checkpoints
-    "checkpoints": Asked(answer="checkpoints.checkpoints"),
-    "checkpoint": Asked(answer="checkpoints.checkpoint"),
-    "receipts": Asked(answer="checkpoints.receipts"),
-    "note": Asked(action="on_note"),
-    "attest": Asked(action="on_attest"),
-    # members
-    "who": Asked(answer="handlers.members:who", index=False),
-    "agencies": Asked(answer="handlers.members:agencies", index=False, answers=False),
-    "teams": Asked(answer="handlers.members:teams", index=False),
-    "units": Asked(answer="handlers.members:units", index=False),
-    "cannot": Asked(answer="handlers.members:cannot", index=False, answers=False),
-    # writing
-    "prepare": Asked(answer="handlers.next_entry:prepare", index=False, answers=False),
-    "submit": Asked(action="on_submit"),
-    "sent": Asked(action="on_sent"),
-    "import": Asked(action="on_import", operating=True),
-    "stick": Asked(action="on_stick", operating=True),
-    "stick_key": Asked(action="on_stick_key", operating=True),
-    # files
-    "fetch": Asked(action="on_fetch"),
-    "chunk": Asked(action="on_chunk"),  # parts of a file, for whoever was shown its hashes
-    # the node
-    "status": Asked(answer="status.handler:status", action="on_status"),
-    "peers": Asked(action="on_peers"),
-    "heard": Asked(action="on_heard"),
-    "links": Asked(action="on_links", operating=True),
-    "unlink": Asked(action="on_unlink"),
-    "visit": Asked(action="on_visit"),
-    "reindex": Asked(action="on_reindex", operating=True),
+    "show": Asked("", subject="records"),
+    "history": Asked("", subject="records"),
+    "record": Asked("", subject="records", answers=False),
+    "marks": Asked(subject="records", answers=False),
+    "erasure": Asked(subject="erasures"),
+    "void": Asked(subject="erasures"),
+    "gone": Asked(subject="erasures", index=False, answers=False),
+    "find": Asked("hits", subject="search", counts=True, long=True),
+    "watch": Asked(stream=True, rows_of="find"),
+    "stats": Asked(subject="seizures", counts=True, long=True),
+    "same": Asked("rows", subject="seizures", answers=False),
+    "seizure_facts": Asked(subject="seizures", answers=False, long=True),
+    "seizure_briefs": Asked(subject="seizures", answers=False),
+    "seizure_questions": Asked(subject="seizures", long=True),
+    "conflicts": Asked("[]", subject="upkeep"),
+    "review": Asked("rows", subject="upkeep"),
+    "news": Asked("rows", subject="news", long=True),
+    "requests": Asked("rows", subject="teamwork"),
+    "alerts": Asked("rows", subject="teamwork"),
+    "procedures": Asked("rows", subject="teamwork"),
+    "custody": Asked("rows", subject="teamwork"),
+    "operations": Asked("rows", subject="teamwork", long=True),
+    "records": Asked("rows", subject="teamwork"),
+    "waiting": Asked("rows", subject="teamwork", long=True),
+    "progress": Asked(subject="teamwork"),
+    "moves": Asked("[]", subject="teamwork", answers=False),
+    "desks": Asked(subject="hits", index=False, answers=False),
+    "hits": Asked(action=True),
+    "consultations": Asked(subject="readings"),
+    "consult": Asked(subject="readings", answers=False),
+    "signed": Asked(subject="readings", index=False, answers=False),
+    "log": Asked("entries", subject="logs", stream=True, index=False),
+    "arrivals": Asked(stream=True, index=False),
+    "forks": Asked(subject="logs", index=False),
+    "acts": Asked(subject="sealed", index=False, answers=False),
+    "sealed": Asked(subject="sealed", index=False, answers=False),
+    "unread_for": Asked(action=True),
+    "sealed_state": Asked(action=True),
+    "checkpoints": Asked(subject="checkpoints"),
+    "checkpoint": Asked(subject="checkpoints"),
+    "receipts": Asked(subject="checkpoints"),
+    "note": Asked(action=True),
+    "attest": Asked(action=True),
+    "who": Asked(subject="members", index=False),
+    "agencies": Asked(subject="members", index=False, answers=False),
+    "teams": Asked(subject="members", index=False),
+    "units": Asked(subject="members", index=False),
+    "cannot": Asked(subject="members", index=False, answers=False),
+    "visit": Asked(action=True),
+    "prepare": Asked(subject="writing", index=False, answers=False),
+    "submit": Asked(action=True),
+    "sent": Asked(action=True),
+    "import": Asked(action=True, operating=True),
+    "imported": Asked(subject="imports", whole=True, answers=False),
+    "imported_by_0_1": Asked(subject="imports", whole=True, answers=False),
+    "stick": Asked(action=True, operating=True),
+    "stick_key": Asked(action=True, operating=True),
+    "fetch": Asked(action=True),
+    "chunk": Asked(action=True),  # parts of a file, for whoever was shown its hashes
+    "status": Asked(subject="status", action=True),
+    "peers": Asked(action=True),
+    "heard": Asked(action=True),
+    "links": Asked(action=True, operating=True),
+    "unlink": Asked(action=True),
+    "reindex": Asked(action=True, operating=True),
 }
-UNKNOWN: Final = Asked(index=False)  # is refused
-REQUESTS: Final = {op: row for op, row in TABLE.items() if row.answer}  # a desk answers these
-RUNNING: Final = {op: row.rows_of for op, row in TABLE.items() if not row.answer}
+UNKNOWN: Final = Asked(index=False)  # any other request, which the node refuses
+REQUESTS: Final = {op: row for op, row in TABLE.items() if row.subject}  # those that a ledger and its index answer
+RUNNING: Final = {op: row.rows_of for op, row in TABLE.items() if not row.subject}  # all others
 OPERATING: Final = frozenset(op for op, row in TABLE.items() if row.operating)
-BESIDE: Final = {  # module and function of a command that reads the store itself: what it tells of marked records
+# The module and function of each command that reads the store itself, and what it reveals of marked records.
+BESIDE: Final = {
     "commands.audit.authority:authority": "the entry of --at",
     "commands.trust.stolen:stolen": "what a key signed",
     "commands.import_export.export:export": "bundles, tables and maps",
@@ -138,19 +118,5 @@ BESIDE: Final = {  # module and function of a command that reads the store itsel
 
 
 def row_of(op: object) -> Asked:
-    """The row of a request, or UNKNOWN."""
+    """Return the row of a request, or UNKNOWN."""
     return TABLE.get(str(op), UNKNOWN)
-
-
-def load(place: str) -> Any:
-    """What a row names as "file:name"."""
-    file, _, name = place.partition(":")
-    return getattr(import_module(f"node.requests.{file}"), name)
-
-
-def load_all() -> None:
-    """Load the code of all rows. A daemon does so when it starts, because an upgrade may replace the files later."""
-    for row in TABLE.values():
-        for place in (row.answer, row.join):
-            if ":" in place:
-                load(place)

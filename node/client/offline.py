@@ -1,9 +1,14 @@
-"""A home's store used directly, while no daemon runs: the same requests, the same answers."""
+"""Answers requests from a home's store in this process, while no daemon runs. The answers are the same.
+
+A command sends only a few requests, so the code of the actions and of sealed entries is imported when it is needed.
+"""
+
+from __future__ import annotations
 
 import os
 from collections.abc import Mapping
-from functools import cached_property
-from typing import TYPE_CHECKING, Final
+from functools import cache, cached_property
+from typing import TYPE_CHECKING, Final, cast
 
 from keys.entropy import system_entropy
 from keys.errors import HomeError, IndexBehindError, IndexDamagedError, StorageError, StoreDamagedError
@@ -18,7 +23,6 @@ from ledger.search.sqlite.sqlite_index import Search
 from ledger.storage import Storage
 from node.api.arguments import Request
 from node.api.incomplete import Coverage, Partial
-from node.api.submit import commit_bundle, import_answer, read_run, submit_answer
 from node.api.table import Asked
 from node.files.store import FileStore
 from node.home import Home
@@ -32,24 +36,28 @@ from node.home.store_repair import mend
 from node.home.write_check import is_read_only
 from node.requests.audit_log.disclosure import Readings
 from node.requests.audit_log.journal import ReadingJournal
-from node.requests.dispatch import dispatch_now
-from node.requests.handlers.outbox import UnsentEntries
+from node.requests.dispatch import SendItems, dispatch_now, node_is_stopped
 from node.requests.handlers.router import Desk
-from node.requests.status.handler import read_facts
-from node.requests.status.node_state import NodeState
-from node.requests.views.witness_note import followed_note
 from node.system.accounts import account_name
 from node.system.clock import wall_ms
 from protocol.codec import Value
 
 if TYPE_CHECKING:
+    from node.api.calls.checkpoints import NoteRequest
+    from node.api.calls.hits import HitsAnswer, HitsRequest
+    from node.api.calls.imports import ImportAnswer, ImportRequest, StickRequest
+    from node.api.calls.operating import HeardAnswer, HeardRequest, UnlinkAnswer, UnlinkRequest
+    from node.api.calls.sealed import UnreadForAnswer, UnreadForRequest
+    from node.api.calls.status import StatusAnswer, StatusRequest
+    from node.api.calls.writing import SentAnswer, SentRequest, SubmitAnswer, SubmitRequest
+    from node.api.request import Handler
     from node.requests.sealed.reader import SealedReader
 
-_BRIEF_LAG_MAX: Final = 5000  # entries: a second of indexing
+_BRIEF_LAG_MAX: Final = 5000  # entries; indexing them takes about a second
 
 
 class Direct:
-    """An open store and its desk. Only one process may have it; `close` gives it back."""
+    """An open store that answers requests. Only one process may have it open at a time; `close` releases it."""
 
     def __init__(
         self, storage: Storage, ledger: Ledger, projection: IndexWriter, home: Home, journal: Readings | None = None
@@ -58,7 +66,7 @@ class Direct:
         self._storage = storage
         self._projection = projection
         self._home = home
-        self._reads: SealedReader | None = None
+        self._sealed_reader: SealedReader | None = None
         self._me = me = read_owner(home.key_path).public if home.key_path.exists() else None
         past = home.past
         self._trouble = ""
@@ -82,7 +90,7 @@ class Direct:
         if sealed := [text for text in result.erased if text.space is not None]:
             self._catch_up()
             reader = self._reader()
-            attached = reader.reach().opened.files()  # a step that opens keeps its file, noted or not
+            attached = reader.reach().opened.files()  # a step that can still be opened keeps its file
             files = [*set(erased_files(FileStore(self._home.files_path), self.ledger)) - attached]
             files += reader.files_gone(sealed) or []
             drop_sealed_files(self._home, self.ledger, files)
@@ -97,8 +105,18 @@ class Direct:
 
     # -- the steps of `dispatch` ------------------------------------------------------------------
 
+    def act(self, request: Request) -> object:
+        """Carry out an action. Raises BusyError if only a running node can."""
+        action = _load_actions().get(str(request["op"]))
+        if action is None:
+            raise node_is_stopped()
+        return action(self, request)
+
+    async def stream(self, request: Request, send_items: SendItems | None) -> None:
+        raise node_is_stopped()
+
     async def catch_up(self, row: Asked) -> int:
-        """Fill the index in this process."""
+        """Update the index in this process, and return how many entries it still lacks."""
         self._trouble = self._catch_up()
         missing = self.ledger.arrival() - self._projection.cursor() if self._trouble else 0
         if missing and row.whole:
@@ -106,125 +124,129 @@ class Direct:
         return missing
 
     def index_trouble(self) -> str:
-        """Why the index could not be filled."""
         return self._trouble
 
     async def look_up(self, request: Request, row: Asked) -> Value:
-        """Ask the desk."""
         return self.desk.look_up(request)
 
-    async def read_sealed(self, asked: Request) -> Mapping[str, Value]:
-        """Open what is sealed for the node, unless a passphrase protects its key."""
-        return self._reader().answer(asked) | {"must_run": self._home.past is None and not self._bare}
+    async def read_sealed(self, question: Request) -> Mapping[str, Value]:
+        """Open the entries that are sealed for the node, unless a passphrase protects its key."""
+        return self._reader().answer(question) | {"must_run": self._home.past is None and not self._key_is_unprotected}
 
-    # -- actions ----------------------------------------------------------------------------------
+    # -- actions: the request classes describe them -----------------------------------------------
 
-    def on_submit(self, request: Request) -> Value:
-        """Commit signed entries."""
-        run = read_run(request)
+    def on_submit(self, request: SubmitRequest) -> SubmitAnswer:
+        from node.api.submit import run_of, submit_answer
+        from node.requests.handlers.outbox import UnsentEntries
+
+        run = run_of(request)
         UnsentEntries(self._home, self.ledger).add(run)
-        result = self.ledger.commit([(run,)], written=(0,))
-        self._apply(result)
-        return submit_answer(result.outcomes[0])
+        commit = self.ledger.commit([(run,)], written=(0,))
+        self._apply(commit)
+        return submit_answer(commit.outcomes[0])
 
-    def on_sent(self, request: Request) -> Value:
-        """What waits to be sent."""
-        return UnsentEntries(self._home, self.ledger).view(self.desk, named=request.get("named") is True)
+    def on_sent(self, request: SentRequest) -> SentAnswer:
+        from node.requests.handlers.outbox import UnsentEntries
 
-    def on_heard(self, _: Request) -> Value:
-        """When the other nodes were last heard: a stopped node has no link to ask."""
+        return UnsentEntries(self._home, self.ledger).view(self.desk, named=request.named)
+
+    def on_heard(self, _request: HeardRequest) -> HeardAnswer:
+        """Return when the other nodes were last heard. A stopped node has no link to check."""
         return {"answering": 0, "silent": [], "resting": [], "not_heard": self.desk.absent()}
 
-    def on_import(self, request: Request) -> Value:
-        """Commit the bundle at `path`."""
-        result = commit_bundle(self.ledger, str(request.get("path")))
-        self._apply(result)
-        return import_answer(result.outcomes[0])
+    def on_import(self, request: ImportRequest) -> ImportAnswer:
+        from node.api.submit import commit_bundle, import_answer
 
-    def on_stick(self, request: Request) -> Value:
-        """Note what other nodes said on a stick."""
-        from node.requests.handlers.stick import note_words  # imported late: most requests do not need it
+        commit = commit_bundle(self.ledger, request.path)
+        self._apply(commit)
+        return import_answer(commit.outcomes[0])
+
+    def on_stick(self, request: StickRequest) -> None:
+        from node.requests.handlers.outbox import UnsentEntries
+        from node.requests.handlers.stick import note_words
 
         note_words(self._home, request, load_heard(self._home), UnsentEntries(self._home, self.ledger))
-        return None
 
-    def on_unlink(self, request: Request) -> Value:
-        """Change with which agencies the node does not link."""
-        return {"unlinked": [*sorted(set_unlinked(self._home, self.ledger, request))]}
+    def on_unlink(self, request: UnlinkRequest) -> UnlinkAnswer:
+        return {"unlinked": sorted(set_unlinked(self._home, self.ledger, request.fields()))}
 
-    def on_note(self, request: Request) -> Value:
-        """A checkpoint as a note for witnesses; None where the node's key has a passphrase."""
-        return followed_note(self._key, self.ledger, request)
+    def on_note(self, request: NoteRequest) -> str | None:
+        """Return a checkpoint as a note for witnesses; None if the node's key has a passphrase."""
+        from node.requests.views.witness_note import sign_witness_note
 
-    def on_unread_for(self, request: Request) -> Value:
-        """The arrivals of sealed entries that the node cannot read, and the officer's `key` may."""
+        return sign_witness_note(self._key, self.ledger, request)
+
+    def on_unread_for(self, request: UnreadForRequest) -> UnreadForAnswer:
         self._catch_up()
-        key = request.get("key")
-        return (
-            self._reader().for_officer(PublicKey(key))
-            if isinstance(key, bytes) and self._projection.sealed(0, 1)
-            else {"arrivals": []}
-        )
+        if request.key is None or not self._projection.sealed(0, 1):
+            return {"arrivals": []}
+        return cast("UnreadForAnswer", self._reader().for_officer(PublicKey(request.key)))
 
-    def on_hits(self, request: Request) -> Value:
-        """See `HitDesk.answer`."""
+    def on_hits(self, request: HitsRequest) -> HitsAnswer:
         self._catch_up()
         if not self._projection.sealed(0, 1):
             return {}
-        from node.requests.sealed.hit_desk import HitDesk  # imported late, as the reader is
+        from node.requests.sealed.hit_desk import HitDesk
 
-        desk = HitDesk(self._reader())
-        while (answer := desk.answer(request, self.desk.clock())).get("busy"):
+        hit_desk = HitDesk(self._reader())
+        while (answer := hit_desk.answer(request.as_map(), self.desk.clock())).get("busy"):
             continue
-        return answer
+        return cast("HitsAnswer", answer)
 
-    def on_status(self, request: Request) -> Value:
-        """The facts of a stopped node. `brief`: without the index if that is far behind, as after an upgrade.
+    def on_status(self, request: StatusRequest) -> StatusAnswer:
+        """Return the facts of a stopped node; with `brief`, without the index if that is far behind.
 
-        A monitor that filled the index would hold the store for minutes, and the node could not start meanwhile.
+        After an upgrade, a monitor that rebuilt the index would hold the store for minutes, and the node could not
+        start meanwhile.
         """
-        if request.get("brief") and self._index_lag() > _BRIEF_LAG_MAX:
-            return read_facts(NodeState(self.desk, self._home, indexed=False))
-        facts = read_facts(NodeState(self.desk, self._home, index_trouble=self._catch_up()))
-        return facts | self._reader().key_facts(self._me) if self._me and self._projection.sealed(0, 1) else facts
+        from node.requests.status.handler import stopped_status
+
+        if request.brief and self._index_lag() > _BRIEF_LAG_MAX:
+            return stopped_status(self.desk, self._home, indexed=False)
+        status = stopped_status(self.desk, self._home, index_trouble=self._catch_up())
+        if self._me is None or not self._projection.sealed(0, 1):
+            return status
+        return cast("StatusAnswer", {**status, **self._reader().key_facts(self._me)})
 
     # -- the node's key and index -----------------------------------------------------------------
 
     @cached_property
-    def _bare(self) -> bool:
+    def _key_is_unprotected(self) -> bool:
         """Whether no passphrase protects the node's key."""
         path = self._home.key_path
         return path.exists() and read_cost(path) == COSTS["none"]
 
     def _unseal(self, box: bytes) -> bytes | None:
-        return self._key.unseal(box)  # the key is read only where there is a box
+        return self._key.unseal(box)  # so the key file is read only if there is a box
 
     @cached_property
     def _key(self) -> SigningKey:
-        """The node's key, where no passphrase protects it; else one that opens nothing."""
-        none = SigningKey.from_seed(system_entropy(SEED_BYTES))
-        return load_key_file(self._home.key_path, b"")[0] if self._bare else none
+        """The node's key if no passphrase protects it, and otherwise a random key that opens nothing."""
+        if self._key_is_unprotected:
+            return load_key_file(self._home.key_path, b"")[0]
+        return SigningKey.from_seed(system_entropy(SEED_BYTES))
 
-    def _reader(self) -> "SealedReader":
-        """The reader for the node's key. It opens nothing if the key has a passphrase, or in a view of the past."""
-        if self._reads is None:
-            from node.requests.sealed.reader import SealedReader  # imported late: most requests do not need it
+    def _reader(self) -> SealedReader:
+        """Return the reader for the node's key. It opens nothing if that has a passphrase, or in a view of the past."""
+        if self._sealed_reader is None:
+            from node.requests.sealed.reader import SealedReader
 
-            self._reads = SealedReader(self._key, self._projection)
-        while self._reads.follow(self.ledger):
+            self._sealed_reader = SealedReader(self._key, self._projection)
+        while self._sealed_reader.follow(self.ledger):
             continue
-        return self._reads
+        return self._sealed_reader
 
     def _index_lag(self) -> int:
+        """Return how many entries the index lacks."""
         try:
             return self.ledger.arrival() - self._projection.cursor()
-        except StorageError:  # it must be built anew
+        except StorageError:  # it must be rebuilt
             return self.ledger.arrival()
 
     def _catch_up(self) -> str:
         """Update the index; returns the reason if that fails, else "". Raises StorageError if it is unreadable."""
         try:
-            _follow(self._projection, self.ledger)
+            _update_index(self._projection, self.ledger)
             while self._projection.compare(self.ledger, wall_ms()):
                 continue
         except IndexDamagedError:
@@ -235,23 +257,43 @@ class Direct:
         return ""
 
     def close(self) -> None:
-        """Release the store."""
         self._projection.close()
         self._storage.close()
 
 
-def up_to_date(home: Home, ledger: Ledger) -> Search:
-    """A home's search index, brought up to date with `ledger`, whether or not a daemon runs.
+@cache
+def _load_actions() -> dict[str, Handler[Direct]]:
+    """Return the actions that a stopped node can carry out."""
+    from node.api.calls import checkpoints, hits, imports, operating, sealed, status, writing
 
-    Two may fill an index at once: whichever is first takes the entries.
+    return dict(
+        [
+            status.StatusRequest.answered_by(Direct.on_status),
+            operating.HeardRequest.answered_by(Direct.on_heard),
+            operating.UnlinkRequest.answered_by(Direct.on_unlink),
+            writing.SubmitRequest.answered_by(Direct.on_submit),
+            writing.SentRequest.answered_by(Direct.on_sent),
+            imports.ImportRequest.answered_by(Direct.on_import),
+            imports.StickRequest.answered_by(Direct.on_stick),
+            checkpoints.NoteRequest.answered_by(Direct.on_note),
+            hits.HitsRequest.answered_by(Direct.on_hits),
+            sealed.UnreadForRequest.answered_by(Direct.on_unread_for),
+        ]
+    )
+
+
+def up_to_date(home: Home, ledger: Ledger) -> Search:
+    """Return a home's search index, brought up to date with `ledger`, whether or not a daemon runs.
+
+    Two processes may update an index at once: whichever is first adds the entries.
     """
     projection = Projection(home.search_path)
-    _follow(projection, ledger)
+    _update_index(projection, ledger)
     return projection
 
 
-def _follow(projection: IndexWriter, ledger: Ledger) -> None:
-    """Bring an index up to date with the ledger. A damaged one is rebuilt, once."""
+def _update_index(projection: IndexWriter, ledger: Ledger) -> None:
+    """Bring an index up to date with the ledger. A damaged index is rebuilt, but only once."""
     try:
         while projection.catch_up(ledger):
             continue
@@ -262,7 +304,7 @@ def _follow(projection: IndexWriter, ledger: Ledger) -> None:
 
 
 def check_network(ledger: Ledger, home: Home) -> None:
-    """Raise HomeError when the store of a home is of another network than its charter."""
+    """Raise HomeError if a home's store and its charter belong to different networks."""
     if ledger.network_id != home.charter().network_id:
         raise HomeError(
             "the store in {path} is of another network than its charter; restore the right one", path=home.path
@@ -270,27 +312,29 @@ def check_network(ledger: Ledger, home: Home) -> None:
 
 
 def open_direct(home: Home, journal: Readings | None = None) -> Direct:
-    """Open the store of a home. Raises HomeError when another process has it, or there is none.
+    """Open the store of a home. Raises HomeError if another process has it open, or if there is none.
 
-    journal: where it is noted who reads marked records, instead of in the home. A moment of the past is only read, by
-    several at once.
+    With `journal`, readings of marked records are logged there instead of in the home. A view of the past is opened
+    read-only, so several processes can use it at once.
     """
     readonly = home.past is not None or is_read_only(home.path)
     try:
-        return _open(home, journal, readonly=readonly)
+        return _open_store(home, journal, readonly=readonly)
     except StoreDamagedError:
         if readonly:
             raise
         mark_unreadable(home.store_path)
-        return _open(home, journal, readonly=readonly)
+        return _open_store(home, journal, readonly=readonly)
 
 
-def _open(home: Home, journal: Readings | None, *, readonly: bool) -> Direct:
+def _open_store(home: Home, journal: Readings | None, *, readonly: bool) -> Direct:
     if not readonly:
         mend(home.store_path)
     if not readonly and is_gone(home):
         raise HomeError(
-            "the store of {path} is gone: start the node (hamkor run), and its peers will restore it", path=home.path
+            "the store of {path} is gone",
+            path=home.path,
+            hint="start the node (hamkor run), and its peers will restore it",
         )
     storage = home.open_store(readonly=readonly)
     try:

@@ -31,10 +31,10 @@ from keys.unlocked_key import opened
 from node.api.errors import not_understood
 from node.api.framing import framed, read_message
 from node.api.masking import content_rows, entry_id_of, record_id_of, take_counted
-from node.api.table import load_all
 from node.client.connection import Node, running_node
 from node.client.sealed_access import Mine, fetch, fetch_more
 from node.home import Home, open_home
+from node.requests.handlers.table import load_all_handlers
 from node.requests.sealed.merge import question, sealed_subject
 from node.requests.views.same_event import InPlain, read_same
 from node.system.clock import mono_ns
@@ -171,7 +171,7 @@ def main() -> None:
     """Serve until what is kept has to go."""
     close_to_others()
     gc.set_threshold(_GC_OBJECTS)
-    load_all()
+    load_all_handlers()
     try:
         if (key := opened()) is not None:
             _serve_all(socket.socket(fileno=0), key)

@@ -6,6 +6,7 @@ from typing import Final
 import trio
 
 from keys.errors import HamkorError
+from node.api.calls.status import ClockStatus
 from node.daemon.driver import Driver
 from node.engine.events import Submitted, TroublesChanged
 from node.home.health import why_silent
@@ -13,7 +14,6 @@ from node.home.write_check import why_closed
 from node.requests.views.clocks import clock_view
 from node.system.clock import wall_ms
 from node.text.clock_warnings import is_off
-from protocol.codec import Value
 
 _LOOK_S: Final = 10.0  # between looks, or the interval of sync if that is shorter
 _HEARD_S: Final = 3600.0  # between notes of who is linked, while entries arrive: a power cut leaves no time for one
@@ -52,8 +52,8 @@ def own_troubles(driver: Driver) -> frozenset[str]:
     return frozenset(part for part, why in parts.items() if why)
 
 
-def own_clock(driver: Driver) -> dict[str, Value]:
+def own_clock(driver: Driver) -> ClockStatus:
     """What speaks against this clock and those of peers."""
     linked = {key: peer.ahead_ms for key, peer in driver.engine.peers.items()}
     view = clock_view(driver.ledger, driver.signer.public, wall_ms(), linked)
-    return view | ({"waits": False} if driver.own.clock_is_right else {})
+    return {**view, "waits": False} if driver.own.clock_is_right else view

@@ -56,7 +56,7 @@ def _refusal(why: str) -> ClockError:
     return ClockError(why + "; " + _("nothing was signed; set the clock, or add --clock-is-right if it is right"))
 
 
-def is_off(clock: Mapping[str, Value]) -> bool:
+def is_off(clock: Mapping[str, object]) -> bool:
     """Whether the ledger, or the linked nodes, contradict this machine's clock. clock: see `clock_view`."""
     return bool(clock["waits"] or clock["alone"] or clock.get("outvoted"))
 

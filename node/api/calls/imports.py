@@ -57,9 +57,9 @@ class StickRequest(NodeRequest[None]):
     met: bool = False  # the node has caught up and may sign; it answers once its receipts are written
 
 
-class StickKeyRequest(NodeRequest[bytes]):
+class StickKeyRequest(NodeRequest[bytes | None]):
     """Have the running node use its key for a stick. Give one of the two arguments, 32 bytes each."""
 
     op = "stick_key"
-    ephemeral: bytes | None = None  # get the pad of the node's box for this ephemeral key
+    ephemeral: bytes | None = None  # get the pad of the node's box for this ephemeral key; None if it is unusable
     digest: bytes | None = None  # get the node's signature on the report with this digest

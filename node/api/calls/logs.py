@@ -2,11 +2,11 @@
 
 from typing import Annotated, TypedDict
 
-from node.api.arguments import RowLimit, WholeNumber, text_in
+from node.api.arguments import RowLimit, WholeNumber, read_required_text
 from node.api.calls.rows import Author, EntryView, SealedCoverage
 from node.api.request import NodeRequest, StreamRequest
 
-_KeyName = Annotated[str, lambda raw, name: text_in({name: raw}, name) if raw else None]
+_KeyName = Annotated[str, lambda raw, name: read_required_text(raw, name) if raw else None]
 
 
 class LogRow(EntryView):

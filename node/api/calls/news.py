@@ -62,7 +62,7 @@ class NewsAnswer(NewsPage):
 
 
 class NewsRequest(NodeRequest[NewsAnswer]):
-    """List the records that arrived or got new steps. It goes by arrival, because old entries may arrive late."""
+    """List the records that arrived or got new steps. It uses arrival order: old entries may arrive late."""
 
     op = "news"
     after: int | None = None  # an arrival

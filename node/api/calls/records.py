@@ -57,6 +57,7 @@ class ReviewState(TypedDict, total=False):
     """When a record must be reviewed (SPEC.md 10.3)."""
 
     review_ms: int
+    ended_ms: int  # as in `Validity`
     due: bool
     closed: bool  # the review is so long overdue that searches leave the record out
     reviewed: LastReview

@@ -72,10 +72,11 @@ class IndexLagItem(TypedDict):
 class WatchRequest(StreamRequest[SearchMatch | IndexLagItem]):
     """Follow the records and steps that match a query, as they arrive.
 
-    A client that opens sealed records adds "unread_for" with the officer's key. It then also gets items
+    Only the client's wrapper that opens sealed records gives `unread_for`, the officer's key. It then also gets items
     {"unread": arrivals}, which it replaces with the matches among those entries.
     """
 
     op = "watch"
     words: RequiredText
     tell_behind: Truthy = False  # send an `IndexLagItem` when the index falls behind
+    unread_for: bytes | None = None

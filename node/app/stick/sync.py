@@ -25,6 +25,7 @@ from keys.keyfile import read_owner
 from keys.signing import PublicKey, SigningKey
 from keys.translatable import told
 from ledger.entries.ledger import Ledger
+from node.api.calls.imports import StickKeyRequest
 from node.app.reading.store import open_reader
 from node.app.stick.attached import Attached, attached_files, note_holders
 from node.app.stick.fill import Load, Loader
@@ -111,7 +112,7 @@ class Stop:
 
     def _use_key(self, name: str, value: bytes) -> Any:
         if self._key is not None:
-            return use_key(self._key, self._network_id, {name: value})
+            return use_key(self._key, self._network_id, StickKeyRequest.parse({name: value}))
         with open_node(self._home) as node:
             return node.ask("stick_key", **{name: value})
 

@@ -1,99 +1,161 @@
-"""The facts of `status` that only a running node knows. Rows of `node/requests/status/facts.py` name them in `live`."""
+"""The facts that only a running node knows, for the answers to "status" and "peers"."""
 
-from dataclasses import dataclass
+from collections import Counter
 from typing import Final, cast
 
+from keys.signing import PublicKey
 from keys.translatable import parted
-from ledger.records.view import author_view
+from ledger.authority.evaluate import Standing
+from node.api.calls.checkpoints import EntryBacklog
+from node.api.calls.operating import PeerRow, PeersAnswer, PeerTraffic, StrangerRow
+from node.api.calls.rows import IncomingEntries, SentenceParts
+from node.api.calls.status import DisagreeingNode, StatusAnswer
 from node.daemon.driver import Driver
 from node.daemon.health_watch import own_clock
+from node.engine.link_choice import is_metered
 from node.home.last_seen import cut_off_ms
-from node.requests.status.node_state import NodeState
-from node.system.clock import wall_ms
-from protocol.codec import Value
+from node.requests.status.handler import failed_parts, ledger_status
+from node.requests.views.rows import author_row
+from node.requests.views.sources import Sources
+from node.system.clock import now, wall_ms
+from node.text.clock_warnings import is_off
+from protocol.limits import CLOCK_OFF_MS
+from protocol.version import UNKNOWN, Version, troubles_of
 
-_LOGS_MAX: Final = 20  # of those in which two nodes differ, shown
-
-
-@dataclass(frozen=True, slots=True)
-class LiveStatus:
-    """A running node at the moment of one `status`."""
-
-    driver: Driver
-    state: NodeState
-    running = True
-
-    def peers(self) -> Value:
-        """How many nodes are linked."""
-        return len(self.driver.engine.peers)
-
-    def far(self) -> Value:
-        """How many nodes are reached through others only."""
-        return len(self.driver.engine.routes.far())
-
-    def failure(self) -> Value:
-        """Why the node stores nothing, or None."""
-        return str(self.driver.engine.failure or self.driver.ledger.damage) or None
-
-    def crowded(self) -> Value:
-        """The agencies for whose entries the disk has no room."""
-        quota = self.driver.ledger.room
-        return [*sorted(quota.full)] if quota is not None else []
-
-    def unwell(self) -> Value:
-        """The parts that do not work."""
-        return self.state.unwell(self.driver.own.failure, self.driver.dialler.wrong)
-
-    def failed_services(self) -> Value:
-        """Why parts of the node had to begin anew lately."""
-        return [cast("Value", parted(why)) for why in dict.fromkeys(self.driver.services.failures().values())]
-
-    def files_only_here(self) -> Value:
-        """How many attached files no other node is known to have."""
-        return len(self.driver.traffic.copies.only_here | self.driver.sealed_copies.copies.only_here)
-
-    def disagreements(self) -> Value:
-        """See the function of this name."""
-        return disagreements(self.driver)
-
-    def clock(self) -> Value:
-        """What speaks against this clock and those of peers."""
-        return own_clock(self.driver)
-
-    def cut_off_ms(self) -> Value:
-        """Since when the node has had no link, if that is a day ago and it wants one; else None."""
-        driver = self.driver
-        if driver.engine.peers or driver.offline:
-            return None
-        return cut_off_ms(driver.ledger, driver.signer.public, driver.last_heard, driver.unlinked, wall_ms())
-
-    def unlinked(self) -> Value:
-        """The agencies with which the node does not link."""
-        return [*sorted(self.driver.unlinked)]
-
-    def projected(self) -> Value:
-        """How many arrivals the index has."""
-        return self.driver.projection.cursor() if self.state.indexed else 0
-
-    def addresses(self) -> Value:
-        """Where the node listens."""
-        return [*self.driver.transport.addresses] if self.driver.transport is not None else []
+_LOGS_MAX: Final = 20  # that are listed of those in which two nodes differ
 
 
-def disagreements(driver: Driver) -> list[Value]:
-    """The nodes that keep differing from this one, by key: since when, and in which logs."""
+def running_status(driver: Driver, sources: Sources, counts: dict[str, int] | None, unreadable: str) -> StatusAnswer:
+    """Return the facts of a running node.
+
+    `counts` is the result of `Index.counts`, if the caller has it. `unreadable` says why the index cannot be read.
+    """
+    index_trouble, quota = driver.indexing.trouble() or unreadable, driver.ledger.room
+    service_failures = dict.fromkeys(driver.services.failures().values())
+    return {
+        **ledger_status(sources, counts, indexed=not unreadable),
+        "running": True,
+        "peers": len(driver.engine.peers),
+        "far": len(driver.engine.routes.far()),
+        "failure": str(driver.engine.failure or driver.ledger.damage) or None,
+        "failed_services": [cast("SentenceParts", parted(reason)) for reason in service_failures],
+        "crowded": sorted(quota.full) if quota is not None else [],
+        "unwell": failed_parts(sources, driver.home, index_trouble, driver.own.failure, driver.dialler.wrong),
+        "disagreements": disagreements(driver),
+        "clock": own_clock(driver),
+        "cut_off_ms": _cut_off_ms(driver),
+        "offline": driver.offline,
+        "unlinked": sorted(driver.unlinked),
+        "not_heard": sources.absent(),
+        "coming": cast("IncomingEntries | None", driver.coming()),
+        "files_only_here": len(driver.traffic.copies.only_here | driver.sealed_copies.copies.only_here),
+        "projected": 0 if unreadable else driver.projection.cursor(),
+        "addresses": list(driver.transport.addresses) if driver.transport is not None else [],
+        "bytes_sent": driver.bytes_sent,
+        "bytes_received": driver.bytes_received,
+        "memory_items": driver.engine.size(),
+    }
+
+
+def _cut_off_ms(driver: Driver) -> int | None:
+    """Return since when the node has had no link, if that is more than a day ago and it wants one."""
+    if driver.engine.peers or driver.offline:
+        return None
+    return cut_off_ms(driver.ledger, driver.signer.public, driver.last_heard, driver.unlinked, wall_ms())
+
+
+def disagreements(driver: Driver) -> list[DisagreeingNode]:
+    """Return the nodes that still differ from this one after a full exchange, sorted by key."""
     authority = driver.ledger.authority
-    rows: list[Value] = []
-    for node, known in sorted(driver.engine.disagreements.found.items()):
-        logs: list[Value] = []
-        logs += [author_view(authority, key) for key in sorted(known.logs)[:_LOGS_MAX]]
-        rows.append(
-            author_view(authority, node)
-            | {
-                "since_ms": known.since_ms,
-                "logs": logs,
-                "differing": len(known.logs),
-                "released": known.released,
-            }
-        )
-    return rows
+    return [
+        {
+            **author_row(authority, node),
+            "since_ms": disagreement.since_ms,
+            "logs": [author_row(authority, key) for key in sorted(disagreement.logs)[:_LOGS_MAX]],
+            "differing": len(disagreement.logs),
+            "released": disagreement.released,
+        }
+        for node, disagreement in sorted(driver.engine.disagreements.found.items())
+    ]
+
+
+def list_peers(driver: Driver, sources: Sources) -> PeersAnswer:
+    """Return the state of the link to every other node, and the keys that were refused."""
+    versions = driver.fleet.programs()
+    backlogs = sources.checkpoints.lacks({key: driver.fleet.held(key) for key in versions})
+    refusals: dict[PublicKey, Counter[str]] = {}
+    for (key, reason), count in driver.engine.past_refusals.items():
+        refusals.setdefault(key, Counter())[reason] = count
+    trusts_own_clock = not is_off(own_clock(driver))
+    answer: PeersAnswer = {
+        "peers": [
+            _peer_row(
+                driver,
+                standing,
+                versions.get(key),
+                backlogs.get(key),
+                refusals.get(key, Counter()),
+                trusts_own_clock=trusts_own_clock,
+            )
+            for key, standing in sorted(driver.ledger.authority.standings.items())
+            if standing.rank == "node" and key != driver.signer.public
+        ],
+        "strangers": cast("list[StrangerRow]", driver.strangers.view()),
+    }
+    if is_metered(driver.home.settings.links):
+        answer["metered"] = True
+    return answer
+
+
+def _peer_row(
+    driver: Driver,
+    standing: Standing,
+    known_version: Version | None,
+    backlog: EntryBacklog | None,
+    refusals: Counter[str],
+    *,
+    trusts_own_clock: bool,
+) -> PeerRow:
+    """Return the row of one node. `known_version` is None if it is revoked; `refusals` are those of earlier links."""
+    key = standing.key
+    peer = driver.engine.peers.get(key)
+    version = peer.runs if peer is not None and peer.runs is not None else known_version or UNKNOWN
+    if peer is not None:
+        refusals.update(peer.counted())
+    row: PeerRow = {
+        "key": key.hex(),
+        "name": standing.name,
+        "unit": standing.unit,
+        "agency": standing.agency,
+        "program": version.program,
+        "can": list(version.can),
+        "up": peer is not None,
+        "unlinked": driver.is_unlinked(key),
+        "refused": dict(refusals),
+        "banned": driver.engine.is_banned(key, now()),
+        "heard_ms": wall_ms() if peer is not None else driver.last_heard.get(key),
+        "ended": known_version is None,
+        "has_run": driver.ledger.heads.get(key).size > 0,
+        "lacks": backlog,
+        "troubles": _list_troubles(version, peer.ahead_ms if peer is not None and trusts_own_clock else None),
+        **cast("PeerTraffic", driver.link_view(key)),
+    }
+    if peer is None:
+        return row
+    return {
+        **row,
+        "since_ms": peer.since_ms,
+        "same_ms": peer.same_ms,
+        "eager": peer.eager,
+        "admitted": peer.admitted,
+        "duplicates": peer.duplicates,
+        "owed": len(peer.to_send),
+    }
+
+
+def _list_troubles(version: Version, ahead_ms: int | None) -> list[str] | None:
+    """Return the faults that a node reports, plus "clock" if its clock is off from ours; None if nothing is known."""
+    reported = troubles_of(version)
+    if ahead_ms is not None and abs(ahead_ms) > CLOCK_OFF_MS:
+        return sorted({*(reported or ()), "clock"})
+    return None if reported is None else list(reported)

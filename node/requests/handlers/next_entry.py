@@ -1,55 +1,76 @@
-"""The request before every signature: may this key write, and where does its next entry go?"""
+"""Answers the request that precedes every signature: may this key write, and where does its next entry go?"""
 
+from collections.abc import Sequence
 from typing import Final
 
-from keys.errors import AdmissionError, BusyError, FormatError
+from keys.errors import AdmissionError, BusyError
 from keys.signing import PublicKey
 from keys.translatable import either, told
-from ledger.authority.evaluate import Authority
+from ledger.authority.evaluate import Authority, Standing
 from ledger.entries.causal_past import acts_to_name
 from ledger.entries.clock_check import doubt
+from ledger.entries.ledger import Ledger
 from ledger.entries.versions import cannot_read
-from node.api.arguments import Request
+from node.api.calls.writing import PrepareAnswer, PrepareRequest
 from node.api.submit import log_is_full
+from node.requests.views.rows import doubt_row
 from node.requests.views.sources import Sources
 from node.system.clock import wall_ms
 from node.text.i18n import noted
-from protocol.codec import Value
 from protocol.kinds import KINDS
 from protocol.limits import ROOT_ENTRIES_MAX
 
-_AWAITED: Final = noted(
-    "this node lost its store and gets it back from the others: write again when hamkor status says that it is well"
-)
+_AWAITED: Final = noted("this node lost its store and gets it back from the others; write again when it has finished")
 
 
-def prepare(sources: Sources, request: Request) -> Value:
-    """Where the next entry of `key`'s log goes, if the key may write entries of `kind`.
+def prepare(sources: Sources, request: PrepareRequest) -> PrepareAnswer:
+    """Return where a key's next entry goes. Raises AdmissionError if the key may not write an entry of that kind."""
+    ledger, key = sources.ledger, PublicKey(request.key)
+    standing = _check_may_write(ledger, key, request.kind)
+    _check_all_nodes_can_read(sources, request.can)
+    log = ledger.log(key)
+    if log is not None and log.forked_at is not None:
+        raise AdmissionError(
+            "forked",
+            "the log of {name} is forked at entry {forked_at}; it needs a new key",
+            name=standing.name,
+            forked_at=log.forked_at,
+        )
+    if log is not None and log.size >= ROOT_ENTRIES_MAX and ledger.authority.speaks(key):
+        raise log_is_full(key)
+    return {
+        "network_id": ledger.network_id,
+        "seq": log.size if log is not None else 0,
+        "prev": log.id if log is not None else None,
+        "time_ms_min": log.time_ms if log is not None else 0,
+        "name": standing.name,
+        "acts": list(acts_to_name(ledger, key)),
+        "whole": sources.whole() or (not ledger.awaited and alone(ledger.authority, sources.me)),
+        "awaited": _AWAITED if ledger.awaited else "",
+        "clock": doubt_row(doubt(ledger, key, wall_ms() if request.now_ms is None else request.now_ms)),
+    }
 
-    can: the capabilities that every node must have, or it would read the acts differently.
-    """
-    key = request.get("key")
-    if not isinstance(key, bytes) or len(key) != 32:
-        raise FormatError('"key" is a public key of 32 bytes')
-    kind = str(request.get("kind", "record"))
-    public = PublicKey(key)
-    standing = sources.ledger.authority.of(public)
-    if standing is None and sources.ledger.awaited:
-        raise BusyError(_AWAITED)
+
+def _check_may_write(ledger: Ledger, key: PublicKey, kind: str) -> Standing:
+    """Check that a key is certified, is not revoked, and has a rank that may write this kind. Return its standing."""
+    standing = ledger.authority.of(key)
+    if standing is None and ledger.awaited:
+        raise BusyError(_AWAITED, hint="see hamkor status")
     if standing is None:
         raise AdmissionError(
             "uncertified",
-            "key {key} has no certificate here; have its card certified by its agency (hamkor certify), and let this "
-            "node receive the certificate",
+            "key {key} has no certificate here",
             key=key.hex()[:12],
+            hint="have its card certified by its agency (hamkor certify), and let this node receive the certificate",
         )
     if standing.ended is not None and standing.ended.reason == "stolen":
         raise AdmissionError("revoked", "the key of {name} was revoked: it was reported stolen", name=standing.name)
     if standing.ended is not None:
         raise AdmissionError(
             "revoked",
-            "the key of {name} was revoked; run hamkor rekey and have the new key certified",
+            "the key of {name} was revoked",
             name=standing.name,
+            hint="run hamkor rekey and have the new key certified",
         )
     allowed = KINDS[kind].writers if kind in KINDS else (standing.rank,)
     if standing.rank not in allowed:
@@ -61,55 +82,22 @@ def prepare(sources: Sources, request: Request) -> Value:
             kind=kind,
             allowed=either(allowed),
         )
-    _check_all_read(sources, request.get("can"))
-    log = sources.ledger.log(public)
-    if log is not None and log.forked_at is not None:
-        raise AdmissionError(
-            "forked",
-            "the log of {name} is forked at entry {forked_at}; it needs a new key",
-            name=standing.name,
-            forked_at=log.forked_at,
-        )
-    if log is not None and log.size >= ROOT_ENTRIES_MAX and sources.ledger.authority.speaks(public):
-        raise log_is_full(public)
-    return {
-        "network_id": sources.ledger.network_id,
-        "seq": log.size if log is not None else 0,
-        "prev": log.id if log is not None else None,
-        "time_ms_min": log.time_ms if log is not None else 0,
-        "name": standing.name,
-        "acts": list(acts_to_name(sources.ledger, public)),
-        "whole": sources.whole() or (not sources.ledger.awaited and alone(sources.ledger.authority, sources.me)),
-        "awaited": _AWAITED if sources.ledger.awaited else "",
-        "clock": _doubt(sources, public, request),
-    }
+    return standing
 
 
-def _check_all_read(sources: Sources, words: Value) -> None:
-    """Raises AdmissionError where a certified node would not know the act that is to be signed."""
-    needed = [word for word in words if isinstance(word, str)] if isinstance(words, list) else []
-    behind = cannot_read(sources.ledger, needed, sources.me, sources.programs()) if needed else {}
-    if behind:
-        names = [
-            sources.ledger.authority.standings[node].name
-            for node in behind
-            if node in sources.ledger.authority.standings
-        ]
+def _check_all_nodes_can_read(sources: Sources, capabilities: Sequence[str]) -> None:
+    """Raise AdmissionError if a certified node lacks a capability that it needs to understand the new act."""
+    outdated = cannot_read(sources.ledger, capabilities, sources.me, sources.programs()) if capabilities else {}
+    if outdated:
+        standings = sources.ledger.authority.standings
         raise AdmissionError(
             "behind",
             "these nodes do not know this act, and would let count what it ends: {nodes}; upgrade them first, or "
             "revoke them",
-            nodes=", ".join(names),
+            nodes=", ".join(standings[node].name for node in outdated if node in standings),
         )
 
 
-def _doubt(sources: Sources, key: PublicKey, request: Request) -> Value:
-    """Any doubt about the clock that `key` will sign by: the caller's "now_ms", or else ours."""
-    now_ms = request.get("now_ms")
-    found = doubt(sources.ledger, key, now_ms if type(now_ms) is int else wall_ms())
-    return None if found is None else found._asdict()
-
-
 def alone(authority: Authority, me: PublicKey | None) -> bool:
-    """Whether no other node is certified: then none holds anything that is not here."""
+    """Return whether no other node is certified. In that case no node can hold an entry that this one lacks."""
     return not any(authority.is_node(key) for key in authority.standings if key != me)

@@ -1,8 +1,8 @@
-"""What people wrote at this node and no other node is known to hold.
+"""Tracks the entries that people wrote at this node and that no other node is known to hold.
 
-For each log that was written to here, `outbox.json` in the home keeps how much of it another node has confirmed
-(`node/daemon/links/delivery_acks.py`). Checkpoints of other nodes confirm, too: a courier's bundle brings no other
-answer.
+For each log that was written to here, `outbox.json` in the home stores how much of it another node has confirmed
+(`node/daemon/links/delivery_acks.py`). Other nodes' checkpoints count as confirmations too, because a courier's bundle
+brings no other reply.
 """
 
 import json
@@ -15,11 +15,10 @@ from keys.errors import StorageError
 from keys.files import replace_file
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
-from ledger.records.view import entry_view
-from node.api.arguments import Request
+from node.api.calls.writing import SentAnswer
 from node.home import Home
+from node.requests.views.rows import entry_row
 from node.requests.views.sources import Sources
-from protocol.codec import Value
 from protocol.entry import Entry
 from protocol.frame import Run
 from protocol.limits import SEQ_MAX
@@ -27,11 +26,11 @@ from protocol.limits import SEQ_MAX
 log = logging.getLogger("hamkor")
 _UNCOUNTED: Final = frozenset({"keys", "readers"})  # kinds that only accompany what a person wrote
 _NAMED_MAX: Final = 8
-_READ_MAX: Final = 200  # entries of a log that are looked at for their kinds
+_READ_MAX: Final = 200  # entries of one log whose kinds are looked at
 
 
 class UnsentEntries:
-    """The outbox of one home. Only the process that owns the store may have it."""
+    """The outbox of one home. Only the process that owns the store may use it."""
 
     def __init__(self, home: Home, ledger: Ledger) -> None:
         self._path = home.path / "outbox.json"
@@ -40,28 +39,28 @@ class UnsentEntries:
             stored = json.loads(self._path.read_text(encoding="utf-8"))
             self._confirmed = {PublicKey(bytes.fromhex(key)): max(0, int(size)) for key, size in stored.items()}
         except (OSError, ValueError, AttributeError, TypeError, OverflowError):
-            self._confirmed = {}  # counting begins again with the next entry
+            self._confirmed = {}  # counting starts again with the next entry
         self._saved = dict(self._confirmed)
 
     def add(self, run: Run) -> None:
-        """Note entries before they are committed. Writes to the disk only for a log that is new here."""
+        """Start tracking a run before it is committed. This writes to the disk only for a log that is new here."""
         size = self._ledger.heads.get(run.key).size
         if self._confirmed.get(run.key, SEQ_MAX) > size and self._ledger.authority.of(run.key) is not None:
             self._confirmed[run.key] = size
             self.save()
 
     def confirm(self, key: PublicKey, size: int) -> None:
-        """Another node holds so many entries of a log."""
+        """Record that another node holds the first `size` entries of a log."""
         if key in self._confirmed:
             self._confirmed[key] = max(size, self._confirmed[key])
 
     def unconfirmed(self) -> dict[PublicKey, range]:
-        """The seqs of each log that no node has confirmed."""
+        """Return the seqs of each log that no node has confirmed."""
         spans = {key: range(size, self._ledger.heads.get(key).size) for key, size in self._confirmed.items()}
         return {key: span for key, span in spans.items() if span}
 
     def save(self) -> None:
-        """Keep what has changed. A full disk costs only the count after a restart."""
+        """Write any changes to the disk. If it is full, only the count after a restart is affected."""
         if self._saved == self._confirmed:
             return
         text = json.dumps({key.hex(): size for key, size in sorted(self._confirmed.items())})
@@ -78,35 +77,34 @@ class UnsentEntries:
         holders: Collection[PublicKey] = (),
         *,
         named: bool = False,
-    ) -> dict[str, Value]:
-        """The answer to "sent": how many entries wait, and the other nodes. holders: of the entry asked about.
+    ) -> SentAnswer:
+        """Return how many entries wait to be sent, and which nodes are linked.
 
-        named: add "first", the ids and types of the oldest that wait. Nothing of their content.
+        `holders` are the nodes that hold the entry that was asked about. With `named`, the ids and types of the oldest
+        waiting entries are included, but none of their content.
         """
         with suppress(StorageError):  # without the index, only what was confirmed over links counts
             for key in self.unconfirmed():
                 for node in sources.index.attesting(key) - {sources.me}:
                     self.confirm(key, sources.index.attested_size(node, key, SEQ_MAX))
-        count, waiting = 0, list[Entry]()
+        count, unsent = 0, list[Entry]()
         for key, span in self.unconfirmed().items():
             rows = self._ledger.log_entries(key, span.start, min(len(span), _READ_MAX))
             count += len(span) - sum(row.entry.kind in _UNCOUNTED for row in rows)
-            waiting += [row.entry for row in rows if row.entry.kind not in _UNCOUNTED]
+            unsent += [row.entry for row in rows if row.entry.kind not in _UNCOUNTED]
         authority = self._ledger.authority
-        nodes: list[Value] = [
-            {"name": standing.name, "unit": authority.unit_of(key), "agency": standing.agency, "holds": key in holders}
-            for key in sorted(linked)
-            if (standing := authority.of(key)) is not None
-        ]
-        unit = authority.unit_of(sources.me) if sources.me is not None else ""
-        answer: dict[str, Value] = {"unsent": count, "linked": nodes, "not_heard": sources.absent(), "unit": unit}
+        answer: SentAnswer = {
+            "unsent": count,
+            "linked": [
+                {"name": owner.name, "unit": authority.unit_of(key), "agency": owner.agency, "holds": key in holders}
+                for key in sorted(linked)
+                if (owner := authority.of(key)) is not None
+            ],
+            "not_heard": sources.absent(),
+            "unit": authority.unit_of(sources.me) if sources.me is not None else "",
+        }
         if named:
-            views = (entry_view(self._ledger, one) for one in sorted(waiting, key=lambda one: one.time_ms)[:_NAMED_MAX])
-            answer["first"] = [{name: view[name] for name in ("short", "kind", "type")} for view in views]
+            oldest = sorted(unsent, key=lambda entry: entry.time_ms)[:_NAMED_MAX]
+            views = (entry_row(self._ledger, entry) for entry in oldest)
+            answer["first"] = [{"short": view["short"], "kind": view["kind"], "type": view["type"]} for view in views]
         return answer
-
-
-def entry_asked(ledger: Ledger, request: Request) -> Entry | None:
-    """The entry whose `id` a request gives."""
-    wanted = request.get("id")
-    return ledger.entry(wanted) if isinstance(wanted, bytes) and len(wanted) == 32 else None

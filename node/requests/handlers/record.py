@@ -1,128 +1,124 @@
-"""Requests about one entry or record: its state, its history, what a step on it must know."""
+"""Answers requests about one entry or record: its state, its history, and what is needed to write a step on it."""
 
-from collections.abc import Iterable, Mapping
-from typing import cast
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, cast
 
 from keys.errors import IndexBehindError, UsageError
-from ledger.records.document import FIELD, Document
+from ledger.records.document import FIELD
 from ledger.records.field_values import names
 from ledger.records.handling import document_mark, handling_level
-from ledger.records.view import author_view, document_view, entry_view, history_view, short_id
+from ledger.records.view import short_id
 from ledger.search.index import HISTORY_MAX
 from ledger.search.marked_records import record_marks
 from ledger.search.operations import operation, step_operations
-from node.api.arguments import Request, text_in
-from node.api.masking import record_id_of
 from node.requests.views.alert_chain import validity
 from node.requests.views.erasures import check_there, erasure_view, gone_view
-from node.requests.views.sources import Sources
+from node.requests.views.rows import author_row, document_state, entry_row, history_rows
 from protocol.body import parse_record
-from protocol.codec import Value
-from protocol.entry import Entry
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+
+    from ledger.records.document import Document, SlotValue
+    from node.api.calls import records
+    from node.api.calls.erasures import ErasureAnswer, ErasureRequest
+    from node.api.calls.rows import EntryView
+    from node.requests.views.sources import Sources
+    from protocol.entry import Entry
 
 
-def show(sources: Sources, request: Request) -> Value:
-    """The entry whose id begins with `prefix`: a record as it stands now, with its steps; None: there is none."""
-    entry = entry_at(sources, text_in(request, "prefix"))
+def show(sources: Sources, request: records.ShowRequest) -> records.ShowAnswer | None:
+    ledger = sources.ledger
+    entry = entry_at(sources, request.prefix)
     if entry is None:
         return None
-    found = sources.index.document(sources.ledger, entry.id) if entry.kind == "record" else None
-    if found is not None:
-        view = entry_view(sources.ledger, entry) | _document_view(sources, found[1])
-        view |= sources.reviews.of(str(view["type"]), found[1])
-        view |= validity(sources.ledger, sources.index, str(view["type"]), found[1], sources.clock())
+    stored = sources.index.document(ledger, entry.id) if entry.kind == "record" else None
+    step_entries = map(ledger.entry, sources.index.all_steps_of(entry.id, HISTORY_MAX))
+    steps = [entry_row(ledger, step) for step in step_entries if step is not None]
+    answer: records.ShowAnswer
+    if stored is None:
+        answer = {**marked_views(sources, [entry])[0], "steps": steps}
     else:
-        view = marked_views(sources, [entry])[0]
-    if request.get("history") is True and found is not None and gone_view(sources.ledger, entry) is None:
-        view["history"] = cast("dict[str, Value]", history(sources, request))["history"]  # both in one reading
-    steps: list[Value] = []
-    for step_id in sources.index.all_steps_of(entry.id, HISTORY_MAX):
-        step = sources.ledger.entry(step_id)
-        if step is not None:
-            steps.append(entry_view(sources.ledger, step))
-    record = view.get("record")
-    if isinstance(record, str) and sources.ledger.entry(bytes.fromhex(record)) is None:
-        view["waits_for"] = record
-    went = gone_view(sources.ledger, entry)
-    return view | {"steps": steps} | ({} if went is None else {"gone": went})
+        row, document = entry_row(ledger, entry), stored[1]
+        answer = {
+            **row,
+            **document_state(ledger, document),
+            "linked_from": _back_links(sources, document),
+            **sources.reviews.of(row["type"], document),
+            **validity(ledger, sources.index, row["type"], document, sources.clock()),
+            "steps": steps,
+        }
+    if "record" in answer and ledger.entry(bytes.fromhex(answer["record"])) is None:
+        answer["waits_for"] = answer["record"]
+    if (erased_state := gone_view(ledger, entry)) is not None:
+        answer["gone"] = erased_state
+    elif request.history and stored is not None:
+        answer["history"] = _history_of(sources, entry)
+    return answer
 
 
-def _document_view(sources: Sources, document: Document) -> dict[str, Value]:
-    view = document_view(sources.ledger, document)
-    back: list[Value] = []
+def _back_links(sources: Sources, document: Document) -> list[records.BackLink]:
+    """Return the links from other records to this one."""
     links = sources.index.links_to(document.record)
     marks = record_marks(sources.ledger, sources.index, [source for source, _ in links])
-    for source, relation in links:
-        back.append(
-            {
-                "relation": relation,
-                "from": source.hex(),
-                "short": short_id(sources.ledger, source),
-                "marked": marks[source],
-            }
-        )
-    return view | {"linked_from": back}
+    return [
+        {"relation": relation, "from": source.hex(), "short": short_id(sources.ledger, source), "marked": marks[source]}
+        for source, relation in links
+    ]
 
 
-def record(sources: Sources, request: Request) -> Value:
-    """What a step needs to know of the record it is on: the one at `prefix`, or the one that step is on.
-
-    "live" gives, for each slot, the operations with current values. None: no id has that prefix.
-    """
-    entry = entry_at(sources, text_in(request, "prefix"))
+def record(sources: Sources, request: records.RecordRequest) -> records.RecordAnswer | records.UnopenedRecord | None:
+    """Return what is needed to write a step on the record that the prefix names, or that the named step is on."""
+    entry = entry_at(sources, request.prefix)
     if entry is None:
         return None
     check_there(sources.ledger, entry)
     if entry.kind == "sealed":
-        return {"sealed": entry.id.hex()}  # the caller may be able to open it
+        return {"sealed": entry.id.hex()}
     if entry.kind not in ("record", "step"):
         raise UsageError(
-            "{request} is of kind {kind}; steps are added to records", request=request["prefix"], kind=entry.kind
+            "{request} is of kind {kind}; steps are added to records", request=request.prefix, kind=entry.kind
         )
-    record = bytes.fromhex(str(entry_view(sources.ledger, entry).get("record") or entry.id.hex()))
-    found = sources.index.document(sources.ledger, record)
-    if found is None and sources.index.cursor() < sources.ledger.arrival():
+    record_id = record_of_row(entry_row(sources.ledger, entry))
+    stored = sources.index.document(sources.ledger, record_id)
+    if stored is None and sources.index.cursor() < sources.ledger.arrival():
         raise IndexBehindError(
-            "the record {record} is not in the search index yet (hamkor status)", record=record.hex()[:12]
+            "the record {record} is not in the search index yet", record=record_id.hex()[:12], hint="see hamkor status"
         )
-    if found is None:
-        raise UsageError("the record {record} is not here, disputed, or cannot be read", record=record.hex()[:12])
-    creation, document = found
-    live: dict[str, Value] = {
-        slot: [op.hex() for op in document.live([slot])] for slot in document.slots if document.live([slot])
-    }
+    if stored is None:
+        raise UsageError("the record {record} is not here, disputed, or cannot be read", record=record_id.hex()[:12])
+    creation, document = stored
     type_name = parse_record(creation.body or b"").type
-    return validity(sources.ledger, sources.index, type_name, document, sources.clock()) | {
-        "record": record,
+    answer: records.RecordAnswer = {
+        **validity(sources.ledger, sources.index, type_name, document, sources.clock()),
+        "record": record_id,
         "type": type_name,
         "agency": document.agency,
         "marked": document_mark(document),
-        "author": author_view(sources.ledger.authority, document.author),
-        "to": [*names(document.fields().get("to"))],
+        "author": author_row(sources.ledger.authority, document.author),
+        "to": names(document.fields().get("to")),
         "named": entry.id.hex(),
-        "live": live,
+        "live": {slot: [op.hex() for op in ops] for slot in document.slots if (ops := document.live([slot]))},
         "values": document.fields(),
         "conflicting": {
-            name or "retracted": [[said.op.hex(), said.value] for said in values]
-            for name, values in document.conflicts().items()
+            name or "retracted": [[version.op.hex(), version.value] for version in versions]
+            for name, versions in document.conflicts().items()
         },
-        "proposals": {
-            op.hex(): {
-                "set": {
-                    str(said.value[0])[len(FIELD) :]: said.value[1]
-                    for said in changes
-                    if isinstance(said.value, list) and str(said.value[0]).startswith(FIELD)
-                },
-                "agency": changes[0].agency,
-            }
-            for op, changes in document.proposals.items()
-        },
+        "proposals": {op.hex(): _open_proposal(changes) for op, changes in document.proposals.items()},
     }
+    return answer
 
 
-def history(sources: Sources, request: Request) -> Value:
-    """Everything that happened to the record at `prefix`: who changed which field when, and its earlier value."""
-    entry = entry_at(sources, text_in(request, "prefix"))
+def _open_proposal(changes: Sequence[SlotValue]) -> records.OpenProposal:
+    """Return the fields that a proposal would set, and its agency. The value of each change is [slot, new value]."""
+    pairs = [change.value for change in changes if isinstance(change.value, list)]
+    fields = {str(pair[0]).removeprefix(FIELD): pair[1] for pair in pairs if str(pair[0]).startswith(FIELD)}
+    return {"set": fields, "agency": changes[0].agency}
+
+
+def history(sources: Sources, request: records.HistoryRequest) -> records.HistoryAnswer | records.UnopenedRecord | None:
+    entry = entry_at(sources, request.prefix)
     if entry is None:
         return None
     check_there(sources.ledger, entry)
@@ -130,67 +126,85 @@ def history(sources: Sources, request: Request) -> Value:
         return {"sealed": entry.id.hex()}
     if entry.kind != "record":
         raise UsageError(
-            "{request} is of kind {kind}; only records have a history", request=request["prefix"], kind=entry.kind
+            "{request} is of kind {kind}; only records have a history", request=request.prefix, kind=entry.kind
         )
-    ids = sources.index.all_steps_of(entry.id, HISTORY_MAX)
-    steps = step_operations(sources.ledger, ids)
-    rows = history_view(sources.ledger, operation(sources.ledger, entry), steps)
-    state = sources.ledger.status(entry)
-    if state != "ok" and isinstance(rows[0], dict):
-        rows[0]["state"] = state
-    counted = {step.id for step in steps}
-    rows += [
-        view | {"step": view["type"], "changes": [], "state": view["status"]}
-        for step_id in ids
-        if step_id not in counted
-        and (left_out := sources.ledger.entry(step_id)) is not None
-        and (view := entry_view(sources.ledger, left_out))
-    ]
-    first = marked_views(sources, [entry])[0]
-    state_keys = ("id", "type", "author", "ended_ms", "retracted", "followed_by") if first["type"] == "alert" else ()
-    return {
-        "record": entry.id.hex(),
-        "short": short_id(sources.ledger, entry.id),
+    rows = _history_of(sources, entry)
+    view = marked_views(sources, [entry])[0]
+    answer: records.HistoryAnswer = {
+        "record": view["id"],
+        "short": view["short"],
         "history": rows,
-        "marked": first["marked"],
-        **{name: first[name] for name in state_keys if name in first},
+        "marked": view["marked"],
     }
+    if view["type"] == "alert":
+        answer.update({"id": view["id"], "type": view["type"], "author": view["author"]})
+        if "ended_ms" in view:
+            answer["ended_ms"] = view["ended_ms"]
+        if "retracted" in view:
+            answer["retracted"] = view["retracted"]
+        if "followed_by" in view:
+            answer["followed_by"] = view["followed_by"]
+    return answer
 
 
-def erasure(sources: Sources, request: Request) -> Value:
-    """The erasure facts of the entry whose id begins with `prefix`; None if there is none."""
-    entry = entry_at(sources, str(request.get("prefix") or ""))
-    return None if entry is None else erasure_view(sources.ledger, sources.index, entry, sources.me, request.get("key"))
+def _history_of(sources: Sources, entry: Entry) -> list[records.HistoryRow]:
+    """Return the operations on a record in order, followed by the steps on it that do not count."""
+    ledger = sources.ledger
+    step_ids = sources.index.all_steps_of(entry.id, HISTORY_MAX)
+    steps = step_operations(ledger, step_ids)
+    rows = history_rows(ledger, operation(ledger, entry), steps)
+    if (status := ledger.status(entry)) != "ok":
+        rows[0]["state"] = status
+    counted_ids = {step.id for step in steps}
+    for step_id in step_ids:
+        if step_id not in counted_ids and (uncounted := ledger.entry(step_id)) is not None:
+            view = entry_row(ledger, uncounted)
+            row = {**view, "step": view["type"], "changes": [], "state": view["status"]}
+            rows.append(cast("records.HistoryRow", row))  # a step has none of the keys that only records have
+    return rows
+
+
+def marks(sources: Sources, request: records.MarksRequest) -> list[str]:
+    current_marks = record_marks(sources.ledger, sources.index, request.records)
+    return [current_marks[record_id] for record_id in request.records]
+
+
+def erasure(sources: Sources, request: ErasureRequest) -> ErasureAnswer | None:
+    entry = entry_at(sources, request.prefix)
+    return None if entry is None else erasure_view(sources.ledger, sources.index, entry, sources.me, request.key)
 
 
 def entry_at(sources: Sources, prefix: str) -> Entry | None:
-    """The entry with this id prefix. Raises UsageError if several have it."""
+    """Return the entry whose id begins with `prefix`, or None. Raises UsageError if there are several."""
     ids = sources.ledger.ids_with(prefix)
     if len(ids) > 1:
-        candidates = ", ".join(known.hex()[: len(prefix) + 6] for known in ids)
         raise UsageError(
             "{prefix} is the beginning of several ids: {candidates}; give more digits",
             prefix=prefix,
-            candidates=candidates,
+            candidates=", ".join(entry_id.hex()[: len(prefix) + 6] for entry_id in ids),
         )
     return sources.ledger.entry(ids[0]) if ids else None
 
 
-def marked_views(sources: Sources, entries: Iterable[Entry]) -> list[dict[str, Value]]:
-    """`entry_view` of each, with the mark that its record has now; an alert with whether it still holds."""
-    views = [entry_view(sources.ledger, entry) for entry in entries]
-    told = [view for view in views if view["kind"] in ("record", "step")]
-    first = {bytes(record_id_of(view)): _own_mark(view) for view in told if view["kind"] == "record"}
-    marks = record_marks(sources.ledger, sources.index, [bytes(record_id_of(view)) for view in told], first)
-    for view in told:
-        view["marked"] = marks[bytes(record_id_of(view))]
-        is_alert = (view["kind"], view["type"]) == ("record", "alert")
-        for alert in sources.boards.documents([record_id_of(view)] if is_alert else []):
-            view.update(validity(sources.ledger, sources.index, "alert", alert, sources.clock()))
+def marked_views(sources: Sources, entries: Iterable[Entry]) -> list[EntryView]:
+    """Return the row of each entry with its record's current mark. An alert also says whether it is in force."""
+    views = [entry_row(sources.ledger, entry) for entry in entries]
+    with_content = [view for view in views if view["kind"] in ("record", "step")]
+    first_marks = {
+        record_of_row(view): handling_level(view["fields"].get("handling"))
+        for view in with_content
+        if view["kind"] == "record"
+    }
+    record_ids = [record_of_row(view) for view in with_content]
+    current_marks = record_marks(sources.ledger, sources.index, record_ids, first_marks)
+    for view, record_id in zip(with_content, record_ids, strict=True):
+        view["marked"] = current_marks[record_id]
+        if view["kind"] == "record" and view["type"] == "alert":
+            for alert in sources.boards.documents([record_id]):
+                view.update({**validity(sources.ledger, sources.index, "alert", alert, sources.clock())})
     return views
 
 
-def _own_mark(view: Mapping[str, Value]) -> str:
-    """The mark that a record's own entry names."""
-    fields = view["fields"]
-    return handling_level(fields.get("handling")) if isinstance(fields, dict) else ""
+def record_of_row(view: EntryView) -> bytes:
+    """Return the id of the record that a step is on; for any other entry, its own id."""
+    return bytes.fromhex(view.get("record") or view["id"])

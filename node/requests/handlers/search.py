@@ -1,219 +1,226 @@
-"""Requests that search or list records."""
+"""Answers requests that search or list records."""
+
+from __future__ import annotations
 
 import re
-from collections.abc import Iterable
 from dataclasses import replace
 from functools import partial
-from typing import Final
+from typing import TYPE_CHECKING, Final, cast
 
-from keys.errors import DamagedError, UsageError
-from ledger.records.view import document_view, entry_view, short_id, summary
+from keys.errors import DamagedError
+from ledger.records.view import short_id, summary
 from ledger.search.best_fit import best_fits
-from ledger.search.index import Hit, Imported
-from ledger.search.marked_records import record_marks
 from ledger.search.operations import step_operations
-from ledger.search.query import Query, parse_query, wanted_authors
-from node.api.arguments import COUNTED_MAX, LIMIT_MAX, Request, ids_in, limit_in, text_in
+from ledger.search.query import parse_query, wanted_authors
+from node.api.arguments import COUNTED_MAX, LIMIT_MAX
 from node.requests.handlers.record import marked_views
 from node.requests.views.alert_chain import earlier_alerts, followers, validity
-from node.requests.views.news import News
-from node.requests.views.same_event import same_view
-from node.requests.views.sources import Sources
-from protocol.codec import Value
-from protocol.entry import EntryId
+from node.requests.views.rows import author_row, document_state, entry_row
 from protocol.limits import SEQ_MAX
 
-_WORDED: Final = frozenset({"reply", "refuse", "delay", "comment", "ack"})
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from ledger.search.best_fit import Fit
+    from ledger.search.index import Hit
+    from ledger.search.query import Query
+    from node.api.calls.imports import ImportedByOldVersionRequest, ImportedRequest
+    from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
+    from node.api.calls.seizures import StatsAnswer, StatsRequest
+    from node.api.calls.upkeep import ConflictRow, ConflictsRequest
+    from node.requests.views.sources import Sources
+    from protocol.entry import EntryId
+
+_REMARK_STEPS: Final = frozenset({"reply", "refuse", "delay", "comment", "ack"})
 _REMARKS_MAX: Final = 3
 _RECORD_ID: Final = re.compile("[0-9a-f]{64}")
 
 
-def find(sources: Sources, request: Request) -> Value:
-    """Records that fit the query `words`, newest first, at most `limit`; with `after`, only what came later.
-
-    total: also say how many fit, up to COUNTED_MAX. partly: fill the list with records that fit some of the words;
-    their rows have those words in "fits", their weight in "fit", and "weak" (`ledger/search/best_fit.py`).
-    """
-    text_in(request, "words")
-    query, authors = _query(sources, request)
-    after = request.get("after")
-    cursor = sources.index.cursor()  # read first: an entry arriving meanwhile is repeated, not missed
-    since = after if type(after) is int and -1 <= after <= SEQ_MAX else -1
-    hits = sources.searched.find(query, limit_in(request, 50), authors, since)
-    total: dict[str, Value] = {"total": len(hits)} if request.get("total") is True else {}
-    if total and len(hits) == limit_in(request, 50):
-        total["total"] = len(sources.searched.find(query, COUNTED_MAX, authors, since))
-    if since >= 0:
-        hits += _ended_alerts(sources, query, authors, since, {hit.id for hit in hits})
-    partly: dict[EntryId, dict[str, Value]] = {}
-    if request.get("partly") is True and (room := limit_in(request, 50) - len(hits)) > 0:
-        search = partial(sources.searched.find, authors=authors, after=since)
-        for fit in best_fits(text_in(request, "words"), query, hits, room, search):
+def find(sources: Sources, request: FindRequest) -> FindAnswer:
+    """Return the records that match a query, newest first, followed by any partial matches that were asked for."""
+    query, authors = _parse_words(sources, request)
+    cursor = sources.index.cursor()  # read this first, so that an entry that arrives meanwhile is repeated, not missed
+    after = request.after if request.after is not None and -1 <= request.after <= SEQ_MAX else -1
+    search = partial(sources.searched.find, authors=authors, after=after)
+    hits = search(query, request.limit)
+    total = len(search(query, COUNTED_MAX)) if request.total and len(hits) == request.limit else len(hits)
+    if after >= 0:
+        hits += _newly_ended_alerts(sources, query, authors, after, {hit.id for hit in hits})
+    partial_fits: dict[EntryId, Fit] = {}
+    if request.partly and len(hits) < request.limit:
+        for fit in best_fits(request.words, query, hits, request.limit - len(hits), search):
             hits.append(fit.hit)
-            partly[fit.hit.id] = {"fits": [*fit.words], "fit": fit.weight, "weak": fit.weak}
-    rows: list[Value] = []
+            partial_fits[fit.hit.id] = fit
+    rows: list[SearchMatch] = []
     unreadable = 0
     for hit in hits:
         try:
-            view = _hit_view(sources, hit, links=request.get("links") is True)
+            row = _match_row(sources, hit, with_links=request.links)
         except DamagedError:
             unreadable += 1
-        else:
-            rows += [] if view is None else [view | partly.get(hit.id, {})]
-    return {
+            continue
+        if row is None:
+            continue
+        if (partial_fit := partial_fits.get(hit.id)) is not None:
+            row.update({"fits": list(partial_fit.words), "fit": partial_fit.weight, "weak": partial_fit.weak})
+        rows.append(row)
+    answer: FindAnswer = {
         "format": 1,
         "hits": rows,
         "not_heard": sources.absent(),
         "cursor": cursor,
         "unreadable": unreadable,
-        "sealed": cursor < sources.ledger.arrival() or bool(sources.index.sealed(0, 1)),  # there may be some
+        "sealed": cursor < sources.ledger.arrival() or bool(sources.index.sealed(0, 1)),
         "marked_left_out": sources.searched.left_out(query),
         "searched": sources.searched.looked_into(query),
         "closed": sources.reviews.closed(),
-        **total,
     }
+    if request.total:
+        answer["total"] = total
+    return answer
 
 
-def _ended_alerts(
-    sources: Sources, query: Query, authors: frozenset[bytes] | None, after: int, shown: set[EntryId]
+def _newly_ended_alerts(
+    sources: Sources, query: Query, authors: frozenset[bytes] | None, after: int, listed_ids: set[EntryId]
 ) -> list[Hit]:
-    """Alerts that fit and were cancelled or replaced after that arrival: a cancellation need not repeat the plate."""
+    """Return the matching alerts that were cancelled or updated after an arrival, except those in `listed_ids`.
+
+    A cancellation need not repeat the words of its alert, such as the number plate, so it may not match by itself.
+    """
     if query.types and not "alert".startswith(tuple(query.types)):
         return []
-    new = [one.record for one in sources.index.listed("alert", after=after) if one.record not in shown]
-    later = {alert.record for alert in sources.boards.documents(new) if earlier_alerts(alert)}
-    hits = sources.searched.find(replace(query, types=("alert",)), LIMIT_MAX, authors, -1) if later else []
-    ended = {
+    new_ids = [alert.record for alert in sources.index.listed("alert", after=after) if alert.record not in listed_ids]
+    ending_ids = {alert.record for alert in sources.boards.documents(new_ids) if earlier_alerts(alert)}
+    hits = sources.searched.find(replace(query, types=("alert",)), LIMIT_MAX, authors, -1) if ending_ids else []
+    ended_ids = {
         alert.record
-        for alert in sources.boards.documents([hit.id for hit in hits if hit.id not in shown])
+        for alert in sources.boards.documents([hit.id for hit in hits if hit.id not in listed_ids])
         for row in followers(sources.ledger, sources.index, alert.record, alert.agency)
-        if bytes.fromhex(row["id"]) in later
+        if bytes.fromhex(row["id"]) in ending_ids
     }
-    return [replace(hit, matched=()) for hit in hits if hit.id in ended]
+    return [replace(hit, matched=()) for hit in hits if hit.id in ended_ids]
 
 
-def _query(sources: Sources, request: Request) -> tuple[Query, frozenset[bytes] | None]:
-    words = request.get("words")
-    query = parse_query(words if isinstance(words, str) else "", sources.clock())
-    query = query if request.get("why") else replace(query, marked=False)
+def _parse_words(sources: Sources, request: FindRequest | StatsRequest) -> tuple[Query, frozenset[bytes] | None]:
+    """Return the query, and the keys to which it is limited, if any. It covers marked records only with a purpose."""
+    query = parse_query(request.words, sources.clock())
+    if not request.why:
+        query = replace(query, marked=False)
     return query, wanted_authors(query, sources.ledger.authority)
 
 
-def _hit_view(sources: Sources, hit: Hit, *, links: bool = False) -> dict[str, Value] | None:
-    found = sources.index.document(sources.ledger, hit.id)
-    entry = sources.ledger.entry(hit.id) if found is None else found[0]
-    if entry is None:
-        return None
-    matched: list[Value] = [step.hex() for step in hit.matched]
-    view = entry_view(sources.ledger, entry) if found is not None else marked_views(sources, [entry])[0]
-    view |= {"arrival": hit.arrival, "matched": matched}
-    if hit.alike:
-        view["alike"] = True
-    if found is not None:
-        document = document_view(sources.ledger, found[1])
-        kept = ("fields", "conflicts", "tags", "retracted", "summary", "marked", *(["links"] if links else []))
-        view |= {name: document[name] for name in kept} | {"proposals": len(found[1].proposals)}
-        view |= validity(sources.ledger, sources.index, str(view["type"]), found[1], sources.clock())
-        view |= _remarks(sources, sources.index.steps_of(hit.id) if view["type"] in ("rfi", "alert") else hit.matched)
+def _match_row(sources: Sources, hit: Hit, *, with_links: bool) -> SearchMatch | None:
+    """Return the row of a match, or None if its entry is not here."""
+    stored = sources.index.document(sources.ledger, hit.id)
+    matched = [step_id.hex() for step_id in hit.matched]
+    row: SearchMatch
+    if stored is None:
+        entry = sources.ledger.entry(hit.id)
+        if entry is None:
+            return None
+        view = marked_views(sources, [entry])[0]
+        row = {**view, "arrival": hit.arrival, "matched": matched, "summary": summary(view["fields"])}
     else:
-        fields = view["fields"]
-        view["summary"] = summary(fields) if isinstance(fields, dict) else ""
-    return view
+        entry, document = stored
+        view, state = entry_row(sources.ledger, entry), document_state(sources.ledger, document)
+        row = {
+            **view,
+            "arrival": hit.arrival,
+            "matched": matched,
+            "fields": state["fields"],
+            "conflicts": state["conflicts"],
+            "tags": state["tags"],
+            "retracted": state["retracted"],
+            "summary": state["summary"],
+            "marked": state["marked"],
+            "proposals": len(document.proposals),
+            **validity(sources.ledger, sources.index, view["type"], document, sources.clock()),
+        }
+        if with_links:
+            row["links"] = state["links"]
+        _add_remarks(sources, row, sources.index.steps_of(hit.id) if view["type"] in ("rfi", "alert") else hit.matched)
+    if hit.alike:
+        row["alike"] = True
+    return row
 
 
-def _remarks(sources: Sources, steps: Iterable[EntryId]) -> dict[str, Value]:
-    """The latest answers and comments among some steps, and how many more there are."""
-    worded = [op for op in step_operations(sources.ledger, steps) if op.step in _WORDED and op.fields]
-    latest = [sources.ledger.entry(op.id) for op in sorted(worded, key=lambda op: op.time_ms)[-_REMARKS_MAX:]]
-    views: list[Value] = [entry_view(sources.ledger, entry) for entry in latest if entry is not None]
-    return {"remarks": views, "remarks_more": len(worded) - len(views)} if views else {}
+def _add_remarks(sources: Sources, row: SearchMatch, step_ids: Iterable[EntryId]) -> None:
+    """Add to a row the latest replies and comments among these steps, and how many more there are."""
+    remarks = [op for op in step_operations(sources.ledger, step_ids) if op.step in _REMARK_STEPS and op.fields]
+    latest = [sources.ledger.entry(op.id) for op in sorted(remarks, key=lambda op: op.time_ms)[-_REMARKS_MAX:]]
+    views = [entry_row(sources.ledger, entry) for entry in latest if entry is not None]
+    if views:
+        row["remarks"] = views
+        row["remarks_more"] = len(remarks) - len(views)
 
 
-def stats(sources: Sources, request: Request) -> Value:
-    """Seizures that fit `words`, counted `by` substance, region, month or agency; joint ones once."""
-    by = str(request.get("by"))
-    if by not in ("substance", "region", "month", "agency"):
-        raise UsageError("statistics are by substance, region, month or agency")
-    query, authors = _query(sources, request)
-    twins = request.get("twins") is True  # also name the pairs that only look alike
-    return {**sources.searched.stats(query, by, authors, twins=twins), "not_heard": sources.absent()}
+def stats(sources: Sources, request: StatsRequest) -> StatsAnswer:
+    query, authors = _parse_words(sources, request)
+    figures = sources.searched.stats(query, request.by, authors, twins=request.twins)
+    return cast("StatsAnswer", {**figures, "not_heard": sources.absent()})
 
 
-def conflicts(sources: Sources, _: Request) -> Value:
-    """Every record with fields that have several values, or with proposals that nobody has answered."""
-    rows: list[Value] = []
-    unsettled, prefix = sources.index.listed(unsettled=True, limit=SEQ_MAX), str(_.get("prefix") or "")
-    for listed in [one for one in unsettled if one.record.hex().startswith(prefix)][:LIMIT_MAX]:
-        found = sources.index.document(sources.ledger, listed.record)
-        if found is not None:
-            view = document_view(sources.ledger, found[1])
-            rows.append(
-                {
-                    "id": listed.record.hex(),
-                    "short": short_id(sources.ledger, listed.record),
-                    "type": listed.type,
-                    "agency": found[1].agency,
-                    "summary": view["summary"],
-                    "conflicts": view["conflicts"],
-                    "proposals": view["proposals"],
-                    "marked": view["marked"],
-                }
-            )
+def conflicts(sources: Sources, request: ConflictsRequest) -> list[ConflictRow]:
+    unsettled = sources.index.listed(unsettled=True, limit=SEQ_MAX)
+    matching = [listed for listed in unsettled if listed.record.hex().startswith(request.prefix or "")]
+    rows: list[ConflictRow] = []
+    for listed in matching[:LIMIT_MAX]:
+        stored = sources.index.document(sources.ledger, listed.record)
+        if stored is None:
+            continue
+        _entry, document = stored
+        state = document_state(sources.ledger, document)
+        rows.append(
+            {
+                "id": listed.record.hex(),
+                "short": short_id(sources.ledger, listed.record),
+                "type": listed.type,
+                "agency": document.agency,
+                "summary": state["summary"],
+                "conflicts": state["conflicts"],
+                "proposals": state["proposals"],
+                "marked": state["marked"],
+            }
+        )
     return rows
 
 
-def imported(sources: Sources, request: Request) -> Value:
-    """Which of these import `ids` records here have already; with `file`, the records that came from that file.
+def imported(sources: Sources, request: ImportedRequest) -> list[str]:
+    """Return those of the import ids that records here have already; for a file, the records that came from it.
 
-    `agency`: only its own records. Of marked ones only for a purpose. An id of 64 digits is a record's own.
+    Marked records count only if a purpose is given, and their reading is then logged.
     """
-    agency, file = request.get("agency"), request.get("file")
-    ids = request.get("ids")
-    known = [item for item in ids if isinstance(item, str)] if isinstance(ids, list) else []
-    whole = [item for item in known if _RECORD_ID.fullmatch(item)]
-    found: dict[str, list[Imported]] = sources.index.imported_as(set(known) - set(whole))
-    if isinstance(file, str):
-        found = {one.record.hex(): [one] for one in sources.index.naming(file) if _is_from(sources, one.record, file)}
-    if agency:
-        found = {
-            item: [one for one in rows if _agency_of(sources, one.record) == agency] for item, rows in found.items()
+    record_ids = [import_id for import_id in request.ids if _RECORD_ID.fullmatch(import_id)]
+    if request.file is None:
+        rows_by_id = sources.index.imported_as(set(request.ids) - set(record_ids))
+    else:
+        candidates = sources.index.naming(request.file)
+        rows_by_id = {row.record.hex(): [row] for row in candidates if _is_from_file(sources, row.record, request.file)}
+    if request.agency:
+        rows_by_id = {
+            import_id: [row for row in rows if agency_of(sources, row.record) == request.agency]
+            for import_id, rows in rows_by_id.items()
         }
-    marked = [one.record for rows in found.values() for one in rows if one.marked]
-    if marked and request.get("why"):
-        sources.disclosure.note({**request, "sign": False}, None, sources.disclosure.notes(request, marked))
-        marked = []
-    here = [item for item, rows in found.items() if any(one.record not in marked for one in rows)]
-    return [*here, *(item for item in whole if sources.ledger.entry(EntryId(bytes.fromhex(item))) is not None)]
+    hidden_ids = [row.record for rows in rows_by_id.values() for row in rows if row.marked]
+    if hidden_ids and request.why:
+        raw_request = request.as_map()
+        notes = sources.disclosure.notes(raw_request, hidden_ids)
+        sources.disclosure.note({**raw_request, "sign": False}, None, notes)
+        hidden_ids = []
+    present = [import_id for import_id, rows in rows_by_id.items() if any(row.record not in hidden_ids for row in rows)]
+    return present + [digits for digits in record_ids if sources.ledger.entry(bytes.fromhex(digits)) is not None]
 
 
-def imported_by_0_1(sources: Sources, _request: Request) -> Value:
-    """Whether version 0.1 may have imported any record here."""
+def imported_by_0_1(sources: Sources, _request: ImportedByOldVersionRequest) -> bool:
     return sources.index.has_imports_of_0_1()
 
 
-def _agency_of(sources: Sources, record: EntryId) -> str:
+def agency_of(sources: Sources, record: bytes) -> str:
+    """Return the agency of a record's author, or "" if the record is not here or its author is not certified."""
     entry = sources.ledger.entry(record)
-    standing = sources.ledger.authority.of(entry.key) if entry is not None else None
-    return standing.agency if standing is not None else ""
+    return "" if entry is None else author_row(sources.ledger.authority, entry.key)["agency"]
 
 
-def _is_from(sources: Sources, record: EntryId, file: str) -> bool:
-    found = sources.index.document(sources.ledger, record)
-    return found is not None and found[1].fields().get("import_file") == file
-
-
-def marks(sources: Sources, request: Request) -> Value:
-    """The marks of `records`, in their order; empty where there is none."""
-    ids = ids_in(request, "records")
-    marks = record_marks(sources.ledger, sources.index, ids)
-    return [marks[known] for known in ids]
-
-
-def news(sources: Sources, request: Request) -> Value:
-    """Records that arrived or changed lately."""
-    return News(sources.ledger, sources.index, sources.me).news(request, sources.clock())
-
-
-def same(sources: Sources, request: Request) -> Value:
-    """Which seizures are reports of one event."""
-    return same_view(sources.ledger, sources.index, request)
+def _is_from_file(sources: Sources, record: EntryId, file_name: str) -> bool:
+    stored = sources.index.document(sources.ledger, record)
+    return stored is not None and stored[1].fields().get("import_file") == file_name

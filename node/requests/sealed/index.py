@@ -24,6 +24,8 @@ from ledger.search.operations import step_operations
 from ledger.search.query import Query
 from ledger.search.reviews import Terms
 from ledger.search.sqlite.projection import MemoryIndex
+from node.api.calls.news import NewsRequest
+from node.api.request import as_value
 from node.requests.handlers.record import marked_views
 from node.requests.handlers.router import Desk
 from node.requests.sealed.open_records import OpenRecords
@@ -181,11 +183,12 @@ class Opened:
     def _answer(self, question: Mapping[str, Value]) -> Value:
         match question:
             case {"op": "news", "after": int() as start}:
-                return News(self.ledger, self._index, self._me).after(start, question, self.desk.clock())
+                news = News(self.ledger, self._index, self._me)
+                return as_value(news.after(start, NewsRequest.parse(question), self.desk.clock()))
             case {"op": "entries", "ids": list() as ids}:
                 entries = [self.ledger.opened(bytes.fromhex(str(known))) for known in ids]
                 views = marked_views(self.desk, (entry for entry in entries if entry is not None))
-                return {str(view["id"]): view for view in views}
+                return {view["id"]: as_value(view) for view in views}
             case {"op": "steps", "record": str() as record}:
                 return self._steps(EntryId(bytes.fromhex(record)))
             case {"op": "about", "record": str() as record}:

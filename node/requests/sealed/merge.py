@@ -15,7 +15,6 @@ from typing import Any, Final, cast
 
 from ledger.records.workflow import area
 from node.api.masking import content_rows
-from node.api.table import TABLE, load, row_of
 from node.requests.views.alert_chain import last_word_first
 from node.requests.views.boards import note_meeting
 from protocol.codec import Value
@@ -23,17 +22,11 @@ from protocol.ids import EntryId
 
 _Row = dict[str, Any]
 _Map = Mapping[str, Any]
-JOINED: Final = frozenset(op for op, row in TABLE.items() if row.join)
-LISTS: Final = {  # requests whose answer is a list of records, and where it is in the answer
-    op: "" if row.content == "[]" else "rows"
-    for op, row in TABLE.items()
-    if row.join in ("join:LIST", "join:ROWS", "join:OPERATIONS", "join:REVIEWS")
-}
 
 
 @dataclass(frozen=True, slots=True)
 class Join:
-    """How sealed records join one kind of answer. Rows of `node/api/table.py` name those at the end of this file.
+    """How sealed records join one kind of answer. `_JOINS` at the end of this file has one for each request.
 
     merge: (request, plain answer, what the reader of sealed entries gave) -> the answer of both.
     ask: (request, plain answer) -> the question for that reader, or None. By default the request itself.
@@ -62,7 +55,7 @@ def joined(request: Mapping[str, Value], plain: Value, read: Mapping[str, Value]
     followers = _map(_map(read.get("answer")).get("followers"))
     for row in _alerts(request, plain) if followers else ():  # a sealed alert may cancel a plain one
         if sealed := [later for one in _chain(row) for later in _flag_sealed(followers.get(one))]:
-            row["followed_by"] = last_word_first([*row.get("followed_by", ()), *sealed])
+            row["followed_by"] = last_word_first(cast("Any", [*row.get("followed_by", ()), *sealed]))
     return join.merge(request, plain, read) if join else plain
 
 
@@ -78,8 +71,7 @@ def _chain(alert: _Row) -> list[str]:
 
 
 def _join_of(request: _Map) -> Join | None:
-    place = "" if request.get("plain") is True else row_of(request.get("op")).join  # plain: without sealed records
-    return cast("Join", load(place)) if place else None
+    return None if request.get("plain") is True else _JOINS.get(str(request.get("op")))  # plain: no sealed records
 
 
 def joined_status(status: Mapping[str, Value], read: Mapping[str, Value]) -> dict[str, Value]:
@@ -270,7 +262,7 @@ def _meet(plain: list[_Row], opened: list[_Row]) -> None:
         place = area(row)
         for other, where in places:
             if place and where and other["lead_unit"] != row["lead_unit"] and place.meets(where):
-                note_meeting(row, other)
+                note_meeting(cast("Any", row), cast("Any", other))
 
 
 def _totals(request: Mapping[str, Value], plain: _Map, opened: _Map) -> _Row:
@@ -318,14 +310,30 @@ def _flag_sealed(value: Value) -> list[_Row]:
     return [{**row, "sealed": True} for row in _rows(value)]
 
 
-SHOW: Final = Join(_merge_show, _ask_show)
-HISTORY: Final = Join(_merge_history, _ask_history)
-ERASURE: Final = Join(_merge_erasure, _ask_erasure)
-LOG: Final = Join(_merge_log, _ask_log)
-HITS: Final = Join(_merge_hits, _ask_hits)
-NEWS: Final = Join(_merge_news, _ask_news)
-TOTALS: Final = Join(_merge_totals)
-LIST: Final = Join(_merge_list)  # the answer is a list, the newest first
-ROWS: Final = Join(_merge_rows)  # the answer has such a list in "rows"
-REVIEWS: Final = Join(_merge_reviews)
-OPERATIONS: Final = Join(_merge_operations)
+_ROWS: Final = Join(_merge_rows)  # the answer has a list of records in "rows", the newest first
+_JOINS: Final = {  # how sealed records are merged into the answer to each request
+    "show": Join(_merge_show, _ask_show),
+    "history": Join(_merge_history, _ask_history),
+    "erasure": Join(_merge_erasure, _ask_erasure),
+    "log": Join(_merge_log, _ask_log),
+    "find": Join(_merge_hits, _ask_hits),
+    "news": Join(_merge_news, _ask_news),
+    "stats": Join(_merge_totals),
+    "conflicts": Join(_merge_list),
+    "review": Join(_merge_reviews),
+    "operations": Join(_merge_operations),
+    "requests": _ROWS,
+    "alerts": _ROWS,
+    "procedures": _ROWS,
+    "custody": _ROWS,
+    "records": _ROWS,
+    "waiting": _ROWS,
+    "progress": _ROWS,
+    "consultations": _ROWS,
+}
+JOINED: Final = frozenset(_JOINS)
+LISTS: Final = {  # the requests whose answer is a list of records, and the key of that list
+    op: "" if join.merge is _merge_list else "rows"
+    for op, join in _JOINS.items()
+    if join.merge in (_merge_list, _merge_rows, _merge_operations, _merge_reviews)
+}

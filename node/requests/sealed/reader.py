@@ -34,6 +34,7 @@ from ledger.entries.rows import Kept
 from ledger.records.view import author_view
 from ledger.search.index import Index
 from ledger.search.sqlite.index_rows import SEALING
+from node.api.request import as_value
 from node.requests.sealed.index import Opened
 from node.requests.sealed.key_reports import (
     awaited_view,
@@ -255,7 +256,9 @@ class SealedReader:
         audiences = max(options, key=lambda one: (len(one.tells), one.record), default=None)
         if audiences is None or audiences.home.space(courier.held.network_id) != space:
             audiences = courier.audiences(known)
-        return access_view(self._holders, envelope_of(entry), audiences, self._stated.get(space)) if audiences else None
+        if not audiences:
+            return None
+        return as_value(access_view(self._holders, envelope_of(entry), audiences, self._stated.get(space)))
 
     @property
     def _courier(self) -> Courier:

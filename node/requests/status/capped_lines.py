@@ -1,47 +1,52 @@
-"""What `status` says of logs that a proposal has limited, or could (SPEC.md 4.4.4)."""
+"""The lines of `status` about logs that a proposal has limited in length, or could limit (SPEC.md 4.4.4)."""
 
-from collections.abc import Iterator, Mapping
-from typing import Any
+from collections.abc import Iterator
 
+from node.api.calls.status import CappedLogRow, StatusAnswer
 from node.text.i18n import _
+from node.text.notices import Notice
 from protocol.limits import ROOT_ENTRIES_MAX
 
-_Lines = Iterator[tuple[str, str]]
+_Lines = Iterator[tuple[str, Notice]]
 
 
-def needs_new_key(answer: Mapping[str, Any]) -> bool:
-    """Whether this node's agency still has a limited key in use. No other agency can replace it."""
+def needs_new_key(answer: StatusAnswer) -> bool:
+    """Return whether this node's agency still uses a key whose log is limited. No other agency can replace it."""
     return any(row["ours"] and not row["ended"] for row in answer["capped_logs"])
 
 
-def capped_in_use(answer: Mapping[str, Any]) -> _Lines:
-    """A line for each limited key that is not revoked yet."""
+def capped_in_use(answer: StatusAnswer) -> _Lines:
+    """Yield a line for each limited key that is not revoked yet."""
     for row in answer["capped_logs"]:
         if not row["ended"]:
-            advice = _("Make a new key (hamkor rekey), certify it, and revoke this one.")
-            yield _("LIMITED"), f"{_what_happened(row)} {advice}"
+            limit = _describe_limit(row)
+            remedy = _("Make a new key (hamkor rekey), certify it, and revoke this one.")
+            yield _("LIMITED"), Notice(limit.text, remedy, limit.command)
 
 
-def capped_before(answer: Mapping[str, Any]) -> _Lines:
-    """A line for each revoked key that has lost entries."""
+def capped_before(answer: StatusAnswer) -> _Lines:
+    """Yield a line for each revoked key that has lost entries to the limit."""
     for row in answer["capped_logs"]:
         if row["ended"] and row["lost"]:
-            yield _("limited"), _what_happened(row)
+            yield _("limited"), _describe_limit(row)
 
 
-def long_logs(answer: Mapping[str, Any]) -> _Lines:
-    """A line for the keys of this node's agency that have entries to lose, or soon will."""
+def long_logs(answer: StatusAnswer) -> _Lines:
+    """Yield a line about the keys of this node's agency that could lose entries to the limit, now or soon."""
     if answer["long_logs"]:
-        text = _(
+        template = _(
             "{names}: any agency can make a key's entries beyond {most} void, by proposing it as a root key; a new "
-            "key starts at 0 (hamkor rekey)"
+            "key starts at 0"
         )
-        yield _("long logs"), text.format(names=", ".join(answer["long_logs"]), most=ROOT_ENTRIES_MAX)
+        text = template.format(names=", ".join(answer["long_logs"]), most=ROOT_ENTRIES_MAX)
+        yield _("long logs"), Notice(text, command="hamkor rekey")
 
 
-def _what_happened(row: Mapping[str, Any]) -> str:
-    text = _(
+def _describe_limit(row: CappedLogRow) -> Notice:
+    """Say who caused the limit, and how many entries it has made void or how many can still be written."""
+    cause = _(
         "{by} proposed the key of {name} ({agency}) as a root key (act {id}), so only {most} of its entries count."
     )
-    rest = _("Void for that reason: {lost}; see hamkor log --key {log}.") if row["lost"] else _("Room left: {room}.")
-    return f"{text} {rest}".format(most=ROOT_ENTRIES_MAX, id=row["proposal"][:12], log=row["key"][:12], **row)
+    effect = _("Void for that reason: {lost}.") if row["lost"] else _("Room left: {room}.")
+    text = f"{cause} {effect}".format(most=ROOT_ENTRIES_MAX, id=row["proposal"][:12], **row)
+    return Notice(text, command=f"hamkor log --key {row['key'][:12]}" if row["lost"] else "")

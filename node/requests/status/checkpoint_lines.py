@@ -3,15 +3,19 @@
 from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
+from node.api.calls.checkpoints import CheckpointRow, CountMismatch, NodeCheckpoints
+from node.api.calls.rows import Author
+from node.api.calls.status import DisagreeingNode, StatusAnswer
 from node.system.clock import wall_ms
 from node.text.formatting import span, when
 from node.text.i18n import _, noted
-from protocol.codec import Value
+from node.text.notices import Notice
 from protocol.version import CHECKPOINT_S
 
-HELD_BACK_MS: Final = 60_000  # entries still in transit do not count as held back
-BEHIND_MS: Final = 600_000  # no node is late sooner
+HELD_BACK_MS: Final = 60_000  # for this long, missing entries count as still in transit
+BEHIND_MS: Final = 600_000  # no node counts as late sooner than this
 _ALARMS_SHOWN: Final = 5
+_LOGS_SHOWN: Final = 3
 _VERDICTS: Final = {
     "agrees": noted("agrees"),
     "differs": noted("DIFFERS"),
@@ -20,143 +24,177 @@ _VERDICTS: Final = {
     None: noted("not all of it is here"),
 }
 
-
-def verdict_text(found: Mapping[str, Any]) -> str:
-    """How a checkpoint compares with what this node holds."""
-    known = _VERDICTS[found["verdict"]]
-    return _(known)
+_Lines = Iterator[tuple[str, Notice]]  # a label, and a sentence
 
 
-def status_rows(answer: Mapping[str, Value]) -> list[tuple[str, str]]:
-    """(label, text) of all that checkpoints show: a summary, and a line for each node that disagrees or is late."""
-    if not isinstance(answer.get("checkpoints"), dict):
+def verdict_text(checkpoint: Mapping[str, Any]) -> str:
+    """Say how a checkpoint compares with what this node holds."""
+    return _(_VERDICTS[checkpoint["verdict"]])
+
+
+def status_rows(answer: StatusAnswer) -> list[tuple[str, str]]:
+    """Return the label and text of a summary of the checkpoints, and of each node that disagrees or is late."""
+    if not answer.get("checkpoints"):
         return []
-    return [*agreement(answer), *mismatches(answer), *disagreeing(answer), *late_nodes(answer)]
+    notices = [*agreement(answer), *mismatches(answer), *disagreeing_nodes(answer), *late_nodes(answer)]
+    return [(label, notice.with_advice()) for label, notice in notices]
 
 
-def agreement(answer: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
-    """How many other nodes agree."""
-    found, nodes, apart = answer["checkpoints"], _others(answer), answer.get("disagreements") or ()
-    silent = {row["key"] for row in apart} | {row["key"] for row in nodes if row["checkpoint"] is None}
+def agreement(answer: StatusAnswer) -> _Lines:
+    """Yield a line that says how many other nodes agree with this one."""
+    others = _other_nodes(answer)
+    disagreeing_keys = {node["key"] for node in answer.get("disagreements") or ()}
     agreeing = [
-        row for row in nodes if row["key"] not in silent and not any(_node_warnings(answer, row)) and not _is_late(row)
+        node
+        for node in others
+        if node["checkpoint"] is not None and node["key"] not in disagreeing_keys
+        if not any(_node_warnings(answer, node)) and not _is_late(node)
     ]
-    times = [row["checkpoint"]["time_ms"] for row in found["nodes"] if row["checkpoint"] is not None]
-    said = _("{count} of {all} other nodes agree, the last one is of {time}")
-    yield _("checkpoints"), said.format(count=len(agreeing), all=len(nodes), time=when(max(times, default=None)))
+    last_ms = max((checkpoint["time_ms"] for checkpoint in _last_checkpoints(answer)), default=None)
+    text = _("{count} of {all} other nodes agree, the last one is of {time}")
+    yield _("checkpoints"), Notice(text.format(count=len(agreeing), all=len(others), time=when(last_ms)))
 
 
-def mismatches(answer: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
-    """The alarms that nodes raised, and what is wrong with each node's checkpoints."""
-    found = answer["checkpoints"]
-    for alarm in found["alarms"][:_ALARMS_SHOWN]:
-        about = alarm["about"]["name"] if alarm["about"] is not None else "?"
-        message = _("{by} on checkpoint {id} of {node}, {time} (hamkor checkpoint show {id})")
-        by, known = alarm["by"]["name"], alarm["checkpoint"][:12]
-        yield _("ALARM"), message.format(by=by, id=known, node=about, time=when(alarm["time_ms"]))
-    if len(found["alarms"]) > _ALARMS_SHOWN:
-        yield _("ALARM"), _("and {count} more (--json)").format(count=len(found["alarms"]) - _ALARMS_SHOWN)
-    for row in _others(answer):
-        yield from _node_warnings(answer, row)
+def mismatches(answer: StatusAnswer) -> _Lines:
+    """Yield the alarms that nodes have raised, and what is wrong with each node's checkpoints."""
+    alarms = answer["checkpoints"]["alarms"] if answer["checkpoints"] else []
+    for alarm in alarms[:_ALARMS_SHOWN]:
+        accused = alarm["about"]["name"] if alarm["about"] is not None else "?"
+        text = _("{by} on checkpoint {id} of {node}, {time}").format(
+            by=alarm["by"]["name"], id=alarm["checkpoint"][:12], node=accused, time=when(alarm["time_ms"])
+        )
+        yield _("ALARM"), _about_checkpoint(text, alarm["checkpoint"])
+    if len(alarms) > _ALARMS_SHOWN:
+        yield _("ALARM"), Notice(_("and {count} more").format(count=len(alarms) - _ALARMS_SHOWN), command="--json")
+    for node in _other_nodes(answer):
+        yield from _node_warnings(answer, node)
 
 
-def late_nodes(answer: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
-    """The nodes whose next checkpoint is overdue."""
-    for row in filter(_is_late, _others(answer)):
-        name, last, behind = row["name"], row["checkpoint"], row["behind"]
+def late_nodes(answer: StatusAnswer) -> _Lines:
+    """Yield a line for each node whose next checkpoint is overdue."""
+    for node in filter(_is_late, _other_nodes(answer)):
+        last = node["checkpoint"]
         if last is None:
-            yield _("behind"), _("{node} has attested nothing yet").format(node=name)
+            text = _("{node} has attested nothing yet").format(node=node["name"])
         else:
-            message = _("{node} has not attested {entries} entries; its last checkpoint is of {time}")
-            yield _("behind"), message.format(node=name, entries=behind["entries"], time=when(last["time_ms"]))
+            text = _("{node} has not attested {entries} entries; its last checkpoint is of {time}").format(
+                node=node["name"], entries=node["behind"]["entries"], time=when(last["time_ms"])
+            )
+        yield _("behind"), Notice(text)
 
 
-def _is_late(row: Mapping[str, Any]) -> bool:
-    """Whether an entry has waited for two of the node's intervals. A node that signs no checkpoints is never late."""
-    behind, interval_s = row["behind"], row.get("checkpoint_s", CHECKPOINT_S)
-    waited_ms = wall_ms() - (behind["since_ms"] or 0)
-    return bool(behind["entries"] and interval_s and waited_ms >= max(BEHIND_MS, 2 * 1000 * interval_s))
+def disagreeing_nodes(answer: StatusAnswer) -> _Lines:
+    """Yield two lines for each node that has exchanged everything with this one and still differs."""
+    for node in answer.get("disagreements") or ():
+        text = _("{me} and {node} have exchanged everything and still differ, since {time}").format(
+            me=own_name(answer), node=_name_or_digits(node), time=when(node["since_ms"])
+        )
+        yield from _disagreement_lines(text, node, node)
 
 
-def _others(answer: Mapping[str, Any]) -> list[Mapping[str, Any]]:
-    return [row for row in answer["checkpoints"]["nodes"] if not row["me"]]
+def counting_otherwise(answer: StatusAnswer, node: NodeCheckpoints) -> _Lines:
+    """Yield two lines if a node's last checkpoint has the same acts as this node, but counts other entries."""
+    mismatch = node.get("otherwise")  # absent if the answering node has not been restarted since an upgrade
+    last = node["checkpoint"]
+    if mismatch is not None and last is not None:
+        template = _("{me} and {node} know the same acts but count different entries, by checkpoint {id} of {time}")
+        text = template.format(
+            me=own_name(answer), node=_name_or_digits(node), id=last["id"][:12], time=when(last["time_ms"])
+        )
+        yield from _disagreement_lines(text, node, mismatch)
 
 
-def _node_warnings(answer: Mapping[str, Value], row: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
-    """Yield the warnings about one node."""
-    name, now_ms, last = row["name"], wall_ms(), row["checkpoint"]
-    if row["differing"]:
-        message = _("checkpoint {id} of {node} contradicts what {me} holds, since {time} (hamkor checkpoint show {id})")
-        since = when(row.get("differs_since_ms"))
-        yield _("DIFFERS"), message.format(id=row["differing"][0][:12], node=name, me=own_name(answer), time=since)
-    yield from otherwise(answer, row)
-    if row["malformed"]:
-        message = _("{node} wrote a malformed checkpoint (hamkor checkpoint show {id})")
-        yield _("MALFORMED"), message.format(id=row["malformed"][0][:12], node=name)
+def is_alarmed(answer: StatusAnswer) -> bool:
+    """Return whether nodes disagree now. An alarm about an older checkpoint is still shown, but it is over."""
+    if answer.get("disagreements"):
+        return True
+    status, last_checkpoints = answer.get("checkpoints"), _last_checkpoints(answer)
+    if status is None:
+        return False
+    last_ids = {checkpoint["id"] for checkpoint in last_checkpoints}
+    return (
+        any(alarm["checkpoint"] in last_ids for alarm in status["alarms"])
+        or any(checkpoint["verdict"] == "differs" for checkpoint in last_checkpoints)
+        or any(node.get("otherwise") for node in status["nodes"])
+    )
+
+
+def _all_nodes(answer: StatusAnswer) -> list[NodeCheckpoints]:
+    status = answer.get("checkpoints")
+    return status["nodes"] if status else []
+
+
+def _other_nodes(answer: StatusAnswer) -> list[NodeCheckpoints]:
+    return [node for node in _all_nodes(answer) if not node["me"]]
+
+
+def _last_checkpoints(answer: StatusAnswer) -> list[CheckpointRow]:
+    return [node["checkpoint"] for node in _all_nodes(answer) if node["checkpoint"] is not None]
+
+
+def _is_late(node: NodeCheckpoints) -> bool:
+    """Return whether an entry has waited for two of the node's intervals. One that signs no checkpoints is not late."""
+    backlog, interval_s = node["behind"], node.get("checkpoint_s", CHECKPOINT_S)
+    waited_ms = wall_ms() - (backlog["since_ms"] or 0)
+    return bool(backlog["entries"] and interval_s and waited_ms >= max(BEHIND_MS, 2 * 1000 * interval_s))
+
+
+def _node_warnings(answer: StatusAnswer, node: NodeCheckpoints) -> _Lines:
+    """Yield everything that is wrong with one node's checkpoints."""
+    name, last = node["name"], node["checkpoint"]
+    if node["differing"]:
+        text = _("checkpoint {id} of {node} contradicts what {me} holds, since {time}").format(
+            id=node["differing"][0][:12], node=name, me=own_name(answer), time=when(node.get("differs_since_ms"))
+        )
+        yield _("DIFFERS"), _about_checkpoint(text, node["differing"][0])
+    yield from counting_otherwise(answer, node)
+    if node["malformed"]:
+        text = _("{node} wrote a malformed checkpoint").format(node=name)
+        yield _("MALFORMED"), _about_checkpoint(text, node["malformed"][0])
     if last is not None and last["verdict"] == "parts":
-        yield _("PARTS"), _("{node} has another branch of a forked log (hamkor forks)").format(node=name)
-    held = row["held_back"]
-    if held["entries"] and not answer.get("coming") and now_ms - held["since_ms"] >= HELD_BACK_MS:
-        whose = ", ".join(log["name"] or log["key"][:12] for log in held["logs"][:3])
-        message = _("{entries} entries that {node} attests are not here, for {span}: of {logs}")
-        values = {"entries": held["entries"], "node": name, "span": span(now_ms - held["since_ms"]), "logs": whose}
-        yield _("HELD BACK"), message.format(**values)
+        text = _("{node} has another branch of a forked log").format(node=name)
+        yield _("PARTS"), Notice(text, command="hamkor forks")
+    held_back = node["held_back"]
+    waited_ms = wall_ms() - (held_back["since_ms"] or 0)
+    if held_back["entries"] and not answer.get("coming") and waited_ms >= HELD_BACK_MS:
+        owners = ", ".join(map(_name_or_digits, held_back["logs"][:_LOGS_SHOWN]))
+        text = _("{entries} entries that {node} attests are not here, for {span}: of {logs}").format(
+            entries=held_back["entries"], node=name, span=span(waited_ms), logs=owners
+        )
+        yield _("HELD BACK"), Notice(text)
 
 
-_LOGS_SHOWN: Final = 3
+def _disagreement_lines(text: str, node: Author, difference: CountMismatch | DisagreeingNode) -> _Lines:
+    """Yield an alarm that names the logs that differ, if they are known, and then a line with the next step."""
+    if difference["logs"]:
+        owners = ", ".join(map(_name_or_digits, difference["logs"][:_LOGS_SHOWN]))
+        owners += ", …" if difference["differing"] > _LOGS_SHOWN else ""
+        text += "; " + _("the logs that differ: {logs}").format(logs=owners)
+    yield _("ALARM"), Notice(text)
+    yield "", next_step(node, released=difference["released"])
 
 
-def own_name(answer: Mapping[str, Value]) -> str:
-    """The name of the node that answers."""
-    me: Any = answer.get("node")
-    return str(me["name"]) if isinstance(me, dict) and me.get("name") else _("this node")
+def next_step(node: Author, *, released: bool) -> Notice:
+    """Say what to do about a node that disagrees. `released` says whether it runs version 0.1."""
+    if released:
+        upgrade = _("{node} runs hamkor 0.1, which reads void certificates: upgrade it")
+        return Notice(upgrade.format(node=_name_or_digits(node)))
+    audit = _(
+        "on each of them: hamkor export NAME.bundle; then: hamkor audit ONE.bundle OTHER.bundle --charter CHARTER"
+    )
+    return Notice("", audit)
 
 
-def disagreeing(answer: Mapping[str, Value]) -> Iterator[tuple[str, str]]:
-    """(label, text) for each node that has exchanged everything with this one and still differs."""
-    found: Any = answer.get("disagreements")
-    for row in found or ():
-        message = _("{me} and {node} have exchanged everything and still differ, since {time}")
-        line = message.format(me=own_name(answer), node=_name(row), time=when(row["since_ms"]))
-        yield _("ALARM"), line + _which(row)
-        yield "", what_to_do(row)
+def _about_checkpoint(text: str, checkpoint_id: str) -> Notice:
+    """Return a notice with the command that shows a checkpoint."""
+    return Notice(text, command=f"hamkor checkpoint show {checkpoint_id[:12]}")
 
 
-def otherwise(answer: Mapping[str, Value], row: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
-    """(label, text) for a node whose last checkpoint has the same acts as here, and counts other entries."""
-    mismatch = row.get("otherwise")  # a node that was not started again since the upgrade has none
-    if mismatch is not None:
-        message = _("{me} and {node} know the same acts but count different entries, by checkpoint {id} of {time}")
-        last = row["checkpoint"]
-        line = message.format(me=own_name(answer), node=_name(row), id=last["id"][:12], time=when(last["time_ms"]))
-        yield _("ALARM"), line + _which(mismatch)
-        yield "", what_to_do(row | mismatch)
+def own_name(answer: StatusAnswer) -> str:
+    """Return the name of the node that answered."""
+    node = answer.get("node")
+    return node["name"] if node and node["name"] else _("this node")
 
 
-def _name(row: Mapping[str, Any]) -> str:
-    return str(row["name"] or row["key"][:12])
-
-
-def _which(found: Mapping[str, Any]) -> str:
-    """A clause naming the logs that differ, if they are known."""
-    if not found["logs"]:
-        return ""
-    logs = ", ".join(map(_name, found["logs"][:_LOGS_SHOWN])) + (", …" if found["differing"] > _LOGS_SHOWN else "")
-    return "; " + _("the logs that differ: {logs}").format(logs=logs)
-
-
-def what_to_do(row: Mapping[str, Any]) -> str:
-    """The next step about a node that disagrees."""
-    if row["released"]:
-        return _("{node} runs hamkor 0.1, which reads void certificates: upgrade it").format(node=_name(row))
-    return _("on each of them: hamkor export NAME.bundle; then: hamkor audit ONE.bundle OTHER.bundle --charter CHARTER")
-
-
-def is_alarmed(answer: Mapping[str, Value]) -> bool:
-    """Whether nodes disagree now: `hamkor status` ends with 1. An alarm on an older checkpoint is shown, and over."""
-    found: Any = answer.get("checkpoints")
-    nodes = found["nodes"] if isinstance(found, dict) else []
-    last = {row["checkpoint"]["id"]: row["checkpoint"] for row in nodes if row["checkpoint"] is not None}
-    accused = isinstance(found, dict) and any(alarm["checkpoint"] in last for alarm in found["alarms"])
-    differs = any(one["verdict"] == "differs" for one in last.values())
-    return bool(answer.get("disagreements")) or accused or differs or any(row.get("otherwise") for row in nodes)
+def _name_or_digits(owner: Author) -> str:
+    return owner["name"] or owner["key"][:12]

@@ -1,32 +1,121 @@
-"""Answers `status`: reads the source of each row in `facts.py`."""
+"""Collects the facts of the answer to "status". `facts.py` has the sentences that explain them."""
 
-from operator import attrgetter
+from collections import Counter
+from collections.abc import Mapping, Sequence
 from typing import cast
 
-from node.api.arguments import Request
-from node.requests.status.facts import FACTS
-from node.requests.status.node_state import NodeState
+from keys.signing import PublicKey
+from ledger.entries.capped_logs import capped_logs
+from ledger.entries.what_if import not_for_all
+from node.api.calls.status import CappedLogRow, FailedPart, LedgerStatus, StatusAnswer
+from node.home import Home
+from node.home.health import unwell, why_silent
+from node.home.write_check import why_closed
+from node.requests.views.clocks import clock_view
+from node.requests.views.rows import author_row
 from node.requests.views.sources import Sources
-from protocol.codec import Value
+from node.requests.views.teams import teams_view
+from node.system.clock import wall_ms
+from protocol.limits import ROOT_ENTRIES_MAX
 
 
-def read_facts(state: NodeState, live: object = None) -> dict[str, Value]:
-    """Every fact that has a source here. live: the `LiveStatus` of a running node."""
-    facts: dict[str, object] = {}
-    for fact in FACTS:
-        if fact.live and live is not None:
-            value = attrgetter(fact.live)(live)
-            facts[fact.key] = value() if callable(value) else value
-        elif fact.source is not None and (state.home is not None or not fact.home):
-            facts[fact.key] = fact.source(state)
-    return cast("dict[str, Value]", facts)
+def ledger_status(sources: Sources, counts: Mapping[str, int] | None = None, *, indexed: bool = True) -> LedgerStatus:
+    """Return the facts that follow from a ledger and its index alone.
+
+    `counts` is the result of `Index.counts`, if the caller has it. `indexed` says whether the index can be read.
+    """
+    ledger, me = sources.ledger, sources.me
+    record_counts = dict(counts or (sources.index.counts() if indexed else {}))
+    malformed = record_counts.pop("", 0)
+    return {
+        "network": ledger.charter.network,
+        "network_id": ledger.network_id.hex(),
+        "node": author_row(ledger.authority, me) if me is not None else None,
+        "certified": me is not None and ledger.authority.of(me) is not None,
+        "root": ledger.root().hex(),
+        "entries": ledger.entries,
+        "arrived": ledger.arrival(),
+        "logs": len(ledger.heads),
+        "records": sum(record_counts.values()),
+        "types": record_counts,
+        "malformed": malformed,
+        "store_bytes": ledger.storage.size_bytes(),
+        "programs": dict(sorted(Counter(version.program for version in sources.programs().values()).items())),
+        "teams": teams_view(ledger)["teams"],
+        "checkpoints": sources.checkpoints.status() if indexed else None,
+        "conflicts": len(sources.index.listed(unsettled=True)) if indexed else 0,
+        "review_due": sources.reviews.count() if indexed else 0,
+        "forks": len(ledger.forks()),
+        "open_forks": _open_forks(sources),
+        "acts_unknown": [act_id.hex() for act_id in ledger.authority.unknown],
+        "acts_not_for_all": [act.id.hex() for act in not_for_all(ledger)],
+        "capped_logs": _capped_log_rows(sources),
+        "long_logs": _long_logs(sources),
+    }
 
 
-def status(sources: Sources, _: Request) -> Value:
-    """The answer of a desk that belongs to no node."""
-    return ledger_status(sources)
+def stopped_status(sources: Sources, home: Home, *, indexed: bool = True, index_trouble: str = "") -> StatusAnswer:
+    """Return the facts of a node that does not run. `index_trouble` says why its index is behind, if it is."""
+    return {
+        **ledger_status(sources, indexed=indexed),
+        "running": False,
+        "peers": 0,
+        "unwell": failed_parts(sources, home, index_trouble),
+        "disagreements": [],
+        "clock": clock_view(sources.ledger, sources.me, wall_ms(), {}),
+    }
 
 
-def ledger_status(sources: Sources, counts: dict[str, int] | None = None, *, indexed: bool = True) -> dict[str, Value]:
-    """The facts of a ledger alone. For the arguments see `NodeState`."""
-    return read_facts(NodeState(sources, counts=counts, indexed=indexed))
+def failed_parts(
+    sources: Sources, home: Home, index_trouble: str, signing_failure: str = "", bad_addresses: Sequence[str] = ()
+) -> list[FailedPart]:
+    """Return the parts of a node that do not work, each with its reason.
+
+    Only a daemon knows why its last signature failed, and which addresses in its settings are invalid.
+    """
+    awaited = sources.ledger.awaited
+    why_not_signing = ("" if awaited else why_silent(home, sources.ledger, sources.me)) or signing_failure
+    parts = unwell(index_trouble, why_not_signing, bad_addresses, disk=why_closed(home.path), awaited=awaited)
+    return cast("list[FailedPart]", parts)
+
+
+def _open_forks(sources: Sources) -> list[str]:
+    """Return the owners of this agency's keys that have signed twice at one position and are not revoked yet."""
+    authority = sources.ledger.authority
+    node = authority.of(sources.me) if sources.me is not None else None
+    if node is None:
+        return []
+    forked_keys = {key for key, _seq, _proof in sources.ledger.forks()} - {node.key}
+    owners = filter(None, map(authority.of, forked_keys))
+    return sorted(owner.name for owner in owners if owner.agency == node.agency and owner.ended is None)
+
+
+def _capped_log_rows(sources: Sources) -> list[CappedLogRow]:
+    """Return the certified keys that were proposed as root keys."""
+    authority = sources.ledger.authority
+    return [
+        {
+            **author_row(authority, standing.key),
+            "by": author_row(authority, proposal.key)["agency"] or proposal.key.hex()[:12],
+            "proposal": proposal.id.hex(),
+            "room": room,
+            "lost": lost,
+            "ended": standing.ended is not None,
+            "ours": _is_of_own_agency(sources, standing.key),
+        }
+        for standing, proposal, room, lost in capped_logs(sources.ledger)
+    ]
+
+
+def _long_logs(sources: Sources) -> list[str]:
+    """Return the owners of this agency's valid keys that would lose entries, now or soon, if proposed as root keys."""
+    authority, size_min = sources.ledger.authority, ROOT_ENTRIES_MAX * 9 // 10
+    keys = [head.key for head in sources.ledger.heads if head.size >= size_min and not authority.speaks(head.key)]
+    return [
+        authority.standings[key].name for key in keys if authority.may_write(key) and _is_of_own_agency(sources, key)
+    ]
+
+
+def _is_of_own_agency(sources: Sources, key: PublicKey) -> bool:
+    first_root = sources.ledger.authority.first_root
+    return sources.me is not None and first_root(key) == first_root(sources.me)

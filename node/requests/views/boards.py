@@ -1,268 +1,311 @@
-"""Boards of open work, laid out for a screen: requests, alerts, procedures, exhibits, operations.
+"""Builds the boards of open work: requests for information, alerts, procedures, exhibits and operations.
 
-Each board names the units that are not heard from: their entries may not have arrived.
+Each board names the nodes that cannot be reached, because their entries may not have arrived.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import asdict
-from typing import Any, Final
+from __future__ import annotations
 
-from keys.signing import PublicKey
-from ledger.authority.units import Voices
-from ledger.entries.ledger import Ledger
-from ledger.records.document import Document, Operation
+from typing import TYPE_CHECKING, Final, cast
+
+from keys.moved import keep_moved_members
 from ledger.records.field_values import message_of, names
 from ledger.records.handling import document_mark
-from ledger.records.view import author_view, plain, short_id, summary
-from ledger.records.workflow import Area, area, asked_units, custody, in_name_of, told_units
-from ledger.search.index import Index
+from ledger.records.view import plain, short_id, summary
+from ledger.records.workflow import area, asked_units, custody, in_name_of, told_units
 from ledger.search.marked_records import record_marks
 from ledger.search.operations import step_operations
 from node.requests.views.alert_chain import validity
+from node.requests.views.rows import author_row
 from node.system.clock import wall_ms
-from protocol.codec import Value
-from protocol.entry import EntryId
 from protocol.limits import SEQ_MAX
 
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterator, Sequence
+
+    from keys.signing import PublicKey
+    from ledger.authority.units import Voices
+    from ledger.entries.ledger import Ledger
+    from ledger.records.document import Document, Operation
+    from ledger.records.workflow import Area
+    from ledger.search.index import Index
+    from node.api.calls import teamwork
+    from node.api.calls.rows import Fields, SilentNode
+    from protocol.entry import EntryId
+
 ROWS_MAX: Final = 1000  # in one answer; its "total" says how many there are
-_AT_ONCE: Final = 256  # documents in memory
+RECEIPTED: Final = ("alert", "rfi", "sop")  # the types for which a unit's node signs a receipt on arrival
+_BATCH_SIZE: Final = 256  # documents that are in memory at once
 _NEVER_MS: Final = 2**53
-_MET_MAX: Final = 64  # operations that are named as meeting one
-RECEIPTED: Final = ("alert", "rfi", "sop")  # types whose coming to a unit its node writes down
-_CHANGING: Final = frozenset({"move", "service", "score"})  # steps that change a state
-_CHANGED: Final = frozenset({"holder_unit", "condition", "next_service", "score"})
+_OVERLAPS_MAX: Final = 64  # that are listed for one operation
+_UPDATING_STEPS: Final = frozenset({"move", "service", "score"})
+_UPDATED_FIELDS: Final = frozenset({"holder_unit", "condition", "next_service", "score"})  # by those steps
 
 
 class Boards:
-    """Reads one ledger; `me` is the node's own key, whose unit's rows are marked."""
+    """Builds boards from one ledger. `me` is the node's key: rows that are addressed to its unit say "for_us"."""
 
     def __init__(
-        self, ledger: Ledger, projection: Index, me: PublicKey | None, absent: Callable[[], list[Value]]
+        self, ledger: Ledger, projection: Index, me: PublicKey | None, absent: Callable[[], list[SilentNode]]
     ) -> None:
         self._ledger = ledger
         self._projection = projection
         self._me = me
         self._absent = absent
 
-    def requests(self, request: Mapping[str, Value]) -> Value:
-        """Requests for information with their clocks; `due`: only the unanswered, the most urgent first."""
+    def list_rfis(self, request: teamwork.RfisRequest) -> teamwork.RfisAnswer:
         now_ms, voices = wall_ms(), self._projection.voices(self._ledger)
-        due = request.get("due") is True
-        ids = self.ids("rfi", "unanswered" if due else "")
+        ids = self.ids("rfi", "unanswered" if request.due else "")
         rows = [self.request_row(document, voices, now_ms) for document in self.documents(ids[:ROWS_MAX])]
-        if due:
-            rows = sorted((row for row in rows if row["open"]), key=lambda row: int(str(row["due_ms"])))
-        return self._board(rows, len(ids)) | {"now_ms": now_ms}
+        if request.due:
+            rows = sorted((row for row in rows if row["open"]), key=lambda row: row["due_ms"] or 0)
+        return {"rows": rows, "total": len(ids), "not_heard": self._absent(), "now_ms": now_ms}
 
-    def request_row(self, document: Document, voices: Voices, now_ms: int) -> dict[str, Value]:
-        """One request, and where it stands with each unit."""
-        fields, steps = document.fields(), self._steps(document)
-        units: list[Value] = []
-        dues: list[int] = []
-        for asked in asked_units(fields, steps, voices, document.agency):
-            unit = self._plain(asdict(asked)) | {"overdue": asked.overdue(now_ms)}
-            unit["others"] = self._others(asked.unit, document, steps, voices)
-            if isinstance(asked.answer, bytes):
-                unit["answer"] = asked.answer.hex()
-            units.append(unit)
-            if asked.state not in ("replied", "refused"):
-                dues.append(asked.due_ms if asked.due_ms is not None else _NEVER_MS)
-        return self._head("rfi", document) | {
+    def request_row(self, document: Document, voices: Voices, now_ms: int) -> teamwork.RfiRow:
+        """Return the row of a request for information, with its state at each unit."""
+        fields, steps = document.fields(), self._load_steps(document)
+        units: list[teamwork.RfiUnit] = [
+            {
+                "unit": progress.unit,
+                "state": progress.state,
+                "received_ms": progress.received_ms,
+                "due_ms": progress.due_ms,
+                "overdue": progress.overdue(now_ms),
+                "answer": None if progress.answer is None else progress.answer.hex(),
+                "others": self._unauthorised_steps(progress.unit, document, steps, voices),
+            }
+            for progress in asked_units(fields, steps, voices, document.agency)
+        ]
+        deadlines = [
+            _NEVER_MS if unit["due_ms"] is None else unit["due_ms"]
+            for unit in units
+            if unit["state"] not in ("replied", "refused")
+        ]
+        return {
+            **self._common_keys("rfi", document),
             "question": fields.get("question"),
             "urgency": fields.get("urgency"),
             "units": units,
-            "open": bool(dues),
-            "due_ms": min(dues, default=None),
-            "late": _late(units),
+            "open": bool(deadlines),
+            "due_ms": min(deadlines, default=None),
+            "late": [unit["unit"] for unit in units if unit["overdue"]],
         }
 
-    def alerts(self, _: Mapping[str, Value]) -> Value:
-        """Alerts, the newest first."""
+    def list_alerts(self) -> teamwork.AlertsAnswer:
         now_ms, voices, ids = wall_ms(), self._projection.voices(self._ledger), self.ids("alert")
-        return self._board([self.alert_row(one, voices, now_ms) for one in self.documents(ids[:ROWS_MAX])], len(ids))
+        rows = [self.alert_row(document, voices, now_ms) for document in self.documents(ids[:ROWS_MAX])]
+        return {"rows": rows, "total": len(ids), "not_heard": self._absent()}
 
-    def alert_row(self, document: Document, voices: Voices, now_ms: int) -> dict[str, Value]:
-        """One alert, whether it holds, and how far it has come with each unit: delivered, read, acknowledged."""
-        fields, steps = document.fields(), self._steps(document)
-        units: list[Value] = [
-            {**self._plain(asdict(unit)), "others": self._others(unit.unit, document, steps, voices)}
-            for unit in told_units(fields, steps, voices, document.agency)
+    def alert_row(self, document: Document, voices: Voices, now_ms: int) -> teamwork.AlertRow:
+        """Return the row of an alert: whether it is in force, and when each unit got, read and acknowledged it."""
+        fields, steps = document.fields(), self._load_steps(document)
+        units: list[teamwork.AlertUnit] = [
+            {
+                "unit": progress.unit,
+                "delivered_ms": progress.delivered_ms,
+                "read_ms": progress.read_ms,
+                "acknowledged_ms": progress.acknowledged_ms,
+                "others": self._unauthorised_steps(progress.unit, document, steps, voices),
+            }
+            for progress in told_units(fields, steps, voices, document.agency)
         ]
         return {
-            **self._head("alert", document),
+            **self._common_keys("alert", document),
             "units": units,
             "message": message_of("alert", fields),
-            **{name: fields.get(name) for name in ("kind", "status", "headline", "instruction", "valid_until")},
+            "kind": fields.get("kind"),
+            "status": fields.get("status"),
+            "headline": fields.get("headline"),
+            "instruction": fields.get("instruction"),
+            "valid_until": fields.get("valid_until"),
             **validity(self._ledger, self._projection, "alert", document, now_ms),
         }
 
-    def procedures(self, _: Mapping[str, Value]) -> Value:
-        """Standing procedures, who has acknowledged each, and which certified officers have not."""
-        rows: list[Value] = []
-        officers = {key: item for key, item in self._ledger.authority.standings.items() if item.rank == "officer"}
+    def list_procedures(self) -> teamwork.ProceduresAnswer:
         ids = self.ids("sop")
-        for document in self.documents(ids[:ROWS_MAX]):
-            head, fields, steps = self._head("sop", document), document.fields(), self._steps(document)
-            units = names(fields.get("to"))
-            done = {step.author: step.time_ms for step in reversed(steps) if step.step == "ack"}
-            wanted = {key for key in officers if not units or self._ledger.authority.unit_of(key) in units}
-            rows.append(
-                head
-                | {
-                    "title": fields.get("title"),
-                    "version": fields.get("version"),
-                    "units": list(units),
-                    "in_force_from": fields.get("in_force_from"),
-                    "acknowledged": [
-                        author_view(self._ledger.authority, key) | {"time_ms": at} for key, at in sorted(done.items())
-                    ],
-                    "missing": [author_view(self._ledger.authority, key) for key in sorted(wanted - set(done))],
-                }
-            )
-        return self._board(rows, len(ids))
+        officers = [key for key, standing in self._ledger.authority.standings.items() if standing.rank == "officer"]
+        rows = [self._procedure_row(document, officers) for document in self.documents(ids[:ROWS_MAX])]
+        return {"rows": rows, "total": len(ids), "not_heard": self._absent()}
 
-    def custody(self, _: Mapping[str, Value]) -> Value:
-        """Exhibits; those with a pending move come first where not all fit."""
+    def _procedure_row(self, document: Document, officers: Sequence[PublicKey]) -> teamwork.ProcedureRow:
+        """Return the row of a procedure, with who has acknowledged it and which of `officers` still have to."""
+        authority, fields = self._ledger.authority, document.fields()
+        units = names(fields.get("to"))
+        first_ack_ms = {
+            step.author: step.time_ms for step in reversed(self._load_steps(document)) if step.step == "ack"
+        }
+        addressed = {key for key in officers if not units or authority.unit_of(key) in units}
+        return {
+            **self._common_keys("sop", document),
+            "title": fields.get("title"),
+            "version": fields.get("version"),
+            "units": units,
+            "in_force_from": fields.get("in_force_from"),
+            "acknowledged": [
+                {**author_row(authority, key), "time_ms": time_ms} for key, time_ms in sorted(first_ack_ms.items())
+            ],
+            "missing": [author_row(authority, key) for key in sorted(addressed - set(first_ack_ms))],
+        }
+
+    def list_exhibits(self) -> teamwork.CustodyAnswer:
         ids = self.ids("evidence")
         if len(ids) > ROWS_MAX:
             ids = list(dict.fromkeys([*self.ids("evidence", "pending"), *ids]))
-        return self._board([self.exhibit_row(one) for one in self.documents(ids[:ROWS_MAX])], len(ids))
+        rows = [self.exhibit_row(document) for document in self.documents(ids[:ROWS_MAX])]
+        return {"rows": rows, "total": len(ids), "not_heard": self._absent()}
 
-    def exhibit_row(self, document: Document) -> dict[str, Value]:
-        """One exhibit: every move with both sides' word, what is pending, and where masses or seals differ."""
+    def exhibit_row(self, document: Document) -> teamwork.ExhibitRow:
+        """Return the row of an exhibit, with every handover as both sides recorded it."""
         fields = document.fields()
-        kept = {name: plain(fields.get(name)) for name in ("exhibit_no", "object", "seal_no", "net_mass_g")}
-        return self._head("evidence", document) | kept | {"moves": self._moves(self._steps(document))}
+        return {
+            **self._common_keys("evidence", document),
+            "exhibit_no": plain(fields.get("exhibit_no")),
+            "object": plain(fields.get("object")),
+            "seal_no": plain(fields.get("seal_no")),
+            "net_mass_g": plain(fields.get("net_mass_g")),
+            "moves": self._handovers(self._load_steps(document)),
+        }
 
-    def moves(self, request: Mapping[str, Value]) -> Value:
-        """The moves of one exhibit, `record`, as needed to write its next move."""
-        record = request.get("record")
-        if not isinstance(record, bytes):
+    def list_moves(self, request: teamwork.MovesRequest) -> list[teamwork.MoveRow]:
+        record = request.record
+        if not record:
             return []
         marked = record_marks(self._ledger, self._projection, [record])[record]
-        moves = self._moves(step_operations(self._ledger, self._projection.steps_of(record)))
-        return [{**move, "record": record.hex(), "marked": marked} for move in moves if isinstance(move, dict)]
+        moves = self._handovers(step_operations(self._ledger, self._projection.steps_of(record)))
+        return [{**move, "record": record.hex(), "marked": marked} for move in moves]
 
-    def _moves(self, steps: list[Operation]) -> list[Value]:
+    def _handovers(self, steps: list[Operation]) -> list[teamwork.CustodyMove]:
+        """Pair each step that gives an exhibit with the step that takes it."""
         return [
             {
-                "give": self._side(move.give),
-                "take": None if move.take is None else self._side(move.take),
+                "give": self._custody_step(move.give),
+                "take": None if move.take is None else self._custody_step(move.take),
                 "difference_g": None if move.difference_g is None else f"{move.difference_g:f}",
                 "seal_differs": move.seal_differs,
             }
             for move in custody(steps)
         ]
 
-    def operations(self, request: Mapping[str, Value]) -> Value:
-        """Operations that have not ended, and which of them meet in place and time.
+    def _custody_step(self, step: Operation) -> teamwork.CustodyStep:
+        """Return a give or a take with its fields. No field can overwrite the entry's id, author or time."""
+        row: teamwork.CustodyStep = {
+            "seal_no": plain(step.fields.get("seal_no")),
+            "net_mass_g": plain(step.fields.get("net_mass_g")),
+            "id": step.id.hex(),
+            "short": short_id(self._ledger, step.id),
+            "time_ms": step.time_ms,
+            "author": author_row(self._ledger.authority, step.author),
+        }
+        own_fields = {name: plain(field) for name, field in step.fields.items()}
+        return cast("teamwork.CustodyStep", {**own_fields, **row})
 
-        "answer" is "conflict" where any do; else "unknown" where units were not heard from, which may have planned
-        one that is not here; else "none". request "all": those that have ended too.
-        """
+    def list_operations(self, request: teamwork.OperationsRequest) -> teamwork.OperationsAnswer:
         now_ms = wall_ms()
-        planned: list[tuple[dict[str, Any], Area | None]] = []
+        planned: list[tuple[teamwork.OperationRow, Area | None]] = []
         for document in self.documents(self.ids("operation")):
-            fields = document.fields()
-            place = area(fields)
-            if place is None or place.to_ms >= now_ms or request.get("all") is True:
-                kept = ("kind", "window", "area", "lead_unit", "participants")
-                row = self._head("operation", document) | {name: plain(fields.get(name)) for name in kept}
-                planned.append((row | {"meets": []}, place))
-        _note_meetings([(row, place) for row, place in planned if place is not None])
+            place = area(document.fields())
+            if place is None or place.to_ms >= now_ms or request.all:
+                planned.append((self._operation_row(document), place))
+        _note_overlaps([(row, place) for row, place in planned if place is not None])
         rows = [row for row, _ in planned]
         if len(rows) > ROWS_MAX:
             rows.sort(key=lambda row: not row["meets"])
-        board = self._board(rows[:ROWS_MAX], len(rows))
-        answer = "conflict" if any(row["meets"] for row in rows) else "unknown" if board["not_heard"] else "none"
-        return board | {"answer": answer, "now_ms": now_ms}
+        silent_nodes = self._absent()
+        if any(row["meets"] for row in rows):
+            verdict = "conflict"
+        else:
+            verdict = "unknown" if silent_nodes else "none"  # they may have planned one that has not arrived
+        return {
+            "rows": rows[:ROWS_MAX],
+            "total": len(rows),
+            "not_heard": silent_nodes,
+            "answer": verdict,
+            "now_ms": now_ms,
+        }
 
-    def records(self, request: Mapping[str, Value]) -> Value:
-        """The records of a `type`: their fields, with what a move or a service changed, and the latest such step."""
-        rows: list[Value] = []
-        type_name = str(request.get("type"))
-        ids = self.ids(type_name)
-        for document in self.documents(ids[:ROWS_MAX]):
-            head, steps = self._head(type_name, document), self._steps(document)
-            told = sorted((step for step in steps if step.step in _CHANGING), key=lambda step: (step.time_ms, step.id))
-            fields: dict[str, Value] = {name: plain(value) for name, value in document.fields().items()}
-            for step in told:
-                fields |= {name: plain(value) for name, value in step.fields.items() if name in _CHANGED}
-            latest = f"{told[-1].step} {told[-1].agency}/{told[-1].unit}" if told else ""
-            rows.append(head | {"fields": fields, "latest": latest})
-        return self._board(rows, len(ids))
+    def _operation_row(self, document: Document) -> teamwork.OperationRow:
+        fields = document.fields()
+        return {
+            **self._common_keys("operation", document),
+            "kind": plain(fields.get("kind")),
+            "window": plain(fields.get("window")),
+            "area": plain(fields.get("area")),
+            "lead_unit": plain(fields.get("lead_unit")),
+            "participants": plain(fields.get("participants")),
+            "meets": [],
+        }
 
-    # -- parts ------------------------------------------------------------------------------------
+    def list_records(self, request: teamwork.RecordsRequest) -> teamwork.RecordsAnswer:
+        ids = self.ids(request.type)
+        rows = [self._inventory_row(request.type, document) for document in self.documents(ids[:ROWS_MAX])]
+        return {"rows": rows, "total": len(ids), "not_heard": self._absent()}
+
+    def _inventory_row(self, type_name: str, document: Document) -> teamwork.InventoryRow:
+        """Return a record's fields as its moves, services and scores have left them, and the latest such step."""
+        updates = [step for step in self._load_steps(document) if step.step in _UPDATING_STEPS]
+        updates.sort(key=lambda step: (step.time_ms, step.id))
+        fields: Fields = {name: plain(field) for name, field in document.fields().items()}
+        for step in updates:
+            fields |= {name: plain(field) for name, field in step.fields.items() if name in _UPDATED_FIELDS}
+        latest = f"{updates[-1].step} {updates[-1].agency}/{updates[-1].unit}" if updates else ""
+        return {**self._common_keys(type_name, document), "fields": fields, "latest": latest}
 
     def ids(self, type_name: str, status: str = "") -> list[EntryId]:
-        """All records of a type that are not retracted, newest first; with a status only those, the first due first."""
-        listed = self._projection.listed(type_name, limit=SEQ_MAX)
+        """Return the ids of all records of a type that are not retracted, newest first.
+
+        With `status`, return only those that have it in the index, the earliest deadline first.
+        """
+        records = self._projection.listed(type_name, limit=SEQ_MAX)
         if status:
-            listed = [one for one in listed if status in one.status.split()]
-            listed.sort(key=lambda one: _NEVER_MS if one.due_ms is None else one.due_ms)
-        return [one.record for one in listed]
+            records = [listed for listed in records if status in listed.status.split()]
+            records.sort(key=lambda listed: _NEVER_MS if listed.due_ms is None else listed.due_ms)
+        return [listed.record for listed in records]
 
     def documents(self, ids: Sequence[bytes]) -> Iterator[Document]:
-        """The records with these ids, as they stand."""
-        for at in range(0, len(ids), _AT_ONCE):
-            yield from [one for _type, _entry, one in self._projection.documents(self._ledger, ids[at : at + _AT_ONCE])]
+        """Yield the current state of the records with these ids, loading them in batches."""
+        for start in range(0, len(ids), _BATCH_SIZE):
+            batch = self._projection.documents(self._ledger, ids[start : start + _BATCH_SIZE])
+            yield from [document for _type, _entry, document in batch]
 
-    def _board(self, rows: Iterable[Value], total: int) -> dict[str, Value]:
-        return {"rows": list(rows), "total": total, "not_heard": self._absent()}
-
-    def _steps(self, document: Document) -> list[Operation]:
+    def _load_steps(self, document: Document) -> list[Operation]:
         return step_operations(self._ledger, self._projection.steps_of(document.record))
 
-    def _head(self, type_name: str, document: Document) -> dict[str, Value]:
-        unit = self._ledger.authority.unit_of(self._me) if self._me is not None else ""
+    def _common_keys(self, type_name: str, document: Document) -> teamwork.BoardRow:
+        """Return the part of a record's row that is the same on every board."""
+        own_unit = self._ledger.authority.unit_of(self._me) if self._me is not None else ""
         fields = document.fields()
-        to = names(fields.get("to"))
+        addressees = names(fields.get("to"))
         return {
             "id": document.record.hex(),
             "short": short_id(self._ledger, document.record),
             "type": type_name,
-            "author": author_view(self._ledger.authority, document.author),
+            "author": author_row(self._ledger.authority, document.author),
             "time_ms": document.time_ms,
-            "to": list(to),
+            "to": addressees,
             "summary": summary(fields),
             "conflicts": len(document.conflicts()),
-            "for_us": unit != "" and unit in to,
+            "for_us": own_unit != "" and own_unit in addressees,
             "marked": document_mark(document),
         }
 
-    def _others(self, unit: str, document: Document, steps: list[Operation], voices: Voices) -> Value:
-        """The steps written in a unit's name by people who may not speak for it."""
-        to = names(document.fields().get("to"))
+    def _unauthorised_steps(
+        self, unit: str, document: Document, steps: list[Operation], voices: Voices
+    ) -> list[teamwork.UnauthorisedStep]:
+        """Return the steps that were written in a unit's name by people who may not speak for it."""
+        addressees = names(document.fields().get("to"))
         return [
             {
                 "short": short_id(self._ledger, step.id),
                 "time_ms": step.time_ms,
                 "step": step.step,
-                "author": author_view(self._ledger.authority, step.author),
+                "author": author_row(self._ledger.authority, step.author),
             }
-            for step in in_name_of(unit, to, steps, voices, document.agency)
+            for step in in_name_of(unit, addressees, steps, voices, document.agency)
         ]
 
-    def _side(self, step: Operation) -> Value:
-        """A give or a take. What the entry proves comes last: no field may stand in for its author or its time."""
-        return {
-            "seal_no": None,
-            "net_mass_g": None,
-            **{name: plain(value) for name, value in step.fields.items()},
-            "id": step.id.hex(),
-            "short": short_id(self._ledger, step.id),
-            "time_ms": step.time_ms,
-            "author": author_view(self._ledger.authority, step.author),
-        }
 
-    @staticmethod
-    def _plain(fields: Mapping[str, object]) -> dict[str, Value]:
-        return {name: value for name, value in fields.items() if value is None or isinstance(value, (str, int))}
-
-
-def _note_meetings(planned: list[tuple[dict[str, Any], Area]]) -> None:
-    """Name in each row the operations of other units that it meets. Cost: O(pairs that overlap in time)."""
-    running: list[tuple[dict[str, Any], Area]] = []
+def _note_overlaps(planned: list[tuple[teamwork.OperationRow, Area]]) -> None:
+    """Add to each row the operations of other units that it overlaps. Cost: O(pairs that overlap in time)."""
+    running: list[tuple[teamwork.OperationRow, Area]] = []
     for row, place in sorted(planned, key=lambda pair: pair[1].from_ms):
         running = [pair for pair in running if pair[1].to_ms >= place.from_ms]
         for other, other_place in running:
@@ -271,33 +314,37 @@ def _note_meetings(planned: list[tuple[dict[str, Any], Area]]) -> None:
         running.append((row, place))
 
 
-def note_meeting(one: dict[str, Any], other: dict[str, Any]) -> None:
-    """Let the rows of two operations name each other."""
-    for row, met in ((one, other), (other, one)):
-        if len(row["meets"]) < _MET_MAX:
-            row["meets"] = [*row["meets"], {"id": met["id"], "short": met["short"], "lead_unit": str(met["lead_unit"])}]
-
-
-def _late(units: list[Value]) -> list[Value]:
-    return [unit["unit"] for unit in units if isinstance(unit, dict) and unit["overdue"]]
+def note_meeting(first: teamwork.OperationRow, second: teamwork.OperationRow) -> None:
+    """Add each of two overlapping operations to the other's "meets"."""
+    for row, other in ((first, second), (second, first)):
+        if len(row["meets"]) < _OVERLAPS_MAX:
+            overlap: teamwork.OverlappingOperation = {
+                "id": other["id"],
+                "short": other["short"],
+                "lead_unit": str(other["lead_unit"]),
+            }
+            row["meets"] = [*row["meets"], overlap]
 
 
 def receipts_due(ledger: Ledger, projection: Index, me: PublicKey, after: int) -> tuple[list[EntryId], int]:
-    """Records that arrived after `after`, are for this node's unit, and have no receipt by this node yet.
+    """Return the records for this node's unit that arrived after `after` and have no receipt by this node yet.
 
-    Oldest first; with the arrival number to go on after. Cost: O(such records).
+    They come oldest first, with the arrival to pass as `after` the next time. Cost: O(records of these types since).
     """
     unit = ledger.authority.unit_of(me)
-    stop = projection.cursor() - 1
+    last_indexed = projection.cursor() - 1
     if not unit:
         return [], after
-    found: list[tuple[int, EntryId]] = []
+    due: list[tuple[int, EntryId]] = []
     for type_name in RECEIPTED:
         for listed in projection.listed(type_name, after=after, limit=SEQ_MAX):
-            document = projection.document(ledger, listed.record)
-            if document is None or unit not in names(document[1].fields().get("to")):
+            stored = projection.document(ledger, listed.record)
+            if stored is None or unit not in names(stored[1].fields().get("to")):
                 continue
             steps = step_operations(ledger, projection.steps_of(listed.record))
             if not any(step.author == me and step.step == "receipt" for step in steps):
-                found.append((listed.arrival, listed.record))
-    return [record for _, record in sorted(found)], stop
+                due.append((listed.arrival, listed.record))
+    return [record for _, record in sorted(due)], last_indexed
+
+
+keep_moved_members(Boards)

@@ -1,4 +1,4 @@
-"""Drafts a node's own checkpoints, and its alarms about other nodes' (SPEC.md 15.1, 15.2).
+"""Drafts a node's own checkpoints, and its alarms about other nodes' checkpoints (SPEC.md 15.1, 15.2).
 
 The drafts depend only on the store and the index, so a restart changes nothing: the last checkpoint and
 the alarms that were raised are read from the node's own log.
@@ -8,7 +8,7 @@ from typing import Final
 
 from keys.errors import FormatError
 from keys.signing import PublicKey, SigningKey
-from ledger.entries import checkpoint_store as attest
+from ledger.entries import checkpoint_store
 from ledger.entries.ledger import Ledger
 from ledger.entries.rows import log_of, said_at, seqs_of
 from ledger.search.index import Index
@@ -17,61 +17,66 @@ from protocol.entry import EntryId
 from protocol.frame import Draft
 
 ALARM: Final = "alarm"
-ALARMS_MAX: Final = 100  # written together
+ALARMS_MAX: Final = 100  # that are written together
 
 
 def is_due(ledger: Ledger, me: PublicKey) -> bool:
-    """Whether there is something to attest: anything but checkpoints has changed since this node's last one.
+    """Return whether anything but checkpoints has changed since this node's last checkpoint.
 
-    Nothing is while an act is here that this program does not know: it may change what counts.
+    No checkpoint is due while the ledger has an act that this version does not know: it may change what counts.
     """
     if not ledger.authority.is_node(me) or ledger.authority.unknown:
         return False
     with ledger.storage.read() as view:
-        return attest.is_due(view, me)
+        return checkpoint_store.is_due(view, me)
 
 
 def last_ms(ledger: Ledger, me: PublicKey) -> int:
-    """When this node's last checkpoint was written, by its own clock; 0: never."""
+    """Return when this node wrote its last checkpoint, by its own clock; 0 if it has written none."""
     with ledger.storage.read() as view:
-        mine = attest.latest(view, me)
-    return 0 if mine is None else mine.time_ms
+        last = checkpoint_store.latest(view, me)
+    return 0 if last is None else last.time_ms
 
 
 def draft_checkpoint(ledger: Ledger, signer: SigningKey) -> list[Draft]:
-    """The entries of a checkpoint of what counts now; none where nothing has changed. O(logs).
+    """Return the entries of a checkpoint of what counts now; none if nothing has changed. Cost: O(logs).
 
-    None either while an unknown act is here: it may have come while the checkpoint waited for its time.
+    There are none either while the ledger has an unknown act, which may have arrived after `is_due` was called.
     """
     if ledger.authority.unknown:
         return []
     with ledger.storage.read() as view:
-        return [(attest.KIND, body, ()) for body in attest.draft_next(view, signer, ledger.network_id)]
+        bodies = checkpoint_store.draft_next(view, signer, ledger.network_id)
+        return [(checkpoint_store.KIND, body, ()) for body in bodies]
 
 
 def draft_alarms(ledger: Ledger, search: Index, me: PublicKey) -> list[Draft]:
-    """An alarm on each checkpoint of another node that differs and on which this node has raised none.
+    """Return an alarm for each checkpoint of another node that differs, unless this node has raised one already.
 
-    None by a node that has to be upgraded: it may be the one that is wrong.
+    A node that needs an upgrade raises none, because it may be the one that is wrong.
     """
-    found = sorted(one for one in search.judged("differs") if one.node != me)
-    if not found or not ledger.authority.may_write(me) or ledger.authority.unknown:
+    differing = sorted(checkpoint for checkpoint in search.judged("differs") if checkpoint.node != me)
+    if not differing or not ledger.authority.may_write(me) or ledger.authority.unknown:
         return []
-    raised = _alarms_of(ledger, me)
-    due = [Alarm(one.id, one.here) for one in found if one.id not in raised and one.here is not None][:ALARMS_MAX]
-    return [(ALARM, encode_alarm(alarm), (alarm.checkpoint,)) for alarm in due]
+    reported_ids = _reported_checkpoints(ledger, me)
+    alarms = [
+        Alarm(checkpoint.id, checkpoint.here)
+        for checkpoint in differing
+        if checkpoint.id not in reported_ids and checkpoint.here is not None
+    ]
+    return [(ALARM, encode_alarm(alarm), (alarm.checkpoint,)) for alarm in alarms[:ALARMS_MAX]]
 
 
-def _alarms_of(ledger: Ledger, node: PublicKey) -> set[EntryId]:
-    """The checkpoints on which a node has raised an alarm."""
-    found = set()
+def _reported_checkpoints(ledger: Ledger, node: PublicKey) -> set[EntryId]:
+    """Return the ids of the checkpoints on which a node has raised an alarm."""
+    checkpoint_ids = set()
     with ledger.storage.read() as view:
         log = log_of(view, node)
         if log is None:
             return set()
         for seq in seqs_of(view, log, ALARM, 0, log.held):
             try:
-                found.add(parse_alarm(said_at(view, log, seq).body or b"").checkpoint)
+                checkpoint_ids.add(parse_alarm(said_at(view, log, seq).body or b"").checkpoint)
             except FormatError:
-                continue  # it was not written by this program, and says nothing
-    return found
+                continue  # another program wrote it, and a malformed alarm says nothing
+    return checkpoint_ids

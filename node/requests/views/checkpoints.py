@@ -1,6 +1,6 @@
-"""Requests about checkpoints: each node's status, one checkpoint in full, receipts, alarms (SPEC.md 15.2).
+"""Answers about checkpoints: each node's state, one checkpoint in full, receipts and alarms (SPEC.md 15.2).
 
-Verdicts come from the index (`ledger/search/sqlite/comparison.py`), everything else from the store.
+Verdicts come from the index (`ledger/search/sqlite/comparison.py`), and everything else from the store.
 """
 
 from collections.abc import Callable, Mapping
@@ -9,6 +9,7 @@ from itertools import islice
 from typing import Final
 
 from keys.errors import FormatError, StorageError, UsageError
+from keys.moved import keep_moved_members
 from keys.signing import PublicKey
 from ledger.authority.evaluate import Standing
 from ledger.entries.checkpoint_store import KIND, checkpoints_in, latest
@@ -18,29 +19,46 @@ from ledger.entries.old_rules import counts_as_released
 from ledger.entries.rows import held_id, log_of, said_at, seqs_back
 from ledger.entries.versions import versions
 from ledger.entries.what_counts import may_count
-from ledger.records.view import author_view, short_id
+from ledger.records.view import short_id
 from ledger.search.index import HISTORY_MAX, Index, JudgedCheckpoint
 from ledger.storage import Reader
 from ledger.storage.layout import PLACE, LogState, decode_log
+from node.api.calls.checkpoints import (
+    AlarmRow,
+    CheckpointAnswer,
+    CheckpointRequest,
+    CheckpointRow,
+    CheckpointStatus,
+    CountMismatch,
+    EntryBacklog,
+    HeldBackEntries,
+    HeldBackLog,
+    NodeCheckpoints,
+    NodeReceipt,
+    ReceiptsRequest,
+    ReceiptsRow,
+)
 from node.requests.views.checkpoint_writer import ALARM
+from node.requests.views.rows import author_row
 from node.system.clock import wall_ms
 from protocol.body import Alarm, parse_alarm
 from protocol.checkpoint import State, note_key, parse_checkpoint, render_note
-from protocol.codec import Value, unpack_row
+from protocol.codec import unpack_row
 from protocol.entry import Entry, EntryId
 
-ALARMS_MAX: Final = 100  # shown
-LOGS_MAX: Final = 20  # of those held back, shown for each node
-_DIFFERING_MAX: Final = 10  # of one node, shown
-
+ALARMS_MAX: Final = 100  # in one answer
+LOGS_MAX: Final = 20  # that are listed for each node as held back or as differing
+_FAULTY_MAX: Final = 10  # differing or malformed checkpoints that are listed for each node
 
 Held = Callable[[PublicKey], Mapping[PublicKey, int] | None]
+_Logs = Mapping[PublicKey, LogState]
 
 
 class CheckpointRequests:
-    """Reads one ledger and its index; `me` is the node's own key.
+    """Reads one ledger and its index. `me` is the node's own key.
 
-    held: how many entries of the council's logs, and of its own, a node had when it last held the same as this one.
+    `held` returns how many entries of the council's logs, and of its own log, a node had when it last held the same
+    entries as this one.
     """
 
     def __init__(self, ledger: Ledger, projection: Index, me: PublicKey | None, held: Held = lambda _: None) -> None:
@@ -49,135 +67,124 @@ class CheckpointRequests:
         self._projection = projection
         self._me = me
 
-    # -- how the nodes stand ----------------------------------------------------------------------
-
-    def status(self) -> dict[str, Value]:
-        """For every certified node: its last checkpoint, what is wrong, held back, not attested; and the alarms."""
-        ledger = self._ledger
-        stated = versions(ledger)
-        with ledger.storage.read() as view:
-            logs = {PublicKey(key): decode_log(key, raw) for key, raw in view.scan("logs")}
-            rows: list[Value] = []
-            rows += [
-                self._node(view, standing, logs) | {"checkpoint_s": stated[standing.key].checkpoint_s}
-                for standing in self._nodes()
+    def status(self) -> CheckpointStatus:
+        """Return the alarms, and for every certified node its last checkpoint and how that compares with this node."""
+        node_versions = versions(self._ledger)
+        with self._ledger.storage.read() as view:
+            logs = _read_logs(view)
+            rows = [
+                self._node_row(view, standing.key, logs, node_versions[standing.key].checkpoint_s)
+                for standing in self._certified_nodes()
             ]
         return {"nodes": rows, "alarms": self.alarms()}
 
-    def lacks(self, held: Mapping[PublicKey, Mapping[PublicKey, int]]) -> dict[PublicKey, Value]:
-        """For each node: how many entries that count here it is not known to have, and the date of the oldest.
+    def lacks(self, held: Mapping[PublicKey, Mapping[PublicKey, int]]) -> dict[PublicKey, EntryBacklog]:
+        """Return, for each node, the entries that count here and that it is not known to have, except checkpoints.
 
-        held: how much of each log the node was seen to hold, beside what it attests. Checkpoints are not counted.
+        `held` gives the size of each log that a node was seen to hold, in addition to what it attests.
         """
-        found: dict[PublicKey, Value] = {}
+        backlogs: dict[PublicKey, EntryBacklog] = {}
         with self._ledger.storage.read() as view:
-            logs = {PublicKey(key): decode_log(key, raw) for key, raw in view.scan("logs")}
-            for node, sizes in held.items():
-                attested: dict[PublicKey, int] = {}
-                with suppress(StorageError):  # `status` tells of the index
-                    attested = _sizes(self._projection.attested(node))
-                attested |= {key: size for key, size in sizes.items() if size > attested.get(key, 0)}
-                found[node] = _behind(view, attested, {key: log for key, log in logs.items() if key != node})
-        return found
+            logs = _read_logs(view)
+            for node, seen_sizes in held.items():
+                sizes: dict[PublicKey, int] = {}
+                with suppress(StorageError):  # `status` reports a failed index
+                    sizes = _log_sizes(self._projection.attested(node))
+                sizes |= {key: size for key, size in seen_sizes.items() if size > sizes.get(key, 0)}
+                backlogs[node] = _backlog(view, sizes, {key: log for key, log in logs.items() if key != node})
+        return backlogs
 
-    def _nodes(self) -> list[Standing]:
+    def _certified_nodes(self) -> list[Standing]:
         authority = self._ledger.authority
-        return [known for key, known in sorted(authority.standings.items()) if authority.is_node(key)]
+        return [standing for key, standing in sorted(authority.standings.items()) if authority.is_node(key)]
 
-    def _node(self, view: Reader, standing: Standing, logs: Mapping[PublicKey, LogState]) -> dict[str, Value]:
-        node, index = standing.key, self._projection
+    def _node_row(self, view: Reader, node: PublicKey, logs: _Logs, checkpoint_s: int) -> NodeCheckpoints:
+        """Return how one node's checkpoints compare with this ledger."""
+        index = self._projection
         state, last = index.attested(node), index.last_checkpoint(node)
-        differing: list[Value] = [one.id.hex() for one in index.judged("differs", node, _DIFFERING_MAX)]
-        malformed: list[Value] = [one.id.hex() for one in index.judged("malformed", node, _DIFFERING_MAX)]
-        held = held_then(self._held(node), node, last.seq if last is not None else 0, state)
+        held_sizes = held_then(self._held(node), node, last.seq if last is not None else 0, state)
         return {
-            **author_view(self._ledger.authority, node),
+            **author_row(self._ledger.authority, node),
             "me": node == self._me,
-            "checkpoint": _row(last) if last is not None else None,
-            "differing": differing,
-            "malformed": malformed,
+            "checkpoint": _checkpoint_row(last) if last is not None else None,
+            "checkpoint_s": checkpoint_s,
+            "differing": [judged.id.hex() for judged in index.judged("differs", node, _FAULTY_MAX)],
+            "malformed": [judged.id.hex() for judged in index.judged("malformed", node, _FAULTY_MAX)],
             "held_back": self._held_back(node, state, logs),
-            "behind": _behind(view, _sizes(state), logs),
+            "behind": _backlog(view, _log_sizes(state), logs),
             "differs_since_ms": index.differs_since_ms(node),
-            "otherwise": self._otherwise(view, state, logs, held) if last is not None else None,
+            "otherwise": self._count_mismatch(view, state, logs, held_sizes) if last is not None else None,
         }
 
-    def _otherwise(
-        self, view: Reader, state: State, logs: Mapping[PublicKey, LogState], held: Mapping[PublicKey, int]
-    ) -> dict[str, Value] | None:
-        """The logs that a node's last checkpoint counts differently despite the same acts; None if there are none.
-
-        released: it is of version 0.1, which reads some acts otherwise.
-        """
-        mismatch = counted_otherwise(view, self._ledger.authority, state, logs, held)
-        if not mismatch:
+    def _count_mismatch(
+        self, view: Reader, state: State, logs: _Logs, held_sizes: Mapping[PublicKey, int]
+    ) -> CountMismatch | None:
+        """Return the logs that a node's last checkpoint counts differently despite the same acts, or None."""
+        keys = counted_otherwise(view, self._ledger.authority, state, logs, held_sizes)
+        if not keys:
             return None
-        listed: list[Value] = []
-        listed += [author_view(self._ledger.authority, key) for key in mismatch[:LOGS_MAX]]
-        released = counts_as_released(self._ledger, {key: state.get(key, (0, None))[0] for key in mismatch})
-        return {"logs": listed, "differing": len(mismatch), "released": released}
+        return {
+            "logs": [author_row(self._ledger.authority, key) for key in keys[:LOGS_MAX]],
+            "differing": len(keys),
+            "released": counts_as_released(self._ledger, {key: state.get(key, (0, None))[0] for key in keys}),
+        }
 
-    def _held_back(self, node: PublicKey, state: State, logs: Mapping[PublicKey, LogState]) -> dict[str, Value]:
-        """The entries that a node's last checkpoint attests and that are missing here, if they would count."""
+    def _held_back(self, node: PublicKey, state: State, logs: _Logs) -> HeldBackEntries:
+        """Return the entries that a node's last checkpoint attests and that are missing here, if they would count."""
         authority = self._ledger.authority
-        listed: list[Value] = []
-        total, since = 0, []
-        for key, (size, _) in sorted(state.items()):
+        rows: list[HeldBackLog] = []
+        for key, (attested_size, _) in sorted(state.items()):
             log = logs.get(key)
-            held = log.held if log is not None else 0
-            if held >= size or may_count(key, log, authority) < size:
+            size_here = log.held if log is not None else 0
+            if size_here >= attested_size or may_count(key, log, authority) < attested_size:
                 continue
-            seen_ms = self._projection.lacking_since_ms(node, key, held)
-            total += size - held
-            since.append(seen_ms if seen_ms is not None else wall_ms())
-            if len(listed) < LOGS_MAX:
-                listed.append(author_view(authority, key) | {"entries": size - held, "since_ms": since[-1]})
-        return {"entries": total, "since_ms": min(since, default=None), "logs": listed}
+            seen_ms = self._projection.lacking_since_ms(node, key, size_here)
+            since_ms = seen_ms if seen_ms is not None else wall_ms()
+            rows.append({**author_row(authority, key), "entries": attested_size - size_here, "since_ms": since_ms})
+        return {
+            "entries": sum(row["entries"] for row in rows),
+            "since_ms": min((row["since_ms"] for row in rows), default=None),
+            "logs": rows[:LOGS_MAX],
+        }
 
-    def alarms(self) -> list[Value]:
-        """The newest alarms that nodes have raised and that count: by whom, about which checkpoint of whom."""
+    def alarms(self) -> list[AlarmRow]:
+        """Return the newest alarms that count: who raised each, and about whose checkpoint."""
         ledger = self._ledger
-        found: list[tuple[Entry, Alarm]] = []
+        alarms: list[tuple[Entry, Alarm]] = []
         with ledger.storage.read() as view:
             for key, standing in ledger.authority.standings.items():
                 log = log_of(view, key) if standing.rank == "node" else None
-                for known in _last_of(view, log, ALARM, ALARMS_MAX) if log is not None else ():
-                    entry = ledger.entry(known)
-                    with suppress(FormatError):  # then it says nothing; `hamkor log` shows it
-                        found += [] if entry is None else [(entry, parse_alarm(entry.plain or b""))]
-        rows: list[Value] = []
-        for entry, alarm in sorted(found, key=lambda pair: -pair[0].time_ms)[:ALARMS_MAX]:
-            about = ledger.entry(alarm.checkpoint)
+                ids = _last_ids(view, log, ALARM, ALARMS_MAX) if log is not None else []
+                for entry in filter(None, map(ledger.entry, ids)):
+                    with suppress(FormatError):  # a malformed alarm says nothing; `hamkor log` shows it
+                        alarms.append((entry, parse_alarm(entry.plain or b"")))
+        rows: list[AlarmRow] = []
+        for entry, alarm in sorted(alarms, key=lambda pair: -pair[0].time_ms)[:ALARMS_MAX]:
+            checkpoint = ledger.entry(alarm.checkpoint)
             rows.append(
                 {
                     "id": entry.id.hex(),
                     "time_ms": entry.time_ms,
-                    "by": author_view(ledger.authority, entry.key),
+                    "by": author_row(ledger.authority, entry.key),
                     "checkpoint": alarm.checkpoint.hex(),
                     "root": alarm.root.hex(),
-                    "about": author_view(ledger.authority, about.key) if about is not None else None,
+                    "about": author_row(ledger.authority, checkpoint.key) if checkpoint is not None else None,
                 }
             )
         return rows
 
-    # -- checkpoints ------------------------------------------------------------------------------
-
-    def checkpoints(self, _: Mapping[str, Value]) -> Value:
-        """The last checkpoint of every certified node; None for one that has written none."""
-        return self.status()["nodes"]
-
-    def checkpoint(self, request: Mapping[str, Value]) -> Value:
-        """One checkpoint in full, with its signed note: the one whose id begins so, or a node's last; "": our own."""
-        ledger, named = self._ledger, str(request.get("name") or "")
-        entry = self._checkpoint_entry(named)
+    def show_checkpoint(self, request: CheckpointRequest) -> CheckpointAnswer | None:
+        """Return one checkpoint in full with its signed note, or None if that node has written none."""
+        ledger = self._ledger
+        entry = self._find_checkpoint(request.name or "")
         if entry is None:
             return None
-        view: dict[str, Value] = {
+        answer: CheckpointAnswer = {
             "id": entry.id.hex(),
             "short": short_id(ledger, entry.id),
             "seq": entry.seq,
             "time_ms": entry.time_ms,
-            "author": author_view(ledger.authority, entry.key),
+            "author": author_row(ledger.authority, entry.key),
             "status": ledger.status(entry),
             "verdict": None,
             "fault": "",
@@ -187,126 +194,127 @@ class CheckpointRequests:
             "heads": [],
         }
         judged = self._projection.checkpoint(entry.id)
-        view |= _row(judged) if judged is not None else {}
+        if judged is not None:
+            answer = {**answer, **_checkpoint_row(judged)}
         try:
-            said = parse_checkpoint(entry.plain or b"")
+            checkpoint = parse_checkpoint(entry.plain or b"")
         except FormatError as error:
-            return view | {"verdict": "malformed", "fault": str(error)}
-        with ledger.storage.read() as reader:
-            whole = latest(reader, entry.key, entry.seq + 1)
-        heads = whole.whole.heads if whole is not None and whole.id == entry.id else said.heads
-        listed: list[Value] = [
-            author_view(ledger.authority, head.key) | {"size": head.size, "id": head.id.hex() if head.id else None}
-            for head in heads
-        ]
-        return view | {
-            "root": said.root.hex(),
-            "logs": said.logs,
-            "entries": said.entries,
-            "full": said.full,
-            "heads": listed,
-            "note": render_note(entry.key, ledger.network_id, said).decode(),
+            return {**answer, "verdict": "malformed", "fault": str(error)}
+        with ledger.storage.read() as view:
+            stored = latest(view, entry.key, entry.seq + 1)
+        heads = stored.whole.heads if stored is not None and stored.id == entry.id else checkpoint.heads
+        return {
+            **answer,
+            "root": checkpoint.root.hex(),
+            "logs": checkpoint.logs,
+            "entries": checkpoint.entries,
+            "full": checkpoint.full,
+            "heads": [
+                {**author_row(ledger.authority, head.key), "size": head.size, "id": head.id.hex() if head.id else None}
+                for head in heads
+            ],
+            "note": render_note(entry.key, ledger.network_id, checkpoint).decode(),
         }
 
-    def _checkpoint_entry(self, named: str) -> Entry | None:
-        """The checkpoint with that id, or that node's last one. Raises UsageError if `named` is neither."""
+    def _find_checkpoint(self, name: str) -> Entry | None:
+        """Return the checkpoint whose id begins with `name`, or the last one of that node; for "", this node's last.
+
+        Raises UsageError if `name` is neither, or is ambiguous.
+        """
         ledger = self._ledger
-        if named:
+        if name:
             with suppress(FormatError):
-                ids = [known for known in ledger.ids_with(named) if self._is_checkpoint(known)]
+                ids = [entry_id for entry_id in ledger.ids_with(name) if self._is_checkpoint(entry_id)]
                 if len(ids) > 1:
                     raise UsageError(
-                        "{named} is the beginning of several checkpoints' ids; give more digits", named=named
+                        "{named} is the beginning of several checkpoints' ids; give more digits", named=name
                     )
                 if ids:
                     return ledger.entry(ids[0])
-        key = self._one_node(named) if named else self._me
+        key = self._find_node(name) if name else self._me
         if key is None:
             return None
         with ledger.storage.read() as view:
-            found = latest(view, key)
-        return None if found is None else ledger.entry(found.id)
+            last = latest(view, key)
+        return None if last is None else ledger.entry(last.id)
 
     def _is_checkpoint(self, entry_id: EntryId) -> bool:
         entry = self._ledger.entry(entry_id)
         return entry is not None and entry.kind == KIND
 
-    def _one_node(self, name: str) -> PublicKey:
-        wanted = name.casefold()
-        nodes = [known for known in self._ledger.authority.standings.values() if known.rank == "node"]
-        exact = [known.key for known in nodes if wanted in (known.name.casefold(), known.unit)]
-        found = exact or [known.key for known in nodes if known.key.hex().startswith(wanted)]
-        if len(found) != 1:
+    def _find_node(self, name: str) -> PublicKey:
+        """Return the key of the only node with this name, unit or first digits. Raises UsageError."""
+        folded = name.casefold()
+        nodes = [standing for standing in self._ledger.authority.standings.values() if standing.rank == "node"]
+        by_name = [node.key for node in nodes if folded in (node.name.casefold(), node.unit)]
+        matches = by_name or [node.key for node in nodes if node.key.hex().startswith(folded)]
+        if len(matches) != 1:
             raise UsageError(
-                "{name} names no node and no checkpoint, or several; see hamkor checkpoint show", name=repr(name)
+                "{name} names no node and no checkpoint, or several",
+                name=repr(name),
+                hint="see hamkor checkpoint show",
             )
-        return found[0]
+        return matches[0]
 
-    # -- receipts ---------------------------------------------------------------------------------
-
-    def receipts(self, request: Mapping[str, Value]) -> Value:
-        """For the entry whose id begins with `prefix`, by which checkpoint each node first attested it.
-
-        all: for each step on that record, too. None: no id has that prefix.
-        """
-        ledger, prefix = self._ledger, str(request.get("prefix") or "").strip()
+    def list_receipts(self, request: ReceiptsRequest) -> list[ReceiptsRow] | None:
+        """Return by which checkpoint each node first attested an entry, or None if no id has that prefix."""
+        ledger, prefix = self._ledger, request.prefix.strip()
         ids = ledger.ids_with(prefix) if prefix else []
         if len(ids) > 1:
             raise UsageError("{prefix} is the beginning of several ids; give more digits", prefix=prefix)
-        entry = ledger.entry(ids[0]) if ids else None
-        if entry is None:
+        named_entry = ledger.entry(ids[0]) if ids else None
+        if named_entry is None:
             return None
-        entries = [entry]
-        if request.get("all") is True and entry.kind == "record":
-            found = (ledger.entry(step) for step in self._projection.steps_of(entry.id, HISTORY_MAX))
-            entries += [step for step in found if step is not None]
-        rows: list[Value] = []
+        entries = [named_entry]
+        if request.all and named_entry.kind == "record":
+            entries += filter(None, map(ledger.entry, self._projection.steps_of(named_entry.id, HISTORY_MAX)))
         with ledger.storage.read() as view:
-            rows += [
+            return [
                 {
-                    "id": item.id.hex(),
-                    "short": short_id(ledger, item.id),
-                    "kind": item.kind,
-                    "time_ms": item.time_ms,
-                    "status": ledger.status(item),
-                    "author": author_view(ledger.authority, item.key),
-                    "nodes": self._receipts(view, item),
+                    "id": entry.id.hex(),
+                    "short": short_id(ledger, entry.id),
+                    "kind": entry.kind,
+                    "time_ms": entry.time_ms,
+                    "status": ledger.status(entry),
+                    "author": author_row(ledger.authority, entry.key),
+                    "nodes": self._node_receipts(view, entry),
                 }
-                for item in entries
+                for entry in entries
             ]
-        return rows
 
-    def _receipts(self, view: Reader, entry: Entry) -> list[Value]:
-        """A row for each certified node, by unit: its checkpoint, or None while it has not attested the entry."""
-        ledger = self._ledger
+    def _node_receipts(self, view: Reader, entry: Entry) -> list[NodeReceipt]:
+        """Return a row for each node that is certified or has attested the entry, sorted by unit and name."""
+        authority = self._ledger.authority
         log = log_of(view, entry.key)
-        mine = log is not None and held_id(view, log, entry.seq) == entry.id
-        nodes = {standing.key for standing in self._nodes()} | self._projection.attesting(entry.key)
-        rows: list[tuple[str, dict[str, Value]]] = []
+        is_on_our_branch = log is not None and held_id(view, log, entry.seq) == entry.id
+        nodes = {standing.key for standing in self._certified_nodes()} | self._projection.attesting(entry.key)
+        rows: list[NodeReceipt] = []
         for node in sorted(nodes):
-            found = self._first(view, log, node, entry.seq) if mine and log is not None else None
-            if found is not None or ledger.authority.is_node(node):
-                who = author_view(ledger.authority, node)
-                rows.append((f"{who['unit']} {who['name']}", who | {"checkpoint": found}))
-        return [row for _, row in sorted(rows, key=lambda pair: pair[0])]
+            first = self._first_attesting(view, log, node, entry.seq) if is_on_our_branch and log is not None else None
+            if first is not None or authority.is_node(node):
+                rows.append({**author_row(authority, node), "checkpoint": first})
+        return sorted(rows, key=lambda row: f"{row['unit']} {row['name']}")
 
-    def _first(self, view: Reader, log: LogState, node: PublicKey, seq: int) -> dict[str, Value] | None:
-        """The first checkpoint of a node whose state has the entry held at that place."""
-        found = self._projection.first_attesting(node, log.key, seq)
-        while found is not None:
-            if held_id(view, log, found.size - 1) == found.last:  # the same branch as ours up to there
-                return _row(found.checkpoint)
-            found = self._projection.first_attesting(node, log.key, seq, found.checkpoint.seq)
+    def _first_attesting(self, view: Reader, log: LogState, node: PublicKey, seq: int) -> CheckpointRow | None:
+        """Return the first checkpoint of `node` that attests the entry that this node holds at `seq` of `log`."""
+        attested = self._projection.first_attesting(node, log.key, seq)
+        while attested is not None:
+            if held_id(view, log, attested.size - 1) == attested.last:  # it is on our branch up to there
+                return _checkpoint_row(attested.checkpoint)
+            attested = self._projection.first_attesting(node, log.key, seq, attested.checkpoint.seq)
         return None
 
 
-def _last_of(view: Reader, log: LogState, kind: str, most: int) -> list[bytes]:
-    """The ids of a log's last entries of a kind that count, the last first, at most so many."""
-    return [said_at(view, log, seq).id for seq in islice(seqs_back(view, log, kind, log.size), most)]
+def _read_logs(view: Reader) -> dict[PublicKey, LogState]:
+    return {PublicKey(key): decode_log(key, raw) for key, raw in view.scan("logs")}
 
 
-def _row(judged: JudgedCheckpoint) -> dict[str, Value]:
-    """A judged checkpoint as plain values."""
+def _last_ids(view: Reader, log: LogState, kind: str, count_max: int) -> list[bytes]:
+    """Return the ids of a log's last entries of one kind that count, the newest first."""
+    return [said_at(view, log, seq).id for seq in islice(seqs_back(view, log, kind, log.size), count_max)]
+
+
+def _checkpoint_row(judged: JudgedCheckpoint) -> CheckpointRow:
     return {
         "id": judged.id.hex(),
         "seq": judged.seq,
@@ -319,28 +327,31 @@ def _row(judged: JudgedCheckpoint) -> dict[str, Value]:
     }
 
 
-def _sizes(state: State) -> dict[PublicKey, int]:
+def _log_sizes(state: State) -> dict[PublicKey, int]:
     return {key: size for key, (size, _last) in state.items()}
 
 
-def _behind(view: Reader, sizes: Mapping[PublicKey, int], logs: Mapping[PublicKey, LogState]) -> dict[str, Value]:
-    """How much counts here, checkpoints left out, beyond these sizes of logs; and when the oldest of it was written."""
-    total, since = 0, []
+def _backlog(view: Reader, sizes: Mapping[PublicKey, int], logs: _Logs) -> EntryBacklog:
+    """Count the entries beyond these log sizes that count here, except checkpoints, and date the oldest."""
+    total, first_times = 0, []
     for key, log in logs.items():
         size = sizes.get(key, 0)
         missing = log.size - size - (checkpoints_in(view, log, size, log.size) if log.size > size else 0)
         if missing > 0:
             total += missing
-            since.append(_first_time(view, log, size))
-    return {"entries": total, "since_ms": min(since, default=None)}
+            first_times.append(_first_time_ms(view, log, size))
+    return {"entries": total, "since_ms": min(first_times, default=None)}
 
 
-def _first_time(view: Reader, log: LogState, seq: int) -> int:
-    """When the first entry from `seq` on that is no checkpoint was written, by its author's clock."""
+def _first_time_ms(view: Reader, log: LogState, seq: int) -> int:
+    """Return the date of the first entry from `seq` on that is not a checkpoint, by its author's clock."""
     time_ms = 0
     for _, raw in view.scan("rows", PLACE.pack(log.number, seq), PLACE.pack(log.number, log.size)):
-        kind, at = unpack_row(raw[32:])[:2]
-        time_ms = at if isinstance(at, int) else 0
+        kind, written = unpack_row(raw[32:])[:2]
+        time_ms = written if isinstance(written, int) else 0
         if kind != KIND:
             break
     return time_ms
+
+
+keep_moved_members(CheckpointRequests)

@@ -1,253 +1,280 @@
-"""Requests about erasing a text: its steps, links and readers, and which nodes have erased it (SPEC.md 14)."""
+"""Answers about erasing a text: its steps, links and readers, and which nodes have erased it (SPEC.md 14)."""
+
+from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator
-from typing import Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from keys.errors import FormatError, UsageError
 from keys.signing import PublicKey
+from keys.translatable import told
 from ledger.authority.erasure_orders import KEYS_MIN, ErasureOrder, agencies_of, agreed, may_erase
 from ledger.entries.eraser import goes_with, is_erased, text_state, void_texts, words_on
-from ledger.entries.ledger import Ledger
 from ledger.entries.versions import versions
-from ledger.records.view import author_view, short_id
-from ledger.search.index import Index
+from ledger.records.view import short_id
 from node.requests.views.key_lookup import meant, refusal
+from node.requests.views.rows import author_row
 from protocol.body import parse_consultation
-from protocol.codec import Value
-from protocol.entry import Entry, EntryId
-from protocol.erasure import TEXTS, Erasure, parse_erasure
+from protocol.erasure import TEXTS, parse_erasure
 from protocol.limits import CLOCK_QUIET_MS, SEQ_MAX
 from protocol.version import RELEASED
 
-_SHOWN: Final = 100
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+
+    from ledger.entries.ledger import Ledger
+    from ledger.search.index import Index
+    from node.api.calls.erasures import (
+        ErasureAnswer,
+        LostNode,
+        NodeErasureState,
+        PastReading,
+        SealedStepRow,
+        VoidAnswer,
+    )
+    from node.api.calls.records import ErasedState, ErasureOrderRow
+    from protocol.entry import Entry, EntryId
+    from protocol.erasure import Erasure
+
+_LISTED_MAX: Final = 100  # links, and readings
+_STEPS_MAX: Final = 10_000  # that are counted
 
 
-def erasure_view(ledger: Ledger, search: Index, entry: Entry, me: PublicKey | None, key: Value) -> Value:
-    """The facts to review before erasing a text, and the progress afterwards. It never includes the text.
+class _TextState(NamedTuple):
+    """Whether a text is "kept", "closed" or "erased", and by which orders."""
 
-    key: the caller's; "may" says whether that key may erase the text.
+    state: str
+    agencies: frozenset[str]  # that are responsible for the text
+    orders: list[tuple[PublicKey, int, EntryId]]  # the log, seq and id of each erasure that names it
+
+
+def erasure_view(ledger: Ledger, search: Index, entry: Entry, me: PublicKey | None, key: bytes | None) -> ErasureAnswer:
+    """Return the facts to review before erasing a text, and the progress afterwards. They never include the text.
+
+    `key` is the caller's: "may" says whether it may order the erasure.
     """
     agencies = agencies_of(ledger.authority, entry.key, ledger.acts)
-    state, theirs, words = _erasure_state(ledger, entry)
-    links: list[Value] = [
-        {"id": source.hex(), "short": short_id(ledger, source), "relation": relation}
-        for source, relation in search.links_to(entry.id)[:_SHOWN]
-    ]
-    nodes: list[Value] = list(_nodes(ledger, search, _Said(theirs, _said(ledger, words)), me, erased=state == "erased"))
+    text = _read_text_state(ledger, entry)
     return {
         "id": entry.id.hex(),
         "short": short_id(ledger, entry.id),
         "kind": entry.kind,
         "time_ms": entry.time_ms,
-        "author": author_view(ledger.authority, entry.key),
+        "author": author_row(ledger.authority, entry.key),
         "can_go": entry.kind in TEXTS,
-        "state": state,
-        "words": [_word(ledger, theirs, *word) for word in words],
-        "steps": len(search.steps_of(entry.id, 10_000)),
-        "links": links,
-        "steps_by_others": _steps_by_others(ledger, search, entry),
-        "read_by": list(_readers(ledger, search, entry)),
-        "nodes": nodes,
-        "lost_nodes": [*_lost_nodes(ledger, search, _Said(theirs, _said(ledger, words)), entry)],
-        "may": isinstance(key, bytes) and may_erase(ledger.authority, PublicKey(key), agencies),
-        "sealed_steps": list(_named_with(ledger, entry, [known for _, _, known in words])),
+        "state": text.state,
+        "words": _order_rows(ledger, text),
+        "steps": len(search.steps_of(entry.id, _STEPS_MAX)),
+        "links": [
+            {"id": source.hex(), "short": short_id(ledger, source), "relation": relation}
+            for source, relation in search.links_to(entry.id)[:_LISTED_MAX]
+        ],
+        "steps_by_others": _count_steps_by_others(ledger, search, entry),
+        "read_by": list(_past_readings(ledger, search, entry)),
+        "nodes": list(_node_states(ledger, search, text, me)),
+        "lost_nodes": list(_lost_nodes(ledger, search, text, entry)),
+        "may": key is not None and may_erase(ledger.authority, PublicKey(key), agencies),
+        "sealed_steps": _erased_together(ledger, entry, [order_id for _, _, order_id in text.orders]),
     }
 
 
-def _steps_by_others(ledger: Ledger, search: Index, entry: Entry) -> Value:
-    """How many steps of each other agency go with a plain record, or went. Nodes' steps stay."""
+def _count_steps_by_others(ledger: Ledger, search: Index, entry: Entry) -> dict[str, int]:
+    """Count, for each other agency, the steps that are erased together with a plain record. Nodes' steps stay."""
     authority, counts = ledger.authority, Counter[str]()
     owner = authority.first_root(entry.key)
-    for known in search.all_steps_of(entry.id, 10_000) if entry.kind == "record" else ():
-        step = ledger.entry(known)
+    for step_id in search.all_steps_of(entry.id, _STEPS_MAX) if entry.kind == "record" else ():
+        step = ledger.entry(step_id)
         standing = authority.of(step.key) if step is not None and step.kind == "step" else None
         if standing is not None and standing.rank != "node" and authority.first_root(standing.key) != owner:
             counts[standing.agency] += 1
-    return {**dict(sorted(counts.items()))}
+    return dict(sorted(counts.items()))
 
 
-def gone_view(ledger: Ledger, entry: Entry) -> Value:
-    """Whether a text is erased or closed, and on whose order; None if it is neither."""
+def gone_view(ledger: Ledger, entry: Entry) -> ErasedState | None:
+    """Return whether a text is erased or closed, and on whose order; None if it is neither."""
     if entry.body is not None:
         return None
-    state, agencies, words = _erasure_state(ledger, entry)
-    return None if state == "kept" else {"state": state, "words": [_word(ledger, agencies, *word) for word in words]}
+    text = _read_text_state(ledger, entry)
+    return None if text.state == "kept" else {"state": text.state, "words": _order_rows(ledger, text)}
 
 
 def check_there(ledger: Ledger, entry: Entry) -> None:
-    """Raises UsageError where a text was erased, or is closed until it is."""
-    state, known = "kept" if entry.body is not None else _erasure_state(ledger, entry)[0], short_id(ledger, entry.id)
+    """Raise UsageError if an entry's text was erased, or is closed until it is."""
+    state = "kept" if entry.body is not None else _read_text_state(ledger, entry).state
+    if state not in ("erased", "closed"):
+        return
+    short = short_id(ledger, entry.id)
+    hint = told("see who ordered that, and why: hamkor erased {id}", id=short)
     if state == "erased":
-        raise UsageError("the text of {id} was erased; see who ordered that, and why: hamkor erased {id}", id=known)
-    if state == "closed":
-        raise UsageError(
-            "the text of {id} is closed and is to be erased; see who ordered that, and why: hamkor erased {id}",
-            id=known,
-        )
+        raise UsageError("the text of {id} was erased", id=short, hint=hint)
+    raise UsageError("the text of {id} is closed and is to be erased", id=short, hint=hint)
 
 
-def _erasure_state(ledger: Ledger, entry: Entry) -> tuple[str, frozenset[str], list[tuple[PublicKey, int, EntryId]]]:
-    """A text's state, the agencies responsible for it, and its erasures as (log, seq, id).
-
-    For a step that was erased with its record, these are the record's.
-    """
+def _read_text_state(ledger: Ledger, entry: Entry) -> _TextState:
+    """Return the state of an entry's text. A step that was erased with its record has the record's orders."""
     with ledger.storage.read() as view:
         state = text_state(view, entry.id, entry.kind, entry.refs)
-        named = goes_with(view, entry.id, entry.refs if entry.kind == "step" else ())
-        words = [(log.key, seq, known) for log, seq, known in words_on(view, named)]
-    whole = ledger.entry(named) or entry
-    return state, agencies_of(ledger.authority, whole.key, ledger.acts), words
+        ordered_id = goes_with(view, entry.id, entry.refs if entry.kind == "step" else ())
+        orders = [(log.key, seq, order_id) for log, seq, order_id in words_on(view, ordered_id)]
+    ordered_entry = ledger.entry(ordered_id) or entry
+    return _TextState(state, agencies_of(ledger.authority, ordered_entry.key, ledger.acts), orders)
 
 
-def _named_with(ledger: Ledger, entry: Entry, erasures: Iterable[EntryId]) -> Iterator[Value]:
-    """Other entries that the same erasures closed with it. Nobody can open them to find their record.
+def _erased_together(ledger: Ledger, entry: Entry, erasure_ids: Iterable[EntryId]) -> list[SealedStepRow]:
+    """Return the other sealed entries that these erasures closed with `entry`. Nobody can open them to find out.
 
-    These are those of its compartment. An order that names a desk's question is about one record or target alone, so
-    all of it belongs together; a question is known by a compartment of which the order names only nodes' entries.
+    These are the entries of its compartment. An order that names a desk's question is about one record or target
+    alone, so all of it belongs together. A question is recognised by a compartment of which the order names only
+    entries that nodes wrote.
     """
     if entry.space is None:
-        return
-    rows: dict[EntryId, Value] = {}
-    for erasure in filter(None, map(ledger.entry, erasures)):
-        named = [one for one in map(ledger.entry, _entries_of(erasure)) if one is not None and one.kind == "sealed"]
-        by_people = {one.space for one in named if _rank(ledger, one) != "node"}
-        is_hit = any(one.space not in by_people for one in named) and entry.space in by_people
-        for other in named:
+        return []
+    rows: dict[EntryId, SealedStepRow] = {}
+    for erasure_id in erasure_ids:
+        erasure = _read_erasure(ledger.entry(erasure_id))
+        named_entries = map(ledger.entry, erasure.entries if erasure is not None else ())
+        sealed_entries = [named for named in named_entries if named is not None and named.kind == "sealed"]
+        people_spaces = {sealed.space for sealed in sealed_entries if not _is_by_node(ledger, sealed)}
+        is_hit = entry.space in people_spaces and any(sealed.space not in people_spaces for sealed in sealed_entries)
+        for other in sealed_entries:
             if other.id != entry.id and other.body is None and (is_hit or other.space == entry.space):
-                row = {"id": other.id.hex(), "agency": author_view(ledger.authority, other.key)["agency"]}
-                rows[other.id] = row | ({"hit": True} if other.space != entry.space else {})
-    yield from (rows[known] for known in sorted(rows))
+                rows[other.id] = {"id": other.id.hex(), "agency": author_row(ledger.authority, other.key)["agency"]}
+                if other.space != entry.space:
+                    rows[other.id]["hit"] = True
+    return [rows[entry_id] for entry_id in sorted(rows)]
 
 
-def _rank(ledger: Ledger, entry: Entry) -> str:
+def _is_by_node(ledger: Ledger, entry: Entry) -> bool:
     standing = ledger.authority.of(entry.key)
-    return "" if standing is None else standing.rank
+    return standing is not None and standing.rank == "node"
 
 
-def _entries_of(erasure: Entry) -> tuple[EntryId, ...]:
-    said = _erasure(erasure)
-    return () if said is None else said.entries
-
-
-def _erasure(entry: Entry) -> Erasure | None:
+def _read_erasure(entry: Entry | None) -> Erasure | None:
+    """Parse an erasure entry. Return None if it is missing or malformed: such an entry orders nothing."""
     try:
-        return parse_erasure(entry.body or b"")
+        return None if entry is None else parse_erasure(entry.body or b"")
     except FormatError:
-        return None  # it says nothing
+        return None
 
 
-def gone(ledger: Ledger, ids: Value) -> Value:
-    """Which of these entries' texts were erased here."""
+def gone(ledger: Ledger, ids: Iterable[bytes]) -> list[bytes]:
+    """Return those of these entries whose texts were erased here."""
     with ledger.storage.read() as view:
-        return [known for known in (ids if isinstance(ids, list) else []) if is_erased(view, _bytes(known))]
+        return [entry_id for entry_id in ids if is_erased(view, entry_id)]
 
 
-def _bytes(value: Value) -> bytes:
-    return value if isinstance(value, bytes) else b""
+def void_view(ledger: Ledger, name: str, key: bytes | None) -> VoidAnswer:
+    """Return the void entries of a revoked key whose texts are still here.
 
-
-def void_view(ledger: Ledger, name: str, key: Value) -> Value:
-    """A revoked key's void entries that still have their texts here: "ids", and a count for each kind.
-
-    name: the revoked key's owner or first digits. key: the caller's. "closed" counts the texts that await a second key.
+    `name` is the revoked key's owner or its first digits, and `key` is the caller's.
     """
-    log = ledger.log(_ended_key(ledger, name))
+    log = ledger.log(_find_revoked_key(ledger, name))
     agencies = agencies_of(ledger.authority, log.key, ledger.acts) if log is not None else frozenset()
     with ledger.storage.read() as view:
-        found = list(void_texts(view, log)) if log is not None else []
-    kinds: dict[str, Value] = dict(sorted(Counter(kind for _, kind, _ in found).items()))
+        texts = list(void_texts(view, log)) if log is not None else []
     return {
-        "author": author_view(ledger.authority, log.key) if log is not None else None,
-        "kinds": kinds,
-        "ids": [known for known, _, _ in found],
-        "closed": sum(closed for _, _, closed in found),
-        "agencies": [*sorted(agencies)],
-        "may": isinstance(key, bytes) and may_erase(ledger.authority, PublicKey(key), agencies),
+        "author": author_row(ledger.authority, log.key) if log is not None else None,
+        "kinds": dict(sorted(Counter(kind for _, kind, _ in texts).items())),
+        "ids": [entry_id for entry_id, _, _ in texts],
+        "closed": sum(is_closed for _, _, is_closed in texts),
+        "agencies": sorted(agencies),
+        "may": key is not None and may_erase(ledger.authority, PublicKey(key), agencies),
     }
 
 
-def _ended_key(ledger: Ledger, name: str) -> PublicKey:
-    """The key that is meant. Raises UsageError where none is, several are, or it still writes."""
+def _find_revoked_key(ledger: Ledger, name: str) -> PublicKey:
+    """Return the revoked key that `name` means. Raises UsageError if it means none or several, or a valid key."""
     with ledger.storage.read() as view:
-        logs = [PublicKey(key) for key, _ in view.scan("logs") if key.hex().startswith(name.lower())]
-    people = [one for one in ledger.authority.standings.values() if name.casefold() in one.name.casefold()]
-    keys = list(dict.fromkeys([*logs, *sorted(meant(people, name))]))
-    ended = [key for key in keys if not ledger.authority.may_write(key)]
-    if len(ended) == 1:
-        return ended[0]
-    if keys and not ended:
+        by_digits = [PublicKey(key) for key, _ in view.scan("logs") if key.hex().startswith(name.lower())]
+    standings = ledger.authority.standings.values()
+    by_name = [standing for standing in standings if name.casefold() in standing.name.casefold()]
+    keys = list(dict.fromkeys([*by_digits, *sorted(meant(by_name, name))]))
+    revoked = [key for key in keys if not ledger.authority.may_write(key)]
+    if len(revoked) == 1:
+        return revoked[0]
+    if keys and not revoked:
         raise UsageError("{name} is not revoked; only a revoked key has void entries", name=repr(name))
     raise refusal(name, several=bool(keys))
 
 
-def _word(ledger: Ledger, agencies: Collection[str], key: PublicKey, seq: int, known: EntryId) -> Value:
-    """One erasure that names the entry."""
-    found, log = ledger.entry(known), ledger.log(key)
-    said = None if found is None else _erasure(found)
-    return {
-        "id": known.hex(),
-        "author": author_view(ledger.authority, key),
-        "seq": seq,
-        "time_ms": found.time_ms if found is not None else 0,
-        "ground": said.ground if said is not None else None,
-        "reason": said.reason if said is not None else "",
-        "counts": may_erase(ledger.authority, key, agencies) and log is not None and seq < log.size,
-    }
+def _order_rows(ledger: Ledger, text: _TextState) -> list[ErasureOrderRow]:
+    """Return a row for each erasure that names a text."""
+    rows: list[ErasureOrderRow] = []
+    for key, seq, order_id in text.orders:
+        entry, log = ledger.entry(order_id), ledger.log(key)
+        erasure = _read_erasure(entry)
+        rows.append(
+            {
+                "id": order_id.hex(),
+                "author": author_row(ledger.authority, key),
+                "seq": seq,
+                "time_ms": entry.time_ms if entry is not None else 0,
+                "ground": erasure.ground if erasure is not None else None,
+                "reason": erasure.reason if erasure is not None else "",
+                "counts": may_erase(ledger.authority, key, text.agencies) and log is not None and seq < log.size,
+            }
+        )
+    return rows
 
 
-def _readers(ledger: Ledger, search: Index, entry: Entry) -> Iterator[Value]:
-    """The logged readings of a marked record, newest first."""
-    for known in search.consultations(entry.id, None, "", 0, SEQ_MAX, _SHOWN):
-        found = ledger.entry(known)
-        if found is not None and found.body is not None:
-            read = parse_consultation(found.body)
-            officer = author_view(ledger.authority, read.officer) if read.officer is not None else None
-            yield {"user": read.user, "officer": officer, "time_ms": found.time_ms}
+def _past_readings(ledger: Ledger, search: Index, entry: Entry) -> Iterator[PastReading]:
+    """Yield the logged readings of a marked record, newest first."""
+    for consultation in map(ledger.entry, search.consultations(entry.id, None, "", 0, SEQ_MAX, _LISTED_MAX)):
+        if consultation is not None and consultation.body is not None:
+            reading = parse_consultation(consultation.body)
+            officer = author_row(ledger.authority, reading.officer) if reading.officer is not None else None
+            yield {"user": reading.user, "officer": officer, "time_ms": consultation.time_ms}
 
 
-class _Said(NamedTuple):
-    """The words by which a text went."""
-
-    agencies: Collection[str]  # that answer for it
-    words: list[ErasureOrder]
-
-
-def _said(ledger: Ledger, words: list[tuple[PublicKey, int, EntryId]]) -> list[ErasureOrder]:
-    found = [(key, seq, ledger.entry(known)) for key, seq, known in words]
+def _parse_orders(ledger: Ledger, text: _TextState) -> list[ErasureOrder]:
+    """Return the well-formed erasures that name a text."""
     return [
-        ErasureOrder(key, seq, said)
-        for key, seq, one in found
-        if one is not None and (said := _erasure(one)) is not None
+        ErasureOrder(key, seq, erasure)
+        for key, seq, order_id in text.orders
+        if (erasure := _read_erasure(ledger.entry(order_id))) is not None
     ]
 
 
-def _nodes(ledger: Ledger, search: Index, said: _Said, me: PublicKey | None, *, erased: bool) -> Iterator[Value]:
-    """Each node's progress: "gone" if it has attested the erasures and runs a program that obeys them."""
+def _node_states(ledger: Ledger, search: Index, text: _TextState, me: PublicKey | None) -> Iterator[NodeErasureState]:
+    """Yield each node's progress. It is "gone" once the node has attested the orders and its program obeys them."""
+    orders = _parse_orders(ledger, text)
     for key, version in versions(ledger).items():
         log = ledger.log(key)
+        last_ms = log.time_ms if log is not None and log.size else None
         if key != me and version.program == RELEASED.program:
-            text = "keeps"
+            state = "keeps"
+        elif text.state == "erased" and (key == me or _has_attested(ledger, search, key, text.agencies, orders)):
+            state = "gone"
         else:
-            text = "gone" if erased and (key == me or _has_attested(ledger, search, key, said)) else "unheard"
-        wrote = log.time_ms if log is not None and log.size else None
-        yield {"node": author_view(ledger.authority, key), "program": version.program, "state": text, "last_ms": wrote}
+            state = "unheard"
+        yield {
+            "node": author_row(ledger.authority, key),
+            "program": version.program,
+            "state": state,
+            "last_ms": last_ms,
+        }
 
 
-def _lost_nodes(ledger: Ledger, search: Index, said: _Said, entry: Entry) -> Iterator[Value]:
-    """The revoked and removed nodes that may have the text. Nobody links to them, so no erasure reaches them."""
+def _lost_nodes(ledger: Ledger, search: Index, text: _TextState, entry: Entry) -> Iterator[LostNode]:
+    """Yield the revoked and removed nodes that may have the text. No node links to them, so no erasure reaches them."""
+    orders = _parse_orders(ledger, text)
     for key, standing in sorted(ledger.authority.standings.items()):
-        if standing.rank == "node" and standing.ended is not None and not _has_attested(ledger, search, key, said):
-            act = ledger.entry(standing.ended.act)
-            if act is None or act.time_ms + CLOCK_QUIET_MS > entry.time_ms:  # else all had shut it out by then
-                yield {"node": author_view(ledger.authority, key), "ended_ms": None if act is None else act.time_ms}
+        if standing.rank != "node" or standing.ended is None:
+            continue
+        if _has_attested(ledger, search, key, text.agencies, orders):
+            continue
+        act = ledger.entry(standing.ended.act)
+        if act is None or act.time_ms + CLOCK_QUIET_MS > entry.time_ms:  # else all nodes had shut it out by then
+            yield {"node": author_row(ledger.authority, key), "ended_ms": None if act is None else act.time_ms}
 
 
-def _has_attested(ledger: Ledger, search: Index, node: PublicKey, said: _Said) -> bool:
-    """Whether one checkpoint of a node attests enough erasures. The text stays erased even if they become void."""
-    first = [search.first_attesting(node, word.key, word.seq) for word in said.words]
-    for at in {one.checkpoint.seq for one in first if one is not None}:
-        heard = [word for word in said.words if search.attested_size(node, word.key, at) > word.seq]
-        if len(agreed(ledger.authority, said.agencies, heard)) >= KEYS_MIN:
+def _has_attested(
+    ledger: Ledger, search: Index, node: PublicKey, agencies: frozenset[str], orders: list[ErasureOrder]
+) -> bool:
+    """Return whether one checkpoint of a node attests enough orders. A text stays erased even if they become void."""
+    attestations = [search.first_attesting(node, order.key, order.seq) for order in orders]
+    for checkpoint_seq in {attested.checkpoint.seq for attested in attestations if attested is not None}:
+        included = [order for order in orders if search.attested_size(node, order.key, checkpoint_seq) > order.seq]
+        if len(agreed(ledger.authority, agencies, included)) >= KEYS_MIN:
             return True
     return False

@@ -9,48 +9,51 @@ from ledger.authority.evaluate import Authority, Standing
 
 
 def standings_named(authority: Authority, name: str) -> list[Standing]:
-    """Standings whose key begins with these digits, or whose name, agency or unit is this."""
-    wanted = name.casefold()
+    """Return the standings that `name` matches: as the key's first digits, part of a name, an agency or a unit."""
+    folded = name.casefold()
     return [
         standing
         for key, standing in sorted(authority.standings.items())
-        if key.hex().startswith(wanted)
-        or wanted in standing.name.casefold()
-        or wanted in (standing.agency, standing.unit)
+        if key.hex().startswith(folded)
+        or folded in standing.name.casefold()
+        or folded in (standing.agency, standing.unit)
     ]
 
 
 def one_standing(authority: Authority, name: str, *, prefer_open: bool = False) -> Standing:
-    """The one that is meant. Raises UsageError where none is, or several are.
+    """Return the standing that `name` means. Raises UsageError if it means none or several.
 
-    prefer_open: of those that fit equally well, one that still writes. A closed "imt-1" never gives way to "imt-10".
+    With `prefer_open`, a valid key wins over a revoked one that matches equally well. A revoked "imt-1" still wins
+    over a valid "imt-10".
     """
     matches = standings_named(authority, name)
-    agency, _blank, person = name.casefold().partition(" ")
+    agency, _space, person = name.casefold().partition(" ")
     if not matches and person and agency in authority.agencies:  # "scc Aliyev", as after --to
-        matches = [one for one in standings_named(authority, person) if one.agency == agency]
+        matches = [standing for standing in standings_named(authority, person) if standing.agency == agency]
         name = name.partition(" ")[2] if matches else name
-    chosen = [one for one in matches if one.key in meant(matches, name)]
+    best_keys = meant(matches, name)
+    best = [standing for standing in matches if standing.key in best_keys]
     if prefer_open:
-        chosen = [one for one in chosen if one.ended is None] or chosen
-    if len(chosen) != 1:
-        raise refusal(name, several=bool(chosen))
-    return chosen[0]
+        best = [standing for standing in best if standing.ended is None] or best
+    if len(best) != 1:
+        raise refusal(name, several=bool(best))
+    return best[0]
 
 
 def meant(people: Iterable[Standing], name: str) -> set[PublicKey]:
-    """The keys that start with these digits or whose owner has this name; all of `people` if none match.
+    """Return the keys that start with these digits or whose owner has this name; all of `people` if none does.
 
     The whole name or a whole word must match: "Karimov" finds A. Karimov, but not Karimova or a unit of that name.
     """
-    wanted = name.casefold()
-    names = {one.key: one.name.casefold() for one in people}
-    called = {key for key, known in names.items() if known == wanted}
-    called = called or {key for key, known in names.items() if f" {wanted} " in f" {known} "}
-    return called | {key for key in names if key.hex().startswith(wanted)} or set(names)
+    folded = name.casefold()
+    owners = {standing.key: standing.name.casefold() for standing in people}
+    by_name = {key for key, owner in owners.items() if owner == folded}
+    by_name = by_name or {key for key, owner in owners.items() if f" {folded} " in f" {owner} "}
+    by_digits = {key for key in owners if key.hex().startswith(folded)}
+    return by_name | by_digits or set(owners)
 
 
 def refusal(name: str, *, several: bool) -> UsageError:
-    """The error for a name that matches no key, or several."""
+    """Return the error for a name that matches no key, or several."""
     what = told("several keys") if several else told("no key")
-    return UsageError("{name} names {what}; give a key's first digits (hamkor who)", name=repr(name), what=what)
+    return UsageError("{name} names {what}", name=repr(name), what=what, hint="give a key's first digits (hamkor who)")

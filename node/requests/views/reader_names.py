@@ -1,4 +1,4 @@
-"""Names a compartment's readers for people, and finds the compartments that a key may open."""
+"""Describes a compartment's readers for people, and finds the compartments that a key may open."""
 
 from collections import Counter
 from collections.abc import Iterable
@@ -11,8 +11,8 @@ from ledger.compartments.holders import Envelope, Holders
 from ledger.compartments.lists import members_of
 from ledger.compartments.people import People
 from ledger.compartments.scope import compartment
-from ledger.records.view import author_view
-from protocol.codec import Value
+from node.api.calls.rows import FormerReader, ReaderRow, SealedAccess
+from node.requests.views.rows import author_row
 from protocol.compartment import Definition, Grantee, Space, list_name
 from protocol.entry import EntryId
 
@@ -24,96 +24,113 @@ class DefiningEntry(NamedTuple):
     author: PublicKey
 
 
-def readers_view(held: Catalogue, space: bytes | None, stated: DefiningEntry | None) -> Value:
-    """A compartment's readers, and who defined it when; None if its definition has not arrived."""
+def readers_view(held: Catalogue, space: bytes | None, stated: DefiningEntry | None) -> SealedAccess | None:
+    """Return a compartment's readers, and who defined it when; None if its definition has not arrived."""
     definition = held.definitions.get(Space(space or b""))
     if definition is None:
         return None
     return {
-        "readers": [*grantee_rows(held, definition)],
+        "readers": grantee_rows(held, definition),
         "since_ms": None if stated is None else stated.time_ms,
-        "author": None if stated is None else author_view(held.people.authority, stated.author),
+        "author": None if stated is None else author_row(held.people.authority, stated.author),
     }
 
 
-def grantee_rows(held: Catalogue, definition: Definition) -> list[dict[str, Value]]:
-    """The readers of a compartment now, with the people behind each."""
-    on_list: dict[str, Value] = {"list": list_text(held.people, definition)} if list_name(definition) else {}
-    return [
-        {"reader": reader_text(held.people, reader), "people": [*names_of(held, reader)], **on_list}
-        for reader in members_of(held, definition)
+def grantee_rows(catalogue: Catalogue, definition: Definition) -> list[ReaderRow]:
+    """Return the current readers of a compartment, with the people behind each."""
+    rows: list[ReaderRow] = [
+        {"reader": reader_text(catalogue.people, reader), "people": names_of(catalogue, reader)}
+        for reader in members_of(catalogue, definition)
     ]
+    if list_name(definition):
+        for row in rows:
+            row["list"] = list_text(catalogue.people, definition)
+    return rows
 
 
-def access_view(holders: Holders, entry: Envelope, audiences: Audiences, stated: DefiningEntry | None) -> Value:
-    """`readers_view` of one entry, with those who were told its record; "former": who reads no more and keeps it."""
-    held, authority = holders.held, holders.held.people.authority
-    view = readers_view(held, entry.space, stated)
-    if not isinstance(view, dict):
-        return view
-    rows: list[Value] = [*grantee_rows(held, held.definitions[entry.space])]
-    for tell in sorted(audiences.tells.values(), key=lambda one: one.time_ms):
-        by: dict[str, Value] = {"told_by": author_view(authority, tell.author), "told_ms": tell.time_ms}
-        rows += [row | by for row in grantee_rows(held, held.definitions[tell.space])]
-    return view | {"readers": rows, "former": former_rows(held.people, holders.of_entry(entry) - audiences.people)}
+def access_view(
+    holders: Holders, entry: Envelope, audiences: Audiences, defined_by: DefiningEntry | None
+) -> SealedAccess | None:
+    """Return who can read one sealed entry: its compartment, those it was shared with, and former readers.
+
+    Returns None if the compartment's definition has not arrived.
+    """
+    catalogue = holders.held
+    access = readers_view(catalogue, entry.space, defined_by)
+    if access is None:
+        return None
+    for share in sorted(audiences.tells.values(), key=lambda share: share.time_ms):
+        sharer = author_row(catalogue.people.authority, share.author)
+        for row in grantee_rows(catalogue, catalogue.definitions[share.space]):
+            access["readers"].append({**row, "told_by": sharer, "told_ms": share.time_ms})
+    access["former"] = former_rows(catalogue.people, holders.of_entry(entry) - audiences.people)
+    return access
 
 
-def former_rows(who: People, keys: Iterable[PublicKey]) -> list[Value]:
-    """Keys that read no longer, and whether each has ended."""
+def former_rows(people: People, keys: Iterable[PublicKey]) -> list[FormerReader]:
+    """Return a row for each of these former readers, which says whether the key is revoked or forked."""
     return [
-        author_view(who.authority, key) | {"ended": not who.authority.may_write(key) or key in who.forks}
+        {**author_row(people.authority, key), "ended": not people.authority.may_write(key) or key in people.forks}
         for key in sorted(keys)
     ]
 
 
-def compartment_text(held: Catalogue, definition: Definition) -> str:
-    """A list by its name, any other compartment by its readers."""
+def compartment_text(catalogue: Catalogue, definition: Definition) -> str:
+    """Describe a compartment: a list by its name, and any other by its readers."""
     if list_name(definition):
-        return list_text(held.people, definition)
-    return ", ".join(sorted(reader_text(held.people, one) for one in members_of(held, definition)))
+        return list_text(catalogue.people, definition)
+    return ", ".join(sorted(reader_text(catalogue.people, reader) for reader in members_of(catalogue, definition)))
 
 
 def names_of(held: Catalogue, reader: Grantee) -> list[str]:
-    """The officers, admins and nodes that read as a circle or a person now; keys of one name with unit and digits."""
-    standings = [held.people.authority.standings[key] for key in held.people.of(reader)]
-    counts = Counter(one.name for one in standings)
+    """Return the names of the officers, admins and nodes behind a reader. Equal names get their unit and digits."""
+    owners = [held.people.authority.standings[key] for key in held.people.of(reader)]
+    counts = Counter(owner.name for owner in owners)
     return sorted(
-        one.name if counts[one.name] == 1 else f"{one.name} [{one.unit or one.agency} {one.key.hex()[:6]}]"
-        for one in standings
+        owner.name if counts[owner.name] == 1 else f"{owner.name} [{owner.unit or owner.agency} {owner.key.hex()[:6]}]"
+        for owner in owners
     )
 
 
-def list_text(who: People, definition: Definition) -> str:
-    """A list as people write it so that it can mean nothing else: mia:shamol."""
-    return f"{reader_text(who, Grantee(definition.readers[0].agency))}:{list_name(definition)}"
+def list_text(people: People, definition: Definition) -> str:
+    """Return the unambiguous name of a list of readers, such as "mia:shamol"."""
+    return f"{reader_text(people, Grantee(definition.readers[0].agency))}:{list_name(definition)}"
 
 
 def reader_text(who: People, reader: Grantee) -> str:
-    """A reader as people write them: scc, mia/imt-4, mia Karimov."""
+    """Return a reader as people write it: "scc", "mia/imt-4" or "mia Karimov"."""
     root = who.authority.council.roots.get(reader.agency)
-    is_clear = root is not None and who.member(root.name) in (None, reader.agency)  # no later agency has its code
-    agency = root.name if root is not None and is_clear else reader.agency.hex()[:12]
-    return f"{agency} {reader.name}" if reader.name else f"{agency}/{reader.unit}" if reader.unit else agency
+    if root is not None and who.member(root.name) in (None, reader.agency):  # no later agency has taken its code
+        agency = root.name
+    else:
+        agency = reader.agency.hex()[:12]
+    if reader.name:
+        return f"{agency} {reader.name}"
+    return f"{agency}/{reader.unit}" if reader.unit else agency
 
 
 def spaces_for(held: Catalogue, key: PublicKey, spaces: Iterable[bytes | None]) -> set[bytes | None]:
-    """The `spaces` that a key may be able to open: it is a reader now, or it or its circle has a box."""
-    circles = [said.keys for found in held.circles.values() for said in found]
-    own = {keys.key for keys in circles if key in keys.people}
-    while more := {name for keys in circles if keys.key in own for name in keys.carries} - own:
-        own |= more
-    found: set[bytes | None] = set()
+    """Return the `spaces` that a key may be able to open: it is a reader now, or it or its circle has a box."""
+    circle_keys = [entry.keys for entries in held.circles.values() for entry in entries]
+    own_circle_keys = {keys.key for keys in circle_keys if key in keys.people}
+    while True:  # a circle's key carries the earlier ones
+        carried = {name for keys in circle_keys if keys.key in own_circle_keys for name in keys.carries}
+        if carried <= own_circle_keys:
+            break
+        own_circle_keys |= carried
+    openable: set[bytes | None] = set()
     for space in spaces:
-        said, definition = held.epochs.get(Space(space or b""), ()), held.definitions.get(Space(space or b""))
-        if any(key in one.keys.people or not own.isdisjoint(one.keys.circles) for one in said) or (
-            definition is not None and key in compartment(held, definition).people
-        ):
-            found.add(space)
-    return found
+        epochs, definition = held.epochs.get(Space(space or b""), ()), held.definitions.get(Space(space or b""))
+        has_box = any(
+            key in epoch.keys.people or not own_circle_keys.isdisjoint(epoch.keys.circles) for epoch in epochs
+        )
+        if has_box or (definition is not None and key in compartment(held, definition).people):
+            openable.add(space)
+    return openable
 
 
-def handed_to(held: Catalogue, key: PublicKey) -> set[EntryId]:
-    """The entries that a key may be able to open by a grant."""
-    grants = [one for entries in held.grants.values() for one in entries]
-    spaces = spaces_for(held, key, {one.space for one in grants}) if grants else ()
-    return {entry for one in grants if one.space in spaces for entry in one.grant.entries}
+def handed_to(catalogue: Catalogue, key: PublicKey) -> set[EntryId]:
+    """Return the entries that a key may be able to open through a grant."""
+    grants = [grant for record_grants in catalogue.grants.values() for grant in record_grants]
+    spaces = spaces_for(catalogue, key, {grant.space for grant in grants}) if grants else ()
+    return {entry_id for grant in grants if grant.space in spaces for entry_id in grant.grant.entries}

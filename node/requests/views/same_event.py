@@ -1,78 +1,93 @@
-"""Finds the plain reports of an event, so that they can be grouped with sealed ones (SPEC.md 10.2).
+"""Finds the plain reports of a seizure, so that they can be grouped with sealed reports of it (SPEC.md 10.2).
 
-A node that opens them asks its own index; an officer's own program asks the node by the request "same".
+A node that opens sealed reports asks its own index. An officer's own program asks the node, by the request "same".
 """
 
-from collections import defaultdict
-from collections.abc import Callable, Collection, Mapping, Sequence
-from dataclasses import dataclass
-from typing import cast
+from __future__ import annotations
 
-from ledger.entries.ledger import Ledger
-from ledger.search.index import Index
+from collections import defaultdict
+from collections.abc import Callable, Collection, Iterable, Mapping
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, cast
+
+from keys.moved import keep_moved_names
 from ledger.search.marked_records import record_marks
 from node.api.errors import not_understood
-from protocol.codec import Value
+
+if TYPE_CHECKING:
+    from ledger.entries.ledger import Ledger
+    from ledger.search.index import Index
+    from node.api.calls.seizures import SameAnswer, SameRequest
 
 Said = dict[tuple[bytes, bytes], set[str]]
 
 
 @dataclass(frozen=True, slots=True)
 class InPlain:
-    """said: the agencies that link each pair as one event; seizures: the valid plain ones, with their agencies."""
+    """What the plain records say about which reports are of the same seizure."""
 
-    said: Mapping[tuple[bytes, bytes], Collection[str]]
-    seizures: Mapping[bytes, str]
+    said: Mapping[tuple[bytes, bytes], Collection[str]]  # for each pair of reports, the agencies that link them
+    seizures: Mapping[bytes, str]  # the agency of each plain report that is in force
 
 
-Events = Callable[[Collection[bytes], bool], InPlain]  # asked with records, and whether marked ones are looked at
+Events = Callable[[Collection[bytes], bool], InPlain]  # takes records, and whether to include marked ones
 
 
 def indexed(search: Index) -> Events:
-    """The same from an index at hand."""
+    """Return a function that looks up the plain reports in this index."""
 
-    def events(records: Collection[bytes], marked: bool) -> InPlain:  # noqa: FBT001  # as `Events` says
-        said = search.said_same()
-        return InPlain(said, search.seizures({*records, *(one for pair in said for one in pair)}, marked=marked))
+    def events(records: Collection[bytes], marked: bool) -> InPlain:  # noqa: FBT001  # `Events` fixes the signature
+        links = search.said_same()
+        linked_records = {record for pair in links for record in pair}
+        return InPlain(links, search.seizures({*records, *linked_records}, marked=marked))
 
     return events
 
 
-def same_view(ledger: Ledger, search: Index, request: Mapping[str, Value]) -> Value:
-    """The plain seizures that are among `records`, or are said to be one event with something sealed: "same"."""
-    given = request.get("records")
-    named = {one for one in given if isinstance(one, bytes)} if isinstance(given, list) else set()
-    found = indexed(search)(named, bool(request.get("why")))
-    same: dict[bytes, list[Value]] = defaultdict(list)
-    for pair, agencies in sorted(found.said.items()):
-        for one, other in (pair, pair[::-1]):
-            if one in found.seizures and other not in found.seizures and _is_sealed(ledger, other):
-                same[one].append([other, [*sorted(agencies)]])
-    records = sorted(same.keys() | (named & found.seizures.keys()))
+def list_same_seizures(ledger: Ledger, search: Index, request: SameRequest) -> SameAnswer:
+    """Return the plain seizures that are among the request's records, or that are linked to a sealed report."""
+    requested = set(request.records)
+    reports = indexed(search)(requested, bool(request.why))
+    sealed_links: dict[bytes, list[list[Any]]] = defaultdict(list)
+    for pair, agencies in sorted(reports.said.items()):
+        for record, other in (pair, pair[::-1]):
+            if record in reports.seizures and other not in reports.seizures and _is_sealed(ledger, other):
+                sealed_links[record].append([other, sorted(agencies)])
+    records = sorted(sealed_links.keys() | (requested & reports.seizures.keys()))
     marks = record_marks(ledger, search, records)
-    rows: list[Value] = [
-        {"record": one, "agency": found.seizures[one], "marked": marks[one], "same": same[one]} for one in records
-    ]
-    return {"rows": rows}
+    return {
+        "rows": [
+            {
+                "record": record,
+                "agency": reports.seizures[record],
+                "marked": marks[record],
+                "same": sealed_links[record],
+            }
+            for record in records
+        ]
+    }
 
 
-def _is_sealed(ledger: Ledger, known: bytes) -> bool:
-    entry = ledger.entry(known)
+def _is_sealed(ledger: Ledger, entry_id: bytes) -> bool:
+    entry = ledger.entry(entry_id)
     return entry is not None and entry.kind == "sealed"
 
 
-def read_same(rows: Sequence[Mapping[str, Value]]) -> InPlain:
-    """Parse the answer to "same", skipping masked rows."""
-    said: Said = {}
+def read_same(rows: Iterable[Mapping[str, object]]) -> InPlain:
+    """Parse the rows of the answer to "same", skipping masked ones. Raises FormatError on any other shape."""
+    links: Said = {}
     seizures = {}
     for row in rows:
         match row:
             case {"masked": True}:
                 continue
-            case {"record": bytes() as one, "agency": str() as agency, "same": list() as same}:
-                seizures[one] = agency
-                for other, agencies in cast("list[tuple[bytes, list[str]]]", same):
-                    said[min(one, other), max(one, other)] = set(agencies)
+            case {"record": bytes() as record, "agency": str() as agency, "same": list() as sealed_links}:
+                seizures[record] = agency
+                for other, agencies in cast("list[tuple[bytes, list[str]]]", sealed_links):
+                    links[min(record, other), max(record, other)] = set(agencies)
             case _:
                 raise not_understood()
-    return InPlain(said, seizures)
+    return InPlain(links, seizures)
+
+
+keep_moved_names(__name__)

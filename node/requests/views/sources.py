@@ -1,6 +1,8 @@
-"""What answers are made from. Every function that answers a request takes this first."""
+"""Everything from which answers are built. Each handler of a request takes this as its first argument."""
 
 from collections.abc import Callable, Mapping
+from functools import cached_property
+from typing import TYPE_CHECKING, cast
 
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
@@ -9,23 +11,32 @@ from ledger.search.index import Index
 from node.requests.audit_log.disclosure import Disclosure, Readings
 from node.requests.audit_log.marked_search import Searched
 from node.requests.views.boards import Boards
-from node.requests.views.checkpoints import CheckpointRequests, Held
 from node.requests.views.reviews import Reviews
 from node.system.clock import wall_ms
 from protocol.codec import Value
 from protocol.version import Version
+
+if TYPE_CHECKING:
+    from node.api.calls.rows import SilentNode
+    from node.requests.views.checkpoints import CheckpointRequests, Held
 
 Absent = Callable[[], list[Value]]
 Programs = Callable[[], Mapping[PublicKey, Version]]
 
 
 class Sources:
-    """A ledger, its search index, and what the node knows besides.
+    """A ledger, its search index, and what else the node knows.
 
-    me: the node's key, if it has one. absent: the nodes that are silent, and since when. whole: whether all that
-    another node holds is here. journal: where readings of marked records are noted. clock: the time for queries, ms.
-    held: see `CheckpointRequests`. past: the ledger is an earlier state, whose records may have been marked since.
-    programs: what each node runs, where more is known than its log says.
+    Args:
+        projection: the search index.
+        me: the node's key, if it has one.
+        absent: returns the nodes that cannot be reached, each as a `SilentNode`.
+        whole: returns whether this node has everything that another node holds.
+        journal: where readings of marked records are logged.
+        clock: returns the time for queries, in ms.
+        held: see `CheckpointRequests`.
+        past: the ledger is an earlier state, so its records may have been marked since.
+        programs: returns the version that each node runs, if more is known than its log says.
     """
 
     def __init__(
@@ -37,7 +48,7 @@ class Sources:
         whole: Callable[[], bool] = lambda: False,
         journal: Readings | None = None,
         clock: Callable[[], int] = wall_ms,
-        held: Held = lambda _: None,
+        held: "Held" = lambda _: None,
         *,
         past: bool = False,
         programs: Programs | None = None,
@@ -45,13 +56,20 @@ class Sources:
         self.ledger = ledger
         self.index = projection
         self.me = me
-        self.absent = absent
+        self.absent = cast("Callable[[], list[SilentNode]]", absent)
         self.whole = whole
         self.journal = journal
         self.clock = clock
         self.programs = programs or (lambda: versions(ledger))
         self.searched = Searched(ledger, projection, clock, journal.marks if past and journal is not None else None)
         self.disclosure = Disclosure(ledger, projection, me, journal)
-        self.boards = Boards(ledger, projection, me, absent)
+        self.boards = Boards(ledger, projection, me, self.absent)
         self.reviews = Reviews(ledger, projection, me, clock)
-        self.checkpoints = CheckpointRequests(ledger, projection, me, held)
+        self._held = held
+
+    @cached_property
+    def checkpoints(self) -> "CheckpointRequests":
+        """The answers about checkpoints. Their code is loaded on first use, since most requests do not need it."""
+        from node.requests.views.checkpoints import CheckpointRequests
+
+        return CheckpointRequests(self.ledger, self.index, self.me, self._held)

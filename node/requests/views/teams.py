@@ -1,34 +1,44 @@
-"""The units, and each agency's definition of the joint teams (SPEC.md 11.1)."""
+"""Lists the units, and each agency's definition of the joint teams (SPEC.md 11.1)."""
 
 from ledger.compartments.people import members
 from ledger.compartments.teams import agencies, entries, words
 from ledger.entries.ledger import Ledger
-from protocol.codec import Value
+from node.api.calls.members import TeamRow, TeamsAnswer, UnitRow
 
 
-def units_view(ledger: Ledger) -> list[Value]:
-    """Every unit that somebody serves or an agency has named; an agency itself where its people have no unit."""
-    who, found = ledger.authority, dict[str, set[str]]()
-    for key, standing in who.standings.items():
+def units_view(ledger: Ledger) -> list[UnitRow]:
+    """Return every unit at which somebody serves or that an agency has named.
+
+    An agency is itself listed as a unit if some of its people have none.
+    """
+    authority, agencies_by_unit = ledger.authority, dict[str, set[str]]()
+    for key, standing in authority.standings.items():
         if standing.ended is None and standing.rank != "agency":
-            unit = who.unit_of(key) or ("" if standing.serves else standing.agency)
+            unit = authority.unit_of(key) or ("" if standing.serves else standing.agency)
             if unit:
-                found.setdefault(unit, set()).add(standing.agency)
-    rows: list[Value] = []
-    for unit in sorted(found.keys() | who.units.keys()):
-        title = who.units[unit].title if unit in who.units else ""
-        rows.append({"unit": unit, "title": title, "agencies": [*sorted(found.get(unit, ()))]})
-    return rows
+                agencies_by_unit.setdefault(unit, set()).add(standing.agency)
+    return [
+        {
+            "unit": unit,
+            "title": authority.units[unit].title if unit in authority.units else "",
+            "agencies": sorted(agencies_by_unit.get(unit, ())),
+        }
+        for unit in sorted(agencies_by_unit.keys() | authority.units.keys())
+    ]
 
 
-def teams_view(ledger: Ledger) -> dict[str, Value]:
-    """Each agency's teams, and under "signed" the header, signature and body of each entry that defines one."""
-    who = members(ledger.authority)
-    codes = {who.member(code): code for code in who.authority.council.members}
-    said = entries(ledger)
-    rows: list[Value] = []
-    for (agency, unit), found in sorted(agencies(words(who, said)).items(), key=lambda item: item[0][::-1]):
-        named: list[Value] = [*sorted(codes.get(one, one.hex()[:12]) for one in found)]
-        rows.append({"unit": unit, "by": codes.get(agency, agency.hex()[:12]), "agencies": named})
-    signed: list[Value] = [[entry.header, entry.signature, entry.body] for entry in said]
-    return {"teams": rows, "signed": signed}
+def teams_view(ledger: Ledger) -> TeamsAnswer:
+    """Return each agency's teams, and the entries that define them as they were signed."""
+    people = members(ledger.authority)
+    codes = {people.member(code): code for code in people.authority.council.members}
+    team_entries = entries(ledger)
+    definitions = agencies(words(people, team_entries))
+    rows: list[TeamRow] = [
+        {
+            "unit": unit,
+            "by": codes.get(owner, owner.hex()[:12]),
+            "agencies": sorted(codes.get(root, root.hex()[:12]) for root in definitions[owner, unit]),
+        }
+        for owner, unit in sorted(definitions, key=lambda owner_and_unit: owner_and_unit[::-1])
+    ]
+    return {"teams": rows, "signed": [[entry.header, entry.signature, entry.body] for entry in team_entries]}

@@ -36,7 +36,7 @@ def desk_of(world: World, folder: Path, node: SigningKey) -> Desk:
 def office(monkeypatch: pytest.MonkeyPatch) -> Office:
     """mia's officer has written three entries; a council key's log ends after six."""
     made = Office()
-    import_module("node.requests.status.node_state")  # all that names the limit must be loaded before it is changed
+    import_module("node.requests.status.handler")  # all that names the limit must be loaded before it is changed
     import_module("node.requests.handlers.next_entry")
     for module in list(sys.modules.values()):
         if "ROOT_ENTRIES_MAX" in getattr(module, "__dict__", ()):
@@ -71,12 +71,12 @@ def test_long_log_is_named_before_and_its_loss_after(office: Office, tmp_path: P
     assert desk_of(office, tmp_path, office.node).ledger_status()["long_logs"] == ["officer mia"]
     propose_as_root(office, office.officer)
     desk = desk_of(office, tmp_path, office.node)
-    assert "Void for that reason: 2;" in dict(lines(desk.ledger_status(), "trouble", "capped_logs"))["LIMITED"]
+    assert "Void for that reason: 2 (" in dict(lines(desk.ledger_status(), "trouble", "capped_logs"))["LIMITED"]
     with pytest.raises(AdmissionError, match="was proposed as a root key"):
         desk.prepare({"key": office.officer.public})
     office.revoke(office.key("mia"), office.officer.public, ours[-2])
     answer = desk_of(office, tmp_path, office.node).ledger_status()
-    assert "Void for that reason: 1;" in dict(lines(answer, "detail", "capped_logs"))["limited"]
+    assert "Void for that reason: 1 (" in dict(lines(answer, "detail", "capped_logs"))["limited"]
 
 
 def test_council_refuses_a_key_that_consented_to_another_agency_and_no_other() -> None:

@@ -132,7 +132,7 @@ def test_a_node_whose_store_is_gone_gets_it_back(
     shutil.rmtree(node.home.store_path)
     write_settings(Home(node.home.path, replace(node.home.settings, peers=())))
     assert main(["--home", str(node.home.path), "find", "report"]) == HomeError.exit_code
-    assert "is gone: start the node (hamkor run)" in capsys.readouterr().err
+    assert "is gone; start the node (hamkor run)" in capsys.readouterr().err
 
     cluster.start([node])
     assert "waits for a linked node" in str(node.status()["unwell"])
@@ -174,7 +174,7 @@ def test_a_store_that_cannot_be_opened_comes_back(
         else:
             file.write(begins)
     assert main(["--home", str(node.home.path), "find", "report"]) == HomeError.exit_code
-    assert "is gone: start the node" in capsys.readouterr().err
+    assert "is gone; start the node" in capsys.readouterr().err
     cluster.start([node])
     until(lambda: not node.status()["unwell"] and cluster.converged(), 60, "all that was in it")
 

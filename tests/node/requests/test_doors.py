@@ -14,11 +14,9 @@ import pytest
 
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
-from node.api.table import BESIDE, REQUESTS, TABLE
+from node.api.table import BESIDE, REQUESTS
 from node.cli.toplevel.parser import build_parser
 from node.client import open_node
-from node.client.offline import Direct
-from node.daemon.control.handlers import LiveRequests
 from node.text.formatting import short_ids
 from protocol.body import encode_record, encode_step
 from protocol.codec import Value
@@ -159,12 +157,6 @@ def test_no_request_tells_what_marked_records_say(marked: Marked) -> None:
     for op, all_fields in asked.items():
         for fields in all_fields:
             assert WORD.lower() not in str(marked.ask(op, **fields)).lower(), (op, fields)
-
-
-def test_every_request_of_a_running_node_is_in_the_table() -> None:
-    named = {name for row in TABLE.values() for name in (row.action, row.stream) if name}
-    assert named == {name for name in vars(LiveRequests) if name.startswith(("on_", "stream_"))}
-    assert named >= {name for name in vars(Direct) if name.startswith("on_")}
 
 
 @pytest.mark.parametrize(("true", "false"), GUESSES)

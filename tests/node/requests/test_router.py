@@ -11,9 +11,8 @@ from ledger.entries.ledger import Ledger, create
 from ledger.search.language.folding import fold
 from ledger.search.query import NAMES, Query, parse_query
 from ledger.search.sqlite.projection import Projection
-from node.api.table import REQUESTS, load
+from node.api.table import REQUESTS
 from node.requests.handlers.router import Desk
-from node.requests.sealed.merge import Join
 from protocol.acts import Certify, Unit, encode_act
 from protocol.body import encode_record, encode_step
 from protocol.codec import Value, encode
@@ -167,10 +166,9 @@ def test_what_cannot_be_read_is_shown_as_such(desk: Desk) -> None:
 
 
 def test_desk_answers_what_the_table_lists(desk: Desk) -> None:
-    for op, row in REQUESTS.items():
+    for op in REQUESTS:
         with suppress(UsageError, FormatError):  # it lacks its arguments
             desk.answer({"op": op})
-        assert not row.join or isinstance(load(row.join), Join), op
 
 
 def test_log_pages_through_everything_once(desk: Desk) -> None:

@@ -1,0 +1,68 @@
+"""The ledger's own views (`ledger/records/view.py`), with the types that they have in answers.
+
+The ledger lies below `node.api` and returns plain maps. This is the one place that declares what those maps contain;
+tests/node/api/test_answers.py checks it against a real node.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, TypedDict, cast
+
+from ledger.records import view
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from ledger.authority.evaluate import Authority, Standing
+    from ledger.entries.clock_check import Doubt
+    from ledger.entries.ledger import Ledger
+    from ledger.records.document import Document, Operation
+    from node.api.calls.members import KeyStanding
+    from node.api.calls.records import FileRow, HistoryRow
+    from node.api.calls.rows import Author, EntryView, Fields, FieldVersion, LinkRow, ProposedChange
+    from node.api.calls.writing import ClockDoubt
+    from protocol.entry import Entry
+
+    class DocumentState(TypedDict):
+        """The current state of a record, after all its steps."""
+
+        fields: Fields
+        conflicts: dict[str, list[FieldVersion]]
+        proposals: list[ProposedChange]
+        tags: list[str]
+        links: list[LinkRow]
+        files: list[FileRow]
+        retracted: str | None
+        left_out: int
+        marked: str
+        summary: str
+
+
+def author_row(authority: Authority, key: bytes) -> Author:
+    """Return the owner of a key. For a key without a certificate, only the digits are filled in."""
+    return cast("Author", view.author_view(authority, key))
+
+
+def entry_row(ledger: Ledger, entry: Entry) -> EntryView:
+    """Return an entry's header, author, status and content. "marked" is the entry's own mark, not the current one."""
+    return cast("EntryView", view.entry_view(ledger, entry))
+
+
+def standing_row(ledger: Ledger, standing: Standing) -> KeyStanding:
+    """Return a key's owner, how much of its log counts here, and its revocation if there is one."""
+    return cast("KeyStanding", view.standing_view(ledger, standing))
+
+
+def document_state(ledger: Ledger, document: Document) -> DocumentState:
+    """Return a record's agreed fields, conflicts, proposals, tags, links and files."""
+    return cast("DocumentState", view.document_view(ledger, document))
+
+
+def history_rows(ledger: Ledger, creation: Operation, steps: Sequence[Operation]) -> list[HistoryRow]:
+    """Return what each operation on a record changed, starting with its creation."""
+    return cast("list[HistoryRow]", view.history_view(ledger, creation, steps))
+
+
+def doubt_row(doubt: Doubt | None) -> ClockDoubt | None:
+    """Return a reason to distrust a clock as it appears in answers."""
+    return None if doubt is None else {"why": doubt.why, "known_ms": doubt.known_ms, "wrong": doubt.wrong}
