@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Final
 from keys.errors import UsageError
 from node.cli.terminal.progress import ProgressBar
 
-if TYPE_CHECKING:  # the world is loaded when it is wanted, not for --help
+if TYPE_CHECKING:  # the simulator is imported only when it runs, not for --help
     from sim.parallel import Done
     from sim.scenario import RunResult, Scenario
 
@@ -52,25 +52,25 @@ def add(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None
 
 
 def run(args: argparse.Namespace) -> int:
-    """Play one seed or many; 0 without violations, else 1; 130 when interrupted without any."""
-    _check(args)
+    """Run one seed or many. Return 0 if no invariant was violated, 1 if one was, and 130 if interrupted before any."""
+    _check_arguments(args)
     from sim.scenario import draw, with_set
 
     if args.exercise is not None:
         from sim.exercise_scenario import scenario
 
-        return _one(with_set(scenario(args.exercise, 1 if args.seed is None else args.seed), args.set), args)
+        return _run_one_seed(with_set(scenario(args.exercise, 1 if args.seed is None else args.seed), args.set), args)
     several = args.seeds is not None
     nodes = args.nodes or (12 if several else 11)
     minutes = args.minutes or (args.hours * 60 if args.hours else 20 if several else 120)
     if not several:
-        return _one(with_set(draw(1 if args.seed is None else args.seed, nodes, minutes), args.set), args)
+        return _run_one_seed(with_set(draw(1 if args.seed is None else args.seed, nodes, minutes), args.set), args)
     cases = [with_set(draw(args.first + number, nodes, minutes), args.set) for number in range(args.seeds)]
-    return _many(cases, args)
+    return _run_many_seeds(cases, args)
 
 
-def _check(args: argparse.Namespace) -> None:
-    """Raise UsageError for what makes no sense."""
+def _check_arguments(args: argparse.Namespace) -> None:
+    """Raise UsageError for an option that is out of range or does not go with another."""
     for name, least, most in (
         ("nodes", 2, NODES_MAX),
         ("hours", 1, HOURS_MAX),
@@ -98,7 +98,8 @@ def _check(args: argparse.Namespace) -> None:
 # -- one seed ---------------------------------------------------------------------------------------
 
 
-def _one(case: "Scenario", args: argparse.Namespace) -> int:
+def _run_one_seed(case: "Scenario", args: argparse.Namespace) -> int:
+    """Run one scenario, print its result, and return 1 if an invariant was violated, else 0."""
     from sim.scenario import run_case
 
     plot = None
@@ -119,21 +120,21 @@ def _one(case: "Scenario", args: argparse.Namespace) -> int:
     if plot is not None:
         plot.save(args.plot, outcome)
     if args.json:
-        told = asdict(outcome) | {"seconds": round(seconds, 2), "again": case.line()}
-        sys.stdout.write(json.dumps(told, sort_keys=True) + "\n")
+        report = asdict(outcome) | {"seconds": round(seconds, 2), "again": case.line()}
+        sys.stdout.write(json.dumps(report, sort_keys=True) + "\n")
         if outcome.violations:
             sys.stderr.write(f"again: {case.line()}\n")
     else:
-        _tell(case, outcome, seconds)
+        _print_result(case, outcome, seconds)
     if outcome.violations and args.shrink:
-        _shrink(case)
+        _shrink_and_print(case)
     return 1 if outcome.violations else 0
 
 
-def _tell(case: "Scenario", outcome: "RunResult", seconds: float) -> None:
+def _print_result(case: "Scenario", outcome: "RunResult", seconds: float) -> None:
     out = sys.stdout.write
     out(f"seed {case.seed}: {case.nodes} nodes, {case.minutes} virtual minutes, {outcome.forks} forked logs\n")
-    out(f"faults: {_counts(outcome.faults)}\n")
+    out(f"faults: {_format_fault_counts(outcome.faults)}\n")
     out(f"{outcome.entries} entries, {outcome.steps} steps in {seconds:.1f} s; all held the same")
     out(f" {outcome.settled_s} virtual s after the faults stopped\n" if outcome.converged else " never\n")
     out(f"digest {outcome.digest}\n")
@@ -148,12 +149,12 @@ def _tell(case: "Scenario", outcome: "RunResult", seconds: float) -> None:
     out(f"again: {case.line()}\n")
 
 
-def _counts(faults: dict[str, int]) -> str:
+def _format_fault_counts(faults: dict[str, int]) -> str:
     return ", ".join(f"{name} {count:,}" for name, count in sorted(faults.items())) or "none"
 
 
-def _shrink(case: "Scenario") -> None:
-    """Print the smallest case found; progress goes to standard error. Ctrl-C ends it with what there is."""
+def _shrink_and_print(case: "Scenario") -> None:
+    """Print the smallest failing scenario that can be found. Ctrl-C ends the search with the smallest so far."""
     from sim.scenario import run_case
     from sim.shrink import shrink
 
@@ -165,13 +166,13 @@ def _shrink(case: "Scenario") -> None:
         outcome = run_case(smaller)
         return outcome.violations, outcome.broken_minute
 
-    def tell(smaller: "Scenario") -> None:
+    def report_smaller(smaller: "Scenario") -> None:
         nonlocal smallest
         smallest = smaller
         sys.stderr.write(f"run {runs}, still fails: {smaller.line()}\n")
 
     try:
-        shrink(case, play, tell)
+        shrink(case, play, report_smaller)
     except KeyboardInterrupt:
         sys.stderr.write("interrupted\n")
     sys.stdout.write(f"smallest: {smallest.line()}\n")
@@ -180,7 +181,8 @@ def _shrink(case: "Scenario") -> None:
 # -- many seeds -------------------------------------------------------------------------------------
 
 
-def _many(cases: "list[Scenario]", args: argparse.Namespace) -> int:
+def _run_many_seeds(cases: "list[Scenario]", args: argparse.Namespace) -> int:
+    """Run scenarios in parallel, print their summary, and return the exit status as `run` describes it."""
     from sim.parallel import many
 
     results: list[Done] = []
@@ -200,33 +202,35 @@ def _many(cases: "list[Scenario]", args: argparse.Namespace) -> int:
     finally:
         bar.clear()
     results.sort(key=lambda done: done.case.seed)
-    told = summary(results, len(cases), perf_counter() - started)
+    totals = summary(results, len(cases), perf_counter() - started)
     if args.json:
-        sys.stdout.write(json.dumps(told, sort_keys=True) + "\n")
+        sys.stdout.write(json.dumps(totals, sort_keys=True) + "\n")
     else:
-        _tell_many(told)
+        _print_summary(totals)
     first = next((done.case for done in results if done.violations and done.outcome is not None), None)
     if args.shrink and first is not None and not interrupted:
-        _shrink(first)
+        _shrink_and_print(first)
     return 1 if failed else 130 if interrupted else 0
 
 
 def summary(results: "list[Done]", asked: int, seconds: float) -> dict[str, object]:
-    """The results of many seeds, as `--json` prints them."""
+    """Return the totals and failures of many seeds, as `--json` prints them. `asked` is how many were to be run."""
     outcomes = [done.outcome for done in results if done.outcome is not None]
     faults: Counter[str] = Counter()
     for outcome in outcomes:
         faults.update(outcome.faults)
-    slowest = max((item for item in outcomes if item.converged), key=lambda item: item.settled_s, default=None)
+    slowest = max(
+        (result for result in outcomes if result.converged), key=lambda result: result.settled_s, default=None
+    )
     return {
         "asked": asked,
         "done": len(results),
         "seconds": round(seconds, 1),
         "seeds_per_s": round(len(results) / seconds, 2) if seconds else 0.0,
-        "entries": sum(item.entries for item in outcomes),
-        "steps": sum(item.steps for item in outcomes),
-        "forks": sum(item.forks for item in outcomes),
-        "crashes": sum(item.crashes for item in outcomes),
+        "entries": sum(result.entries for result in outcomes),
+        "steps": sum(result.steps for result in outcomes),
+        "forks": sum(result.forks for result in outcomes),
+        "crashes": sum(result.crashes for result in outcomes),
         "faults": dict(sorted(faults.items())),
         "never": sorted(name for name, count in faults.items() if not count),
         "slowest": None if slowest is None else {"seed": slowest.seed, "settled_s": slowest.settled_s},
@@ -238,20 +242,20 @@ def summary(results: "list[Done]", asked: int, seconds: float) -> dict[str, obje
     }
 
 
-def _tell_many(told: "dict[str, object]") -> None:
+def _print_summary(sums: "dict[str, object]") -> None:
     out = sys.stdout.write
-    out(f"{told['done']} of {told['asked']} seeds in {told['seconds']} s, {told['seeds_per_s']} a second\n")
-    out(f"{told['entries']:,} entries, {told['steps']:,} steps, {told['crashes']:,} crashes, {told['forks']:,} forks\n")
-    faults, never, slowest, failed = told["faults"], told["never"], told["slowest"], told["failed"]
+    out(f"{sums['done']} of {sums['asked']} seeds in {sums['seconds']} s, {sums['seeds_per_s']} a second\n")
+    out(f"{sums['entries']:,} entries, {sums['steps']:,} steps, {sums['crashes']:,} crashes, {sums['forks']:,} forks\n")
+    faults, never, slowest, failed = sums["faults"], sums["never"], sums["slowest"], sums["failed"]
     assert isinstance(faults, dict) and isinstance(never, list) and isinstance(failed, list)  # noqa: PT018
-    out(f"faults: {_counts(faults)}\n")
+    out(f"faults: {_format_fault_counts(faults)}\n")
     if never:
         out(f"NEVER HAPPENED: {', '.join(never)}\n")
     if isinstance(slowest, dict):
         out(f"slowest to come together: seed {slowest['seed']}, {slowest['settled_s']} virtual s\n")
-    for item in failed:
-        out(f"FAILED seed {item['seed']}\n")
-        for violation in item["violations"]:
+    for failure in failed:
+        out(f"FAILED seed {failure['seed']}\n")
+        for violation in failure["violations"]:
             out(f"  {violation}\n")
-        out(f"  again: {item['again']}\n")
+        out(f"  again: {failure['again']}\n")
     out("nothing that must hold was broken\n" if not failed else f"{len(failed)} seeds failed\n")

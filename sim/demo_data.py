@@ -32,7 +32,7 @@ def seizures(path: Path | None) -> tuple[str, list[tuple[str, dict[str, object]]
 
 
 def _from_colombia(row: dict[str, str]) -> dict[str, object]:
-    """A row of the Colombian data as the fields of a seizure."""
+    """Convert a row of the Colombian open data to the fields of a seizure."""
     substance = row["clase_de_estupefaciente"]
     item = {
         "substance": SUBSTANCES.get(substance, substance.lower()),
@@ -50,12 +50,12 @@ def _from_colombia(row: dict[str, str]) -> dict[str, object]:
 
 
 def scenario_text(name: str) -> str:
-    """A file of the folder `scenarios`."""
+    """Return the text of a file in the folder `scenarios`."""
     return resources.files("sim").joinpath("scenarios", name).read_text(encoding="utf-8")
 
 
 def is_on_disk(home: Path, word: str) -> bool:
-    """Whether a word stands in any file of a node's home. A running node replaces some meanwhile."""
+    """Return whether a word occurs in any file of a node's home. Files that a running node deletes are skipped."""
     for path in home.rglob("*"):
         with contextlib.suppress(FileNotFoundError):
             if path.is_file() and word.encode() in path.read_bytes():

@@ -5,7 +5,7 @@
 3. No entry counts that its author did not sign: nodes hold what was written, and nothing else.
 4. A fork is known to all, and nothing above it counts.
 6. Memory does not grow with the ledger: what an engine holds is bounded by links and logs.
-8. No relay keeps a body back: of what counts, all have what one has.
+8. No relay withholds a body: if one node has the body of an entry that counts, all have it.
 9. What is sealed opens for its readers and for nobody else, and says the same to all of them
 (`sim/checks/access_judge.py`).
 10. A text that two keys of its agency erased is on no disk.
@@ -33,42 +33,42 @@ from sim.machines.disk import MemoryStorage
 from sim.machines.stage import Machine
 from sim.world import World
 
-SPARE = 512  # things that an engine may hold beside those for each link and log
+SPARE = 512  # objects that an engine may hold besides those for each link and log
 RECENT = 20  # acknowledged entries of each machine that are looked for while the world runs
 
 
 def look(world: World) -> list[str]:
-    """The checks for a running world: equal heads mean equal ledgers, nothing recent is lost, bounds hold."""
+    """Return the violations in a running world: of equal ledgers for equal heads, of durability, and of bounds."""
     problems = []
     first: dict[bytes, Machine] = {}
     for machine in world.machines:
         if not machine.alive:
             continue
-        same = first.setdefault(machine.ledger.heads.fingerprint(), machine)
-        problems += _differences(same, machine)
-        problems += _alarms(world, machine)
-        if any(machine.ledger.entry(known.id) is None for known in machine.acknowledged[-RECENT:]):
+        twin = first.setdefault(machine.ledger.heads.fingerprint(), machine)
+        problems += _compare_machines(twin, machine)
+        problems += _check_false_alarms(world, machine)
+        if any(machine.ledger.entry(entry.id) is None for entry in machine.acknowledged[-RECENT:]):
             problems.append(f"invariant 2: machine {machine.number} lacks an entry that it acknowledged")
-    return problems + _memory(world)
+    return problems + _check_memory(world)
 
 
-def _alarms(world: World, machine: Machine) -> list[str]:
+def _check_false_alarms(world: World, machine: Machine) -> list[str]:
     """Check that `hamkor status` on this machine would accuse no honest machine."""
     honest = {other.key.public: other.number for other in world.machines if other is not machine}
     accused = machine.engine.disagreements.found.keys() & honest.keys()
     with machine.storage.read() as view:
         logs = {PublicKey(key): decode_log(key, raw) for key, raw in view.scan("logs")}
         for key in honest:
-            found = latest(view, key)
-            if found is not None:
-                held = held_then(machine.engine.disagreements.held.get(key), key, found.seq, found.state)
-                if counted_otherwise(view, machine.ledger.authority, found.state, logs, held):
+            checkpoint = latest(view, key)
+            if checkpoint is not None:
+                held_logs = held_then(machine.engine.disagreements.held.get(key), key, checkpoint.seq, checkpoint.state)
+                if counted_otherwise(view, machine.ledger.authority, checkpoint.state, logs, held_logs):
                     accused.add(key)
     return [f"machine {machine.number} raises a false alarm on machine {honest[key]}" for key in sorted(accused)]
 
 
 def check(world: World, *, converged: bool) -> list[str]:
-    """The violations found, one sentence each; most are looked for at the end, some were noted on the way."""
+    """Return all violations at the end of a run, one sentence each, including those that were noted on the way."""
     problems = list(world.problems)
     if not converged:
         problems.append("invariant 2: the nodes do not hold the same in time after the faults have stopped")
@@ -77,125 +77,135 @@ def check(world: World, *, converged: bool) -> list[str]:
     model = judge_world(world.founding.charter, writers.signed, honest, world.machines)
     problems += model.problems
     for machine in world.machines:
-        problems += _model(machine, model)
-        problems += _authority(machine, model)
-        problems += _alarms(world, machine)
+        problems += _compare_with_model(machine, model)
+        problems += _compare_authority(machine, model)
+        problems += _check_false_alarms(world, machine)
     problems += _check_acknowledged(world, model)
-    problems += _dates(world)
+    problems += _check_dates(world)
     problems += check_attested(world, writers)
-    problems += _memory(world)
+    problems += _check_memory(world)
     if converged:
         problems += [f"invariant 8: {missing}" for missing in kept_back(world.machines)]
-        problems += [f"invariant 10: {held}" for held in still_held(world.machines, world.erasing.chosen)]
+        problems += [f"invariant 10: {leftover}" for leftover in still_held(world.machines, world.erasing.chosen)]
         for machine in world.machines:
-            problems += _differences(world.machines[0], machine)
+            problems += _compare_machines(world.machines[0], machine)
             disk = load(machine.storage)
             if (disk.root(), disk.heads.fingerprint()) != (machine.ledger.root(), machine.ledger.heads.fingerprint()):
                 problems.append(f"invariant 1: machine {machine.number} finds another ledger on its disk")
-        problems += _any_order(world, world.seed)
+        problems += _check_any_order(world, world.seed)
         if world.sealing is not None and not problems:
             problems += Judge(world, world.writers, world.sealing, world.agencies.staff, model).problems()
     return list(dict.fromkeys(problems))
 
 
-def _model(machine: Machine, found: Found) -> list[str]:
-    """The node holds exactly what was written, with the root that a naive computation gives."""
+def _compare_with_model(machine: Machine, model: Found) -> list[str]:
+    """Check that a machine holds exactly what was written, with the root that a naive computation gives."""
     problems = []
     leaves = []
-    for key, ids in sorted(found.counted.items()):
+    for key, ids in sorted(model.counted.items()):
         if ids:
             leaves.append(sha256(b"\x00" + key + len(ids).to_bytes(8, "big") + naive_root(list(ids))).digest())
         head = machine.ledger.heads.get(key)
-        if (key in found.must_know and not head.forked) or (head.forked and key not in found.forks):
-            problems.append(f"invariant 4: machine {machine.number} and log {_short(key)}: unknown fork, or none")
+        if (key in model.must_know and not head.forked) or (head.forked and key not in model.forks):
+            problems.append(f"invariant 4: machine {machine.number} and log {_shorten_id(key)}: unknown fork, or none")
         log = machine.ledger.log(key)
         size, last = (0, None) if log is None else (log.size, log.id)
         if (size, last) != (len(ids), ids[-1] if ids else None):
             problems.append(
-                f"invariants 1, 3: machine {machine.number} counts {size} entries of log {_short(key)},"
+                f"invariants 1, 3: machine {machine.number} counts {size} entries of log {_shorten_id(key)},"
                 f" of what was written {len(ids)} count"
             )
     if machine.ledger.root() != naive_root(leaves):
         problems.append(f"invariants 1, 3: machine {machine.number} has another root than what was written gives")
-    if machine.ledger.entries != sum(map(len, found.counted.values())):
+    if machine.ledger.entries != sum(map(len, model.counted.values())):
         problems.append(f"invariant 3: machine {machine.number} counts {machine.ledger.entries} entries")
     return problems
 
 
-def _authority(machine: Machine, found: Found) -> list[str]:
-    """The node reads from the acts what the auditor reads from them."""
-    authority, judged = machine.ledger.authority, found.judgement
-    mine = {
-        key: (known.rank, known.agency, known.name, known.unit, known.certifier)
-        for key, known in authority.standings.items()
+def _compare_authority(machine: Machine, model: Found) -> list[str]:
+    """Check that a machine derives the same authority from the acts as the auditor does."""
+    authority, judged = machine.ledger.authority, model.judgement
+    node_standings = {
+        key: (standing.rank, standing.agency, standing.name, standing.unit, standing.certifier)
+        for key, standing in authority.standings.items()
     }
-    theirs = {
-        key: (known.rank, known.agency, known.name, known.unit, known.certifier)
-        for key, known in judged.standing.items()
+    audited_standings = {
+        key: (standing.rank, standing.agency, standing.name, standing.unit, standing.certifier)
+        for key, standing in judged.standing.items()
     }
     cutoffs = {key: cutoff for key in authority.standings if (cutoff := authority.cutoff(key)) is not None}
     members = {name: agency.key for name, agency in authority.council.members.items()}
     wrong = [
         what
-        for what, one, other in (
-            ("standing", mine, theirs),
+        for what, at_node, at_auditor in (
+            ("standing", node_standings, audited_standings),
             ("cutoffs", cutoffs, judged.cutoffs),
             ("members of the council", members, judged.members),
             ("threshold", authority.council.threshold, judged.threshold),
         )
-        if one != other
+        if at_node != at_auditor
     ]
     return [f"invariant 1: machine {machine.number} reads other {what} from the acts" for what in wrong]
 
 
-def _differences(one: Machine, other: Machine) -> list[str]:
-    """Two machines with the same heads."""
-    same = one.ledger.root() == other.ledger.root() and _alike(one.ledger, other.ledger)
-    if same and one.ledger.entries == other.ledger.entries:
+def _compare_machines(first: Machine, second: Machine) -> list[str]:
+    """Check that two machines with the same heads have the same root, authority and count of entries."""
+    same = first.ledger.root() == second.ledger.root() and _have_same_authority(first.ledger, second.ledger)
+    if same and first.ledger.entries == second.ledger.entries:
         return []
-    return [f"invariant 1: machines {one.number} and {other.number} hold the same and mean something else by it"]
+    return [f"invariant 1: machines {first.number} and {second.number} hold the same and mean something else by it"]
 
 
-def _alike(one: Ledger, other: Ledger) -> bool:
-    """Whether two ledgers give the same to everybody."""
-    mine, theirs = one.authority, other.authority
-    return (mine.standings, mine.units, mine.council.members, mine.council.threshold, mine.council.cutoffs) == (
-        theirs.standings,
-        theirs.units,
-        theirs.council.members,
-        theirs.council.threshold,
-        theirs.council.cutoffs,
+def _have_same_authority(first: Ledger, second: Ledger) -> bool:
+    """Return whether two ledgers agree on every key's standing, the units and the council."""
+    first_authority, second_authority = first.authority, second.authority
+    return (
+        first_authority.standings,
+        first_authority.units,
+        first_authority.council.members,
+        first_authority.council.threshold,
+        first_authority.council.cutoffs,
+    ) == (
+        second_authority.standings,
+        second_authority.units,
+        second_authority.council.members,
+        second_authority.council.threshold,
+        second_authority.council.cutoffs,
     )
 
 
-def _check_acknowledged(world: World, found: Found) -> list[str]:
+def _check_acknowledged(world: World, model: Found) -> list[str]:
     """Check acknowledged entries: those that count are everywhere, the others at least where they were written."""
     problems = []
-    counted = {known for ids in found.counted.values() for known in ids}
-    known = [(machine, entry) for machine in world.machines for entry in machine.acknowledged]
+    counted = {entry_id for ids in model.counted.values() for entry_id in ids}
+    acknowledged = [(machine, entry) for machine in world.machines for entry in machine.acknowledged]
     for machine in world.machines:
         missing = [
             entry
-            for where, entry in known
+            for where, entry in acknowledged
             if (where is machine or entry.id in counted) and machine.ledger.entry(entry.id) is None
         ]
         if missing:
             problems.append(
                 f"invariant 2: machine {machine.number} lacks {len(missing)} acknowledged entries,"
-                f" the first {_short(missing[0].id)}"
+                f" the first {_shorten_id(missing[0].id)}"
             )
     return problems
 
 
-def _dates(world: World) -> list[str]:
+def _check_dates(world: World) -> list[str]:
+    """Check that an entry which was signed by a correct clock is shown with that clock's time."""
     ledger = world.machines[0].ledger
-    held = [(entry, when_ms) for known, when_ms in world.writers.when.items() if (entry := ledger.entry(known))]
-    held = [(entry, when_ms) for entry, when_ms in held if entry.body is not None]  # its time went with an erased text
-    wrong = [entry for entry, when_ms in held if abs(time_of(entry) - when_ms) > CLOCK_CARRIED_MS]
-    return [f"invariant 7: entry {_short(entry.id)} is shown with a wrong time" for entry in wrong[:1]]
+    dated = [(entry, when_ms) for entry_id, when_ms in world.writers.when.items() if (entry := ledger.entry(entry_id))]
+    dated = [
+        (entry, when_ms) for entry, when_ms in dated if entry.body is not None
+    ]  # its time went with an erased text
+    wrong = [entry for entry, when_ms in dated if abs(time_of(entry) - when_ms) > CLOCK_CARRIED_MS]
+    return [f"invariant 7: entry {_shorten_id(entry.id)} is shown with a wrong time" for entry in wrong[:1]]
 
 
-def _memory(world: World) -> list[str]:
+def _check_memory(world: World) -> list[str]:
+    """Check that no engine ever held more objects than its links and logs allow."""
     logs = len(world.machines[0].ledger.heads) + len({entry.key for entry in world.writers.signed.values()})
     links = world.size + 1
     bound = SPARE + links * (4 * logs + 64) + 4 * logs
@@ -204,32 +214,32 @@ def _memory(world: World) -> list[str]:
     return []
 
 
-def _any_order(world: World, attempt: int) -> list[str]:
-    """Admit everything again, cut and shuffled, some of it twice: the outcome must be the same."""
+def _check_any_order(world: World, attempt: int) -> list[str]:
+    """Check that admitting all entries again, split, shuffled and partly repeated, gives the same ledger."""
     rng = Random(f"order {world.seed} {attempt}")
     source = world.machines[attempt % world.size].ledger
-    parts = _cut(source, rng)
+    parts = _split_into_runs(source, rng)
     if parts is None:
         return ["invariant 1: a log cannot be read back"]
     rng.shuffle(parts)
     ledger = create(MemoryStorage(), world.charter_file)
     waiting = parts + rng.sample(parts, len(parts) // 4)
     while waiting:
-        left = []
-        for item in waiting:
-            result = ledger.commit([item])
+        deferred = []
+        for part in waiting:
+            result = ledger.commit([part])
             ledger.apply(result)
             if result.outcomes[0].set_aside:
-                left.append(item)
-        if len(left) == len(waiting):
-            return [f"invariant 1: {len(left)} runs are never admitted in another order"]
-        waiting = left
-    same = ledger.root() == source.root() and _alike(ledger, source)
+                deferred.append(part)
+        if len(deferred) == len(waiting):
+            return [f"invariant 1: {len(deferred)} runs are never admitted in another order"]
+        waiting = deferred
+    same = ledger.root() == source.root() and _have_same_authority(ledger, source)
     same = same and ledger.heads.fingerprint() == source.heads.fingerprint()
     return [] if same else ["invariant 1: the same entries in another order give another root, authority or heads"]
 
 
-def _cut(source: Ledger, rng: Random) -> "list[tuple[Run, ...] | Fork] | None":
+def _split_into_runs(source: Ledger, rng: Random) -> "list[tuple[Run, ...] | Fork] | None":
     """Split everything that a ledger may send into runs of random length."""
     admits = source.authority.admits
     parts: list[tuple[Run, ...] | Fork] = [fork for key, _, fork in source.forks() if admits(key)]
@@ -244,5 +254,5 @@ def _cut(source: Ledger, rng: Random) -> "list[tuple[Run, ...] | Fork] | None":
     return parts
 
 
-def _short(known: bytes) -> str:
-    return known.hex()[:12]
+def _shorten_id(entry_id: bytes) -> str:
+    return entry_id.hex()[:12]

@@ -18,13 +18,13 @@ from typing import Final
 from sim.scenario import RunResult, Scenario, run_case
 
 Work = Callable[[Scenario], RunResult]
-STARTS_WITHIN_S: Final = 60.0  # a process, before the time of its first case begins
-_TOLD_MAX: Final = 300  # characters of an exception
+STARTS_WITHIN_S: Final = 60.0  # time for a process to start, which does not count against its first case
+_ERROR_CHARS_MAX: Final = 300
 
 
 @dataclass(frozen=True, slots=True)
 class Done:
-    """A case that was played, or could not be: then `failure` says why."""
+    """A scenario's result or, if its process died or ran out of time, the reason in `failure`."""
 
     case: Scenario
     outcome: RunResult | None
@@ -55,43 +55,44 @@ def many(cases: Sequence[Scenario], jobs: int, limit_s: float, work: Work = run_
     try:
         while waiting or workers:
             while waiting and len(workers) < jobs:
-                workers.append(_start(waiting.popleft(), work))
+                workers.append(_start_worker(waiting.popleft(), work))
             left_s = max(0.0, min(worker.since for worker in workers) + limit_s - perf_counter())
             ready = wait([worker.pipe for worker in workers], left_s)
             for worker in list(workers):
-                done = _result(worker, limit_s, ready=worker.pipe in ready)
+                done = _collect_result(worker, limit_s, ready=worker.pipe in ready)
                 if done is None:
                     continue
                 yield done
                 if done.failure or not waiting:
                     workers.remove(worker)
-                    _end(worker)
+                    _kill_worker(worker)
                 else:
                     worker.case, worker.since = waiting.popleft(), perf_counter()
                     worker.pipe.send(worker.case)
     finally:
         for worker in workers:
-            _end(worker)
+            _kill_worker(worker)
 
 
-def _start(case: Scenario, work: Work) -> _Worker:
+def _start_worker(case: Scenario, work: Work) -> _Worker:
+    """Start a worker process and send it its first scenario."""
     context = get_context("spawn")
-    ours, theirs = context.Pipe()
-    process = context.Process(target=_serve, args=(theirs, work), daemon=True)
+    parent_end, child_end = context.Pipe()
+    process = context.Process(target=_serve, args=(child_end, work), daemon=True)
     process.start()
-    theirs.close()
-    ours.send(case)
-    return _Worker(process, ours, case, perf_counter() + STARTS_WITHIN_S)
+    child_end.close()
+    parent_end.send(case)
+    return _Worker(process, parent_end, case, perf_counter() + STARTS_WITHIN_S)
 
 
-def _end(worker: _Worker) -> None:
+def _kill_worker(worker: _Worker) -> None:
     worker.pipe.close()
     worker.process.kill()
     worker.process.join()
 
 
-def _result(worker: _Worker, limit_s: float, *, ready: bool) -> Done | None:
-    """A worker's result, if it has one. A dead worker's pipe is ready and at its end."""
+def _collect_result(worker: _Worker, limit_s: float, *, ready: bool) -> Done | None:
+    """Return a worker's result or failure, or None if it is still working. A dead worker's pipe is `ready` too."""
     seconds = max(0.0, perf_counter() - worker.since)
     if ready:
         try:
@@ -110,7 +111,7 @@ def _result(worker: _Worker, limit_s: float, *, ready: bool) -> Done | None:
 
 
 def _serve(pipe: "Connection[tuple[RunResult | None, str] | None, Scenario]", work: Work) -> None:
-    """A worker: runs cases until the parent is gone. The parent handles Ctrl-C."""
+    """Run the scenarios that arrive on the pipe until the parent is gone. The parent handles Ctrl-C."""
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     pipe.send(None)
     while True:
@@ -121,5 +122,5 @@ def _serve(pipe: "Connection[tuple[RunResult | None, str] | None, Scenario]", wo
         try:
             answer: tuple[RunResult | None, str] = (work(case), "")
         except Exception as error:  # any exception from the engine is a finding
-            answer = (None, f"{type(error).__name__}: {error}"[:_TOLD_MAX])
+            answer = (None, f"{type(error).__name__}: {error}"[:_ERROR_CHARS_MAX])
         pipe.send(answer)

@@ -18,7 +18,7 @@ from sim.machines.stage import SECOND
 from sim.scenario import RunResult, Scenario
 from sim.world import World
 
-LOOKS: Final = 2400  # about so many a run
+LOOKS: Final = 2400  # about how many samples one run gets
 BLUE, ORANGE, GREEN, RED, GREY = "#2b6ca3", "#d97a1e", "#3f8f5b", "#b8413c", "#8a8f98"
 CUT, CALM = "#f6ead3", "#dcefe1"  # backgrounds: while the network is cut, and after the faults stop
 WIDTH, HEIGHT, DPI = 12.0, 11.0, 110  # inches; dots per inch
@@ -57,26 +57,26 @@ class Plot:
         self._last_s = 0.0
 
     def watch(self, world: World) -> None:
-        """Look once."""
-        now_s, seen = world.now_ns / SECOND, self.samples
+        """Take one sample of the world."""
+        now_s, samples = world.now_ns / SECOND, self.samples
         for machine in world.machines:
             for entry in machine.acknowledged[self._seen[machine.number] :]:
                 self._waiting.setdefault(entry.key, {}).setdefault(entry.seq, now_s)
             self._seen[machine.number] = len(machine.acknowledged)
-        behind = self._missing_counts(world, now_s)
-        seen.at_s.append(now_s)
-        seen.behind.append(max(behind))
-        seen.complete.append(100 * behind.count(0) / len(behind))
-        seen.alive.append(100 * sum(machine.alive for machine in world.machines) / len(behind))
-        seen.ledgers.append(len({machine.ledger.heads.fingerprint() for machine in world.machines}))
-        seen.cut.append(world.cut)
-        seen.bytes_per_s.append((world.sent_bytes - self._sent_bytes) / max(now_s - self._last_s, 1e-3))
+        behind = self._count_missing(world, now_s)
+        samples.at_s.append(now_s)
+        samples.behind.append(max(behind))
+        samples.complete.append(100 * behind.count(0) / len(behind))
+        samples.alive.append(100 * sum(machine.alive for machine in world.machines) / len(behind))
+        samples.ledgers.append(len({machine.ledger.heads.fingerprint() for machine in world.machines}))
+        samples.cut.append(world.cut)
+        samples.bytes_per_s.append((world.sent_bytes - self._sent_bytes) / max(now_s - self._last_s, 1e-3))
         for name, count in sorted((world.faults - self._faults).items()):
-            seen.faults.append((now_s, name, count))
+            samples.faults.append((now_s, name, count))
         self._faults, self._sent_bytes, self._last_s = Counter(world.faults), world.sent_bytes, now_s
 
-    def _missing_counts(self, world: World, now_s: float) -> list[int]:
-        """How many entries each machine lacks; those that no machine lacks any more are counted into the lag."""
+    def _count_missing(self, world: World, now_s: float) -> list[int]:
+        """Return how many entries each machine lacks, and record the lag of those that have reached all machines."""
         lacking = [0] * len(world.machines)
         for key, seqs in list(self._waiting.items()):
             heads = [machine.ledger.heads.get(key) for machine in world.machines]
@@ -108,20 +108,24 @@ class Plot:
         kinds = sorted({name for _, name, _ in self.samples.faults})
         ratios = [2.6, 1.6, 1.8, 2.2, 1.8, 0.5 + 0.26 * len(kinds)]
         axes = figure.subplots(6, 1, sharex=True, height_ratios=ratios)
-        self._title(figure, outcome)
+        self._draw_title(figure, outcome)
         at = [when / unit_s for when in [*self.samples.at_s, end_s]]
         seen = self.samples
         for series in (seen.complete, seen.alive, seen.ledgers, seen.behind):
             series.append(series[-1])  # it stays as it was left
-        for draw, axis in zip((self._nodes, self._ledgers, self._traffic, self._lag, self._behind), axes, strict=False):
-            self._shade(axis, at, end_s / unit_s, unit_s)
+        for draw, axis in zip(
+            (self._draw_nodes, self._draw_ledgers, self._draw_traffic, self._draw_lag, self._draw_backlog),
+            axes,
+            strict=False,
+        ):
+            self._shade_phases(axis, at, end_s / unit_s, unit_s)
             draw(axis, at, unit_s)
             axis.grid(visible=True, axis="y", color="#e6e8eb", linewidth=0.8)
             axis.set_axisbelow(True)
             axis.spines[["top", "right"]].set_visible(False)
             axis.legend(loc="upper left", bbox_to_anchor=(1.005, 1.02), frameon=False, fontsize=9, borderaxespad=0.0)
-        self._faults_strip(axes[5], kinds, unit_s)
-        self._shade(axes[5], at, end_s / unit_s, unit_s)
+        self._draw_faults(axes[5], kinds, unit_s)
+        self._shade_phases(axes[5], at, end_s / unit_s, unit_s)
         axes[5].set_xlabel(f"virtual time, {unit}")
         axes[5].set_xlim(0, end_s / unit_s)
         try:
@@ -131,7 +135,7 @@ class Plot:
                 "{path}: the picture could not be written: {strerror}", path=path, strerror=error
             ) from error
 
-    def _title(self, figure: Any, outcome: RunResult) -> None:
+    def _draw_title(self, figure: Any, outcome: RunResult) -> None:
         case = self._case
         if outcome.violations:
             end, color = f"{len(outcome.violations)} violations: {outcome.violations[0][:90]}", RED
@@ -148,8 +152,8 @@ class Plot:
         )
         figure.text(0.02, 0.972, end, fontsize=10.5, color=color, ha="left", va="top")
 
-    def _shade(self, axis: Any, at: list[float], end: float, unit_s: int) -> None:
-        """Sand where the network was cut, green where nothing goes wrong any more."""
+    def _shade_phases(self, axis: Any, at: list[float], end: float, unit_s: int) -> None:
+        """Shade the times when the network was cut in sand, and the time after the faults in green."""
         begun = None
         for when, cut in [*zip(at, self.samples.cut, strict=False), (end, False)]:
             if cut and begun is None:
@@ -159,7 +163,7 @@ class Plot:
                 begun = None
         axis.axvspan(self._case.minutes * 60 / unit_s, end, color=CALM, linewidth=0, zorder=0)
 
-    def _nodes(self, axis: Any, at: list[float], _unit_s: int) -> None:
+    def _draw_nodes(self, axis: Any, at: list[float], _unit_s: int) -> None:
         axis.fill_between(at, self.samples.complete, step="post", color=BLUE, alpha=0.25, linewidth=0)
         axis.step(at, self.samples.complete, where="post", color=BLUE, linewidth=1, label="hold all acknowledged")
         axis.step(at, self.samples.alive, where="post", color=GREY, linewidth=1, linestyle=":", label="are running")
@@ -168,12 +172,12 @@ class Plot:
         axis.set_ylim(0, 105)
         axis.set_ylabel("nodes, %")
 
-    def _ledgers(self, axis: Any, at: list[float], _unit_s: int) -> None:
+    def _draw_ledgers(self, axis: Any, at: list[float], _unit_s: int) -> None:
         axis.step(at, self.samples.ledgers, where="post", color=GREEN, linewidth=1.2, label="different ledgers")
         axis.set_ylim(0, max([2, *self.samples.ledgers]) * 1.08)
         axis.set_ylabel("ledgers, count")
 
-    def _traffic(self, axis: Any, at: list[float], _unit_s: int) -> None:
+    def _draw_traffic(self, axis: Any, at: list[float], _unit_s: int) -> None:
         size = max(1, len(at) // 240)  # a mean over so many looks, or there is nothing but spikes
         values = self.samples.bytes_per_s
         mean = [sum(values[i : i + size]) / len(values[i : i + size]) / 1000 for i in range(0, len(values), size)]
@@ -183,11 +187,11 @@ class Plot:
         axis.set_ylim(bottom=0)
         axis.set_ylabel("traffic, kB/s")
 
-    def _lag(self, axis: Any, _at: list[float], unit_s: int) -> None:
-        shown = [(when / unit_s, max(took, self.every_s)) for when, took in self.samples.lag]  # finer was not looked
+    def _draw_lag(self, axis: Any, _at: list[float], unit_s: int) -> None:
+        points = [(when / unit_s, max(took, self.every_s)) for when, took in self.samples.lag]  # finer was not looked
         axis.plot(
-            [when for when, _ in shown],
-            [took for _, took in shown],
+            [when for when, _ in points],
+            [took for _, took in points],
             ".",
             color=BLUE,
             markersize=4,
@@ -195,25 +199,25 @@ class Plot:
             label=f"an entry is on all\nnodes (to {self.every_s} s)",
         )
         axis.set_yscale("log")
-        axis.set_ylim(self.every_s * 0.7, max([10 * self.every_s, *(took for _, took in shown)]) * 1.6)
+        axis.set_ylim(self.every_s * 0.7, max([10 * self.every_s, *(took for _, took in points)]) * 1.6)
         axis.set_ylabel("lag, s")
 
-    def _behind(self, axis: Any, at: list[float], _unit_s: int) -> None:
+    def _draw_backlog(self, axis: Any, at: list[float], _unit_s: int) -> None:
         axis.fill_between(at, self.samples.behind, step="post", color=RED, alpha=0.15, linewidth=0)
         axis.step(at, self.samples.behind, where="post", color=RED, linewidth=1, label="the slowest\nnode lacks")
         axis.set_ylim(0, max([4, *self.samples.behind]) * 1.08)
         axis.set_ylabel("entries")
 
-    def _faults_strip(self, axis: Any, kinds: list[str], unit_s: int) -> None:
+    def _draw_faults(self, axis: Any, kinds: list[str], unit_s: int) -> None:
         for row, name in enumerate(kinds):
-            found = [(when / unit_s, count) for when, kind, count in self.samples.faults if kind == name]
+            points = [(when / unit_s, count) for when, kind, count in self.samples.faults if kind == name]
             axis.scatter(
-                [when for when, _ in found],
-                [row] * len(found),
-                s=[min(30 + 6 * count, 70) for _, count in found],
+                [when for when, _ in points],
+                [row] * len(points),
+                s=[min(30 + 6 * count, 70) for _, count in points],
                 marker="|",
                 color=RED,
-                linewidths=1.2 if len(found) < 200 else 0.6,
+                linewidths=1.2 if len(points) < 200 else 0.6,
             )
         total: Counter[str] = Counter()
         for _, name, count in self.samples.faults:

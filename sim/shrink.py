@@ -1,4 +1,4 @@
-"""A failing case made smaller while it fails in the same way: fewer minutes, fewer nodes, less weather.
+"""Shrinks a failing scenario while it still fails in the same way: fewer minutes, nodes and kinds of faults.
 
     small = shrink(case, play)
 
@@ -22,33 +22,33 @@ Play = Callable[
 
 
 def shrink(case: Scenario, play: Play, tell: Callable[[Scenario], None] = lambda _: None) -> Scenario:
-    """The smallest case found that breaks what `case` breaks first; `case` itself when it breaks nothing.
+    """Return the smallest scenario found that violates what `case` violates first; `case` itself if it passes.
 
-    tell: called with each smaller case that still fails.
+    `tell` is called with each smaller scenario that still fails.
     """
     violations, minute = play(case)
     if not violations:
         return case
     wanted, runs, tried = kind(violations[0]), 1, {case}
-    found = True
-    while found:
-        found = False
-        for smaller in _smaller(case, minute):
+    has_shrunk = True
+    while has_shrunk:
+        has_shrunk = False
+        for smaller in _list_smaller_cases(case, minute):
             if smaller in tried:
                 continue
             if runs >= RUNS_MAX:
                 return case
             tried.add(smaller)
             runs += 1
-            violations, seen = play(smaller)
+            violations, failed_minute = play(smaller)
             if wanted in map(kind, violations):
-                case, minute, found = smaller, seen, True
+                case, minute, has_shrunk = smaller, failed_minute, True
                 tell(case)
                 break
     return case
 
 
-def _smaller(case: Scenario, minute: int) -> Iterator[Scenario]:
+def _list_smaller_cases(case: Scenario, minute: int) -> Iterator[Scenario]:
     """Yield smaller cases to try, the greatest reductions first."""
     for minutes in (minute, case.minutes // 8, case.minutes // 2, case.minutes * 3 // 4, case.minutes - 1):
         if 0 < minutes < case.minutes:

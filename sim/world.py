@@ -1,14 +1,8 @@
 """The simulated world: real engines and ledgers over simulated disks, clocks and links, in one plain event heap.
 
-    World(seed, size, weather)     founded; nothing has happened yet
-    World.run(until_ns)            let time pass (`sim/machines/stage.py`)
-    World.calm_down()              faults and writing stop
-
-Machines crash in the middle of a commit and start again from what their disk kept. `sim/machines/links.py` is the
-network,
-`sim/actors/writers.py` the people, `sim/actors/sealed_writers.py` those who write for some only,
-`sim/actors/agencies.py` and `sim/actors/hostile.py` those who certify them, `sim/actors/liar.py` the node that keeps to
-no rule, `sim/machines/founding.py` the charter and the keys.
+`World(seed, size, weather)` founds a network, `run` lets time pass, and `calm_down` stops the faults and the writing.
+Machines crash in the middle of a commit and restart from what their disk kept. The disks, links and keys are in
+`sim/machines/`, the officers, agencies and dishonest nodes in `sim/actors/`.
 """
 
 from functools import partial
@@ -50,18 +44,18 @@ from sim.machines.founding import ROGUES, founding, key_of
 from sim.machines.links import SimulatedLinks
 from sim.machines.stage import MINUTE, MS, SECOND, Backup, Machine, Stage, Weather
 
-SIZE_EVERY: Final = 16  # steps between looks at how much an engine holds
+SIZE_EVERY: Final = 16  # steps between measurements of how many objects an engine holds
 CRASH_IN_COMMIT_PERCENT: Final = 3  # of commits, where machines crash at all: the moment that matters most
 
 
 class World(Stage):
-    """Machines, links, people, time."""
+    """A network of machines, with the links between them and the people who write at them."""
 
     def __init__(self, seed: int, size: int, weather: Weather, settings: EngineSettings | None = None) -> None:
         super().__init__(seed, weather)
         self.size = size
         self.settings = settings or EngineSettings()
-        self.size_max = 0  # things that an engine ever held in memory beside its heads
+        self.size_max = 0  # the most objects that an engine ever held in memory, besides its heads
         network = f"world {seed}"
         share()
         liar = key_of(seed, "liar")
@@ -69,7 +63,7 @@ class World(Stage):
         self.founding = founding(network, (*(key_of(seed, "node", n) for n in range(size)), liar), rogues)
         self.charter_file = self.founding.charter_file
         for number in range(size):
-            self.machines.append(self._machine(number))
+            self.machines.append(self._make_machine(number))
         self.links = SimulatedLinks(self)
         self.writers = Writers(self, self.founding)
         self.agencies = Agencies(self, self.writers, self.founding)
@@ -92,14 +86,14 @@ class World(Stage):
         self.every(weather.restore_every_s, self._back_up)
         self.every(weather.replace_every_s, self._replace)
 
-    def _machine(self, number: int) -> Machine:
+    def _make_machine(self, number: int) -> Machine:
         storage = MemoryStorage()
         storage.restore(self.founding.snapshot)
         ledger = load(storage)
         key = key_of(self.seed, "node", number)
-        return Machine(number, key, [], storage, ledger, self._engine(number, key.public, ledger))
+        return Machine(number, key, [], storage, ledger, self._make_engine(number, key.public, ledger))
 
-    def _engine(self, number: int, key: PublicKey, ledger: Ledger) -> Engine:
+    def _make_engine(self, number: int, key: PublicKey, ledger: Ledger) -> Engine:
         rng = Random(self.rng.getrandbits(64))
         return Engine(key, ledger, rng, self.settings, lambda peer: self.links.flow(self.machines[number], peer))
 
@@ -128,9 +122,10 @@ class World(Stage):
                     continue
         if self.steps % SIZE_EVERY == 0:
             self.size_max = max(self.size_max, machine.engine.size())
-        self._wake(machine)
+        self._schedule_timer(machine)
 
-    def _wake(self, machine: Machine) -> None:
+    def _schedule_timer(self, machine: Machine) -> None:
+        """Schedule a timer event for the engine's next deadline, unless an earlier one is scheduled already."""
         deadline = machine.engine.deadline()
         if deadline is None or (machine.wakes_at is not None and machine.wakes_at <= max(deadline, self.now_ns)):
             return
@@ -146,10 +141,10 @@ class World(Stage):
         self.at(at - self.now_ns, fire)
 
     def _commit(self, machine: Machine, commit: Commit) -> None:
-        """The disk takes its time; a crash before it is done loses the transaction."""
+        """Commit after a random delay, then tell the engine. A crash before the delay is over loses the transaction."""
         life = machine.life
 
-        def done() -> None:
+        def finish() -> None:
             if not machine.alive or machine.life != life:
                 self.faults["lost write"] += bool(commit.items)
                 return
@@ -159,20 +154,21 @@ class World(Stage):
             except HamkorError as error:
                 event = CommitFailed(commit.batch, error)
 
-            def told() -> None:
+            def report_to_engine() -> None:
                 if machine.alive and machine.life == life:
                     self.feed(machine, event)
 
-            self.at(self.rng.randrange(MS), told)  # a crash here: durable, and nobody was told
+            self.at(self.rng.randrange(MS), report_to_engine)  # a crash here: durable, and nobody was told
 
         takes_ns = self.rng.randint(1, 2 * self.weather.commit_ms) * MS
-        self.at(takes_ns, done)
+        self.at(takes_ns, finish)
         if self.weather.crash_every_s and commit.items and self.rng.randrange(100) < CRASH_IN_COMMIT_PERCENT:
             self.at(self.rng.randrange(takes_ns + MS), partial(self._crash, machine))
 
-    # -- what befalls it --------------------------------------------------------------------------
+    # -- faults ----------------------------------------------------------------------------------
 
     def _crash(self, machine: Machine) -> None:
+        """Stop a machine without warning, perhaps losing its keys' marks, and schedule its restart."""
         if self.calm or not machine.alive:
             return
         self.count("crash", "crashes", machine)
@@ -185,7 +181,7 @@ class World(Stage):
         self.at(self.rng.randrange(SECOND, 2 * MINUTE), partial(self._restart, machine))
 
     def _switch_off(self) -> None:
-        """A mobile machine is off for long."""
+        """Switch a random machine off for a long time, like a laptop that travels."""
         machine = self.rng.choice(self.machines)
         if not self.calm and machine.alive:
             self.count("away", "is switched off", machine)
@@ -200,28 +196,30 @@ class World(Stage):
         machine.storage.crash()
 
     def _restart(self, machine: Machine) -> None:
+        """Start a machine from its disk, and note any acknowledged entry that it has lost."""
         self.note("starts again", machine)
         machine.storage = machine.storage.reopen()
         machine.ledger = load(machine.storage)
-        for known in machine.acknowledged:
-            if machine.ledger.entry(known.id) is None:
+        for entry in machine.acknowledged:
+            if machine.ledger.entry(entry.id) is None:
                 self.problems.append(
-                    f"invariant 2: machine {machine.number} lost acknowledged entry {known.id.hex()[:12]} in a crash"
+                    f"invariant 2: machine {machine.number} lost acknowledged entry {entry.id.hex()[:12]} in a crash"
                 )
-        machine.engine = self._engine(machine.number, machine.key.public, machine.ledger)
+        machine.engine = self._make_engine(machine.number, machine.key.public, machine.ledger)
         machine.alive = True
         machine.skew_ms = 0  # the clock is set at a restart
         self.writers.start_again(machine)
         self.links.connect_soon(machine)
 
     def _back_up(self) -> None:
-        """A machine's disk is copied, and some time later put back."""
+        """Copy a random machine's disk, and schedule its restoration from that copy."""
         machine = self.rng.choice(self.machines)
         marks = {key: (mark.first_seq, mark.seq, mark.id, mark.pending) for key, mark in machine.marks.items()}
         backup = Backup(machine.storage.snapshot(), marks)
         self.at(self.interval(self.weather.restore_every_s), partial(self._restore, machine, backup))
 
     def _replace(self) -> None:
+        """Give a random machine a new disk that holds only the founding entries."""
         machine = self.rng.choice(self.machines)
         self.count("replace", "gets a new disk", machine)
         self._restore(machine, Backup(self.founding.snapshot, {}))
@@ -242,10 +240,11 @@ class World(Stage):
                     self.writers.dishonest.add(key)
                 mark.seq = was
         ledger = load(machine.storage)
-        machine.acknowledged = [known for known in machine.acknowledged if ledger.entry(known.id) is not None]
+        machine.acknowledged = [entry for entry in machine.acknowledged if ledger.entry(entry.id) is not None]
         self.at(self.rng.randrange(SECOND, MINUTE), partial(self._restart, machine))
 
     def _fill_disk(self, machine: Machine) -> None:
+        """Leave a machine's disk nearly full for up to a minute."""
         self.count("full", "its disk is nearly full", machine)
         machine.storage.full_after(self.rng.randrange(4000))
         self.at(self.rng.randrange(SECOND, MINUTE), lambda: machine.storage.full_after(None))
@@ -259,7 +258,7 @@ class World(Stage):
         self.note("everything is mended")
 
     def settled(self) -> bool:
-        """Whether every machine lives, nothing waits to be handed in, all hold the same, and all have attested it."""
+        """Return whether all machines are up, have nothing to submit, hold the same entries and have attested them."""
         if not all(machine.alive and machine.pending is None and not machine.outbox for machine in self.machines):
             return False
         same = len({machine.ledger.heads.fingerprint() for machine in self.machines}) == 1

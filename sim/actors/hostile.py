@@ -5,7 +5,7 @@ name other people's keys, vote for everything, go on after they were revoked, co
 put acts into compartments, whose bodies they give to some machines and not to others. What they write at one moment
 comes to several machines in different orders, so that what one holds as void another never takes in.
 
-Everything about them is drawn from a stream of their own: a world without them is the same as if they did not exist.
+They draw from their own random stream, so that adding them changes nothing else that a seed decides.
 """
 
 from collections.abc import Sequence
@@ -27,8 +27,8 @@ from sim.actors.writers import Writers
 from sim.machines.founding import ROGUES, Founding, key_of
 from sim.machines.stage import Machine, Stage
 
-STAFF: Final = (6, 1, 3, 3, 1)  # keys of each agency, by how often they write; the first is its root key
-AT_ONCE: Final = 4  # keys that write at one moment, entries of each, and machines that get them
+STAFF: Final = (6, 1, 3, 3, 1)  # each agency's keys, weighted by how often they write; the first is its root key
+AT_ONCE: Final = 4  # the most keys that write at one moment, entries of each, and machines that get them
 
 
 @dataclass(slots=True, eq=False)
@@ -37,7 +37,8 @@ class _Log:
 
     signer: SigningKey
     agency: str
-    rows: list[tuple[bytes, bytes]] = field(default_factory=list)  # with its body, and as it may travel without
+    # each row with its body, and as it may travel without
+    rows: list[tuple[bytes, bytes]] = field(default_factory=list)
     ids: list[EntryId] = field(default_factory=list)
     time_ms: int = 0
 
@@ -56,20 +57,20 @@ class Hostile:
             for agency in ROGUES
             for n in range(len(STAFF))
         ]
-        mine = [(log.signer, log.agency) for log in self._logs]
+        signers = [(log.signer, log.agency) for log in self._logs]
         writers.dishonest.update(log.signer.public for log in self._logs)
         nodes = [machine.key.public for machine in stage.machines]
-        self._pen = RandomActs(self._rng, mine, nodes, agencies.spares_machines)
+        self._random_acts = RandomActs(self._rng, signers, nodes, agencies.spares_machines)
         for log in self._logs[:: len(STAFF)]:
-            for body in self._pen.first_bodies(log.agency):
+            for body in self._random_acts.first_bodies(log.agency):
                 self._sign(log, body)
-        stage.every(stage.weather.hostile_every_s, self._scheme)
+        stage.every(stage.weather.hostile_every_s, self._write_and_deliver)
 
-    def _scheme(self) -> None:
+    def _write_and_deliver(self) -> None:
         """Let some keys write at once, and give their entries to some machines, each in a different order."""
         rng = self._rng
         others = [officer for machine in self._stage.machines for officer in machine.officers]
-        self._pen.look(self._writers.signed, [*others, *self._agencies.keys()])
+        self._random_acts.look(self._writers.signed, [*others, *self._agencies.keys()])
         writing = rng.choices(range(len(self._logs)), STAFF * len(ROGUES), k=rng.randint(1, AT_ONCE))
         for at in sorted(set(writing)):
             self._write(self._logs[at])
@@ -77,10 +78,10 @@ class Hostile:
         if rng.randrange(2):
             self._race(alive)
         for machine in rng.sample(alive, min(len(alive), rng.randint(1, AT_ONCE))):
-            given = rng.sample(self._logs, rng.randint(1, len(self._logs)))
+            chosen_logs = rng.sample(self._logs, rng.randint(1, len(self._logs)))
             if rng.randrange(2):
-                given.sort(key=self._logs.index)  # certifiers before the keys that they certify
-            self._give(machine, given)
+                chosen_logs.sort(key=self._logs.index)  # certifiers before the keys that they certify
+            self._deliver(machine, chosen_logs)
 
     def _race(self, machines: Sequence[Machine]) -> None:
         """Let a root key revoke a key that keeps writing. Machines get the two logs in different orders."""
@@ -91,16 +92,17 @@ class Hostile:
         self._sign(root, encode_act(Revoke(other.signer.public, max(0, len(other.ids) - 1), last, "")))
         self._write(other)
         for machine in machines:
-            self._give(machine, rng.sample((root, other), 2))
+            self._deliver(machine, rng.sample((root, other), 2))
 
-    def _give(self, machine: Machine, logs: Sequence[_Log]) -> None:
+    def _deliver(self, machine: Machine, logs: Sequence[_Log]) -> None:
+        """Submit at a machine, in this order, what it lacks of these logs."""
         self._stage.count("hostile", f"gets acts of {len(logs)} hostile keys", machine)
-        machine.outbox.extend(partial(self._missing_run, machine, log) for log in logs)
+        machine.outbox.extend(partial(self._make_missing_run, machine, log) for log in logs)
         self._writers.hand_in(machine)
 
     def _write(self, log: _Log) -> None:
-        """Continue a log, now and then from an earlier entry on."""
-        rng, pen = self._rng, self._pen
+        """Add a few random entries to a log; now and then, fork it at an earlier entry first."""
+        rng, random_acts = self._rng, self._random_acts
         if log.ids and rng.randrange(24) == 0:
             start = rng.randrange(len(log.ids)) if rng.randrange(4) == 0 else len(log.ids) - 1
             del log.rows[start:], log.ids[start:]
@@ -108,11 +110,12 @@ class Hostile:
         for _ in range(rng.randint(1, AT_ONCE)):
             log.time_ms = max(log.time_ms, rng.choice((0, now_ms, now_ms, now_ms + rng.randrange(10**12))))
             kind = "act" if rng.randrange(8) else rng.choice(KINDS)
-            self._sign(log, pen.body(log.agency), kind, pen.refs(), pen.space())
+            self._sign(log, random_acts.body(log.agency), kind, random_acts.refs(), random_acts.space())
 
     def _sign(
         self, log: _Log, body: bytes, kind: str = "act", refs: Sequence[EntryId] = (), space: bytes | None = None
     ) -> None:
+        """Sign one more entry of a hostile log, and record it for the model."""
         place = Place(log.signer.public, len(log.ids), log.ids[-1] if log.ids else None)
         row = sign_row(
             log.signer,
@@ -129,8 +132,8 @@ class Hostile:
         log.ids.append(after.prev)
         log.rows.append((row, without_body(row)))
 
-    def _missing_run(self, machine: Machine, log: _Log) -> Run | None:
-        """The run of a log that a machine lacks, sometimes with entries that it has."""
+    def _make_missing_run(self, machine: Machine, log: _Log) -> Run | None:
+        """Return the part of a log that a machine lacks, sometimes with entries that it has, or None."""
         key, start = log.signer.public, len(log.ids)
         while start and machine.ledger.ids_at(key, [start - 1]) != [(start - 1, log.ids[start - 1])]:
             start -= 1
@@ -143,7 +146,7 @@ class Hostile:
 
 
 def without_body(row: bytes, *, plain: bool = False) -> bytes:
-    """The row as it may travel: one in a compartment without its body, any other as it is; or, where `plain`, too."""
+    """Return a row without its body if it is in a compartment or `plain` is set, and otherwise the row as it is."""
     kind, time_ms, refs, space, body, signature = unpack_row(row)
     if (space is None and not plain) or not isinstance(body, bytes):
         return row

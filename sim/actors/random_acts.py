@@ -5,7 +5,7 @@
     pen.body("rogue-1")                an act as somebody of that agency might write it
     pen.refs(), pen.space()            what it builds on; whether it is in a compartment
 
-Fields mostly fit, so that acts have an effect; else they are empty, nil, or somebody else's.
+Most fields are valid, so that the acts have an effect. The others are empty, nil, or somebody else's.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -42,7 +42,7 @@ from sim.machines.founding import AGENCIES, GUESTS, ROGUES
 
 NAMES: Final = AGENCIES + GUESTS + ROGUES
 KINDS: Final = ("record", "step", "address", "alarm", "checkpoint", "consultation", "note")  # beside acts
-RECENT: Final = 12  # of proposals, and of entries, those that are named most
+RECENT: Final = 12  # the latest so many proposals and entries are named most often
 
 
 class RandomActs:
@@ -55,13 +55,13 @@ class RandomActs:
         nodes: Sequence[PublicKey],
         spares: Callable[[Change], bool],
     ) -> None:
-        """mine: the keys that write, and of which agency each is; an agency's root key is the first of them.
+        """Prepare to draw acts for the keys in `mine`, given as (key, agency) with each agency's root key first.
 
-        nodes: the keys of machines. spares: whether others may agree to a change, too.
+        `nodes` are the machines' keys. `spares` says whether honest agencies may agree to a change too.
         """
         self._rng = rng
-        self._mine = [key for key, _ in mine]
-        self._staff = {agency: [key.public for key, of in mine if of == agency] for _, agency in mine}
+        self._hostile_keys = [key for key, _ in mine]
+        self._staff = {agency: [key.public for key, key_agency in mine if key_agency == agency] for _, agency in mine}
         self._nodes = nodes
         self._spares = spares
         self._others: Sequence[SigningKey] = ()
@@ -69,7 +69,7 @@ class RandomActs:
         self._logs: dict[PublicKey, list[Written]] = {}
         self._ids: list[EntryId] = []
         self._proposals: list[EntryId] = []
-        self._unspeakable: set[EntryId] = set()  # proposals that nobody else says yes to
+        self._harmful_proposals: set[EntryId] = set()  # proposals that nobody must approve
         self._consents: dict[PublicKey, list[Signature]] = {}  # as certificates have them, for anybody to copy
 
     def look(self, signed: Mapping[EntryId, Written], others: Sequence[SigningKey]) -> None:
@@ -83,7 +83,7 @@ class RandomActs:
                 if self._spares(act.change):
                     self._proposals.append(entry.id)
                 else:
-                    self._unspeakable.add(entry.id)
+                    self._harmful_proposals.add(entry.id)
             elif isinstance(act, Certify) and act.consent is not None:
                 self._consents.setdefault(act.subject, []).append(act.consent)
         self._seen = len(signed)
@@ -91,72 +91,76 @@ class RandomActs:
     # -- an entry ---------------------------------------------------------------------------------
 
     def body(self, agency: str) -> bytes:
-        """The body of an act by somebody of that agency; one in eight has a field that does not belong there."""
-        body = encode_act(self._act(agency))
+        """Return the body of a random act by somebody of that agency. One in eight has an invalid field."""
+        body = encode_act(self._draw_act(agency))
         if self._rng.randrange(8):
             return body
-        bent = self._bent(body)
-        act = act_in(bent)
-        return body if isinstance(act, Approve) and act.proposal in self._unspeakable else bent
+        corrupted = self._corrupt_field(body)
+        act = act_in(corrupted)
+        return body if isinstance(act, Approve) and act.proposal in self._harmful_proposals else corrupted
 
     def first_bodies(self, agency: str) -> list[bytes]:
-        """The certificates with which an agency begins: of all its keys."""
+        """Return the bodies of the acts with which an agency's root key first certifies its other keys."""
         rng = self._rng
         return [
-            encode_act(Certify(key, rng.choice(CERTIFIED_RANKS[::2]), "x", agency, "", (), self._consent(key, agency)))
+            encode_act(
+                Certify(key, rng.choice(CERTIFIED_RANKS[::2]), "x", agency, "", (), self._draw_consent(key, agency))
+            )
             for key in self._staff[agency][1:]
         ]
 
     def refs(self) -> list[EntryId]:
-        """None, a few of late, or as many as there may be; also of entries that nobody has."""
+        """Return random refs: none, a few or the maximum, some of them to entries that nobody has."""
         rng = self._rng
         count = rng.choice((0, 0, 0, 1, 2, 3, REFS_MAX))
-        return [EntryId(rng.randbytes(32)) if rng.randrange(16) == 0 else self._id() for _ in range(count)]
+        return [EntryId(rng.randbytes(32)) if rng.randrange(16) == 0 else self._draw_id() for _ in range(count)]
 
     def space(self) -> bytes | None:
-        """Mostly none."""
+        """Return a random compartment id one time in six, and otherwise None."""
         return self._rng.randbytes(32) if self._rng.randrange(6) == 0 else None
 
-    def _id(self) -> EntryId:
+    def _draw_id(self) -> EntryId:
         return self._rng.choice(self._ids[-RECENT:] if self._rng.randrange(2) else self._ids)
 
-    def _bent(self, body: bytes) -> bytes:
-        """The same map with one field empty, nil, out of range, or that of another."""
+    def _corrupt_field(self, body: bytes) -> bytes:
+        """Return the same body with one field made empty, nil, out of range, or equal to another field."""
         rng = self._rng
         value = decode(body, size_max=BODY_BYTES_MAX)
         assert isinstance(value, dict)
-        others: tuple[object, ...] = (None, "", b"", [], 0, SEQ_MAX, self._id(), bytes(64), *value.values())
+        others: tuple[object, ...] = (None, "", b"", [], 0, SEQ_MAX, self._draw_id(), bytes(64), *value.values())
         return encode(value | {rng.choice(sorted(value)): rng.choice(others)})
 
     # -- acts -------------------------------------------------------------------------------------
 
-    def _act(self, agency: str) -> Act:
+    def _draw_act(self, agency: str) -> Act:
         rng = self._rng
-        of = agency if rng.randrange(4) else rng.choice(NAMES)
+        named_agency = agency if rng.randrange(4) else rng.choice(NAMES)
         match rng.choice("ccccccccrrrraaaaappppu"):
             case "c":
-                subject, rank = self._somebody(agency), rng.choice(CERTIFIED_RANKS)
+                subject, rank = self._draw_subject(agency), rng.choice(CERTIFIED_RANKS)
                 roles = tuple(sorted(rng.sample(ROLES, rng.randrange(3))))
-                consent = self._consent(subject, of)
-                return Certify(subject, rank, rng.choice(("x", "ў" * 100)), of, self._unit(), roles, consent)
+                consent = self._draw_consent(subject, named_agency)
+                return Certify(
+                    subject, rank, rng.choice(("x", "ў" * 100)), named_agency, self._draw_unit(), roles, consent
+                )
             case "r":
-                cutoff = self._cutoff(self._somebody(agency))
+                cutoff = self._draw_cutoff(self._draw_subject(agency))
                 return Revoke(cutoff.key, cutoff.seq, cutoff.id, rng.choice(("", "left")))
             case "a" if self._proposals:
-                strange = self._id() if rng.randrange(8) == 0 else None
-                if strange is not None and strange not in self._unspeakable:
+                strange = self._draw_id() if rng.randrange(8) == 0 else None
+                if strange is not None and strange not in self._harmful_proposals:
                     return Approve(strange)
                 return Approve(rng.choice(self._proposals[-RECENT:]))
             case "u":
-                return Unit(self._unit() or "unit-0", "a unit", ("UZ-SU", "UZ-TK")[: rng.randrange(3)])
+                return Unit(self._draw_unit() or "unit-0", "a unit", ("UZ-SU", "UZ-TK")[: rng.randrange(3)])
             case _:
-                return Propose(self._change(agency))
+                return Propose(self._draw_change(agency))
 
-    def _unit(self) -> str:
+    def _draw_unit(self) -> str:
         return self._rng.choice(("", "unit-1", "unit-2"))
 
-    def _somebody(self, agency: str | None = None) -> PublicKey:
-        """A random subject: mostly a hostile key, half the time of `agency` so that acts collide; at times a node."""
+    def _draw_subject(self, agency: str | None = None) -> PublicKey:
+        """Return a random key: mostly a hostile one, half the time of `agency` so that acts collide; rarely a node."""
         rng = self._rng
         if agency is not None and rng.randrange(2):
             return rng.choice(self._staff[agency])
@@ -165,24 +169,24 @@ class RandomActs:
             return PublicKey(rng.randbytes(32))
         if drawn == 1:
             return rng.choice(self._nodes)
-        return rng.choice(self._others if drawn < 5 and self._others else self._mine).public
+        return rng.choice(self._others if drawn < 5 and self._others else self._hostile_keys).public
 
-    def _consent(self, subject: PublicKey, agency: str) -> Signature | None:
-        """The subject's, to this agency or to another; copied from elsewhere; none. Machines give none to others."""
+    def _draw_consent(self, subject: PublicKey, agency: str) -> Signature | None:
+        """Return the subject's consent to this agency or another, a copied consent, or None. Nodes give rogues none."""
         rng = self._rng
-        secret = next((key for key in (*self._mine, *self._others) if key.public == subject), None)
+        secret = next((key for key in (*self._hostile_keys, *self._others) if key.public == subject), None)
         drawn = rng.randrange(8)
         if drawn < 4 and secret is not None:
             return secret.sign(consent_bytes(agency if drawn else rng.choice(NAMES)))
-        copied = self._consents.get(subject if drawn < 6 else self._somebody())
+        copied = self._consents.get(subject if drawn < 6 else self._draw_subject())
         return rng.choice(copied) if copied and drawn != 7 else None
 
-    def _cutoff(self, key: PublicKey) -> Cutoff:
-        """At any entry of that key, of any branch; at none; at one that is another's, or that nobody wrote."""
+    def _draw_cutoff(self, key: PublicKey) -> Cutoff:
+        """Return a cutoff at an entry of any branch of that key, at no entry, or at a foreign or unknown one."""
         rng, log = self._rng, self._logs.get(key, ())
         drawn = rng.randrange(12)
         if drawn == 0:
-            return Cutoff(key, rng.randrange(20), self._id())
+            return Cutoff(key, rng.randrange(20), self._draw_id())
         if drawn == 1:
             return Cutoff(key, rng.choice((0, 5, SEQ_MAX)), EntryId(rng.randbytes(32)))
         if drawn < 4 or not log:
@@ -190,24 +194,24 @@ class RandomActs:
         entry = rng.choice(log[-RECENT // 2 :] if drawn < 10 else log)
         return Cutoff(key, entry.seq, entry.id)
 
-    def _change(self, agency: str) -> Change:
+    def _draw_change(self, agency: str) -> Change:
         rng = self._rng
         name = rng.choice((agency, agency, *ROGUES, *NAMES))
         match rng.choice("aakkkrrt"):
             case "a":
-                return Admit(Agency(rng.choice((name, "new")), "another", self._somebody()))
+                return Admit(Agency(rng.choice((name, "new")), "another", self._draw_subject()))
             case "k":
-                old = self._cutoff(self._somebody())
-                return Rekey(name, self._somebody(), old.seq, old.id)
+                old = self._draw_cutoff(self._draw_subject())
+                return Rekey(name, self._draw_subject(), old.seq, old.id)
             case "r":
-                keys = {self._somebody() for _ in range(rng.randrange(6))}
-                return Remove(name, tuple(self._cutoff(key) for key in sorted(keys)))
+                keys = {self._draw_subject() for _ in range(rng.randrange(6))}
+                return Remove(name, tuple(self._draw_cutoff(key) for key in sorted(keys)))
             case _:
                 return Threshold(rng.choice((1, 2, 3, 4, 64)))
 
 
 def act_in(body: bytes) -> Act | None:
-    """The act, or None where the body is none."""
+    """Return the act that a body encodes, or None if it is malformed."""
     try:
         return parse_act(body)
     except FormatError:

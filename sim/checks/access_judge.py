@@ -29,15 +29,15 @@ from sim.actors.writers import Writers, Written
 from sim.checks.model import Found
 from sim.machines.stage import Machine, Stage
 
-ROUNDS: Final = 12  # of helping one another, after which nobody may have anything left to do
-_AFTER: Final = 2**64  # the seq of any entry of a world comes before it
+ROUNDS: Final = 12  # rounds of key repair, after which nobody may have anything left to repair
+_AFTER: Final = 2**64  # greater than the seq of any real entry of a world
 
 
-Described: TypeAlias = Certify | Standing | AuditedStanding  # a certificate, or what came of it
+Described: TypeAlias = Certify | Standing | AuditedStanding  # a certificate, or the standing that it gave
 
 
 def is_(who: Described, reader: Grantee, agency: str) -> bool:
-    """Whether somebody is that reader, of the agency of that code (13.1)."""
+    """Return whether a certified person or node belongs to the grantee `reader` of `agency` (SPEC.md 13.1)."""
     if who.agency != agency or who.rank == "agency":
         return False
     if reader.unit:
@@ -56,10 +56,10 @@ class Judge:
         self._stage = stage
         self._sealing = sealing
         self._staff = staff
-        self._found = found
+        self._model = found
         self._signed = writers.signed
-        self._made = _AFTER
-        self._counted = {known for ids in found.counted.values() for known in ids}
+        self._last_made_seq = _AFTER
+        self._counted = {entry_id for ids in found.counted.values() for entry_id in ids}
         self._certified = [
             (entry, act)
             for entry in self._signed.values()
@@ -69,65 +69,69 @@ class Judge:
             and staff.get(entry.key) == act.agency
         ]
         self._changes = [
-            (entry, said)
+            (entry, change)
             for entry in self._signed.values()
             if entry.kind == "readers"
-            if isinstance(said := parse_readers(entry.body), (Addition, Removal))
+            if isinstance(change := parse_readers(entry.body), (Addition, Removal))
         ]
 
     def problems(self) -> list[str]:
-        """The violations in a world that has converged."""
+        """Return the violations of access in a world that has converged."""
         machines = self._stage.machines
         views = [self._sealing.view(machine) for machine in machines]
-        found: list[str] = []
-        for machine, held in zip(machines, views, strict=True):
-            found += self._readers(machine, held, views[0])
-        return found or self._read(views[self._stage.seed % len(views)])
+        violations: list[str] = []
+        for machine, catalogue in zip(machines, views, strict=True):
+            violations += self._check_readers(machine, catalogue, views[0])
+        return violations or self._check_decryption(views[self._stage.seed % len(views)])
 
     # -- who reads --------------------------------------------------------------------------------
 
-    def _readers(self, machine: Machine, held: Catalogue, first: Catalogue) -> Iterable[str]:
-        crossed = [{one.addition.id for one in crossings(view, self._sealing.list)} for view in (held, first)]
+    def _check_readers(self, machine: Machine, catalogue: Catalogue, first_catalogue: Catalogue) -> Iterable[str]:
+        """Yield how a machine's view of readers and usable keys differs from the model's and the first machine's."""
+        crossed = [
+            {crossing.addition.id for crossing in crossings(view, self._sealing.list)}
+            for view in (catalogue, first_catalogue)
+        ]
         if crossed[0] != crossed[1]:
             yield f"invariant 9: machine {machine.number} finds other changes of the list crossed"
-        if held is first and crossed[0]:
+        if catalogue is first_catalogue and crossed[0]:
             self._stage.faults["crossed changes"] = len(crossed[0])
-        for number, where in enumerate(self._sealing.definitions):
-            scope = compartment(held, where)
+        for number, definition in enumerate(self._sealing.definitions):
+            scope = compartment(catalogue, definition)
             message = f"invariant 9: machine {machine.number} finds other"
-            if scope.people != self._now(where):
+            if scope.people != self._find_final_readers(definition):
                 yield f"{message} readers of compartment {number} than were named"
-            elif good(held, scope) != good(first, compartment(first, where)):
+            elif good(catalogue, scope) != good(first_catalogue, compartment(first_catalogue, definition)):
                 yield f"{message} keys of compartment {number} good"
 
-    def _now(self, where: Definition) -> set[PublicKey]:
-        """Who reads a compartment in the end."""
-        judged = self._found.judgement
+    def _find_final_readers(self, definition: Definition) -> set[PublicKey]:
+        """Return the keys that read a compartment at the end of the run."""
+        judged = self._model.judgement
         writing = {
             key: standing
             for key, standing in judged.standing.items()
-            if key not in judged.cutoffs and key not in self._found.forks
+            if key not in judged.cutoffs and key not in self._model.forks
         }
         return {
             key
-            for reader in self._listed_readers(where)
+            for reader in self._list_grantees(definition)
             for key, standing in writing.items()
             if is_(standing, reader, self._staff[reader.agency])
         }
 
-    def _listed_readers(self, where: Definition) -> set[Grantee]:
-        """The readers, by 13.2."""
-        standing, space = self._found.judgement.standing, where.space(self._sealing.network_id)
-        said = [
+    def _list_grantees(self, definition: Definition) -> set[Grantee]:
+        """Return a compartment's grantees after all additions and removals that count (SPEC.md 13.2)."""
+        standing, space = self._model.judgement.standing, definition.space(self._sealing.network_id)
+        changes = [
             (entry, change)
             for entry, change in self._changes
-            if where.owner is not None and change.space == space and entry.id in self._counted
+            if definition.owner is not None and change.space == space and entry.id in self._counted
         ]
-        owner = self._staff[where.owner] if where.owner is not None else ""
+        owner = self._staff[definition.owner] if definition.owner is not None else ""
         named = set[Grantee]()
-        for reader in {*where.readers, *(one for _, change in said for one in change.readers)}:
-            removed, granted = set[EntryId](), [set[EntryId]()] if reader in where.readers else []
-            for entry, change in said:
+        for reader in {*definition.readers, *(grantee for _, change in changes for grantee in change.readers)}:
+            removed, granted = set[EntryId](), [set[EntryId]()] if reader in definition.readers else []
+            for entry, change in changes:
                 who = standing[entry.key]
                 owners = who.agency == owner and who.rank != "node"
                 own = who.agency == self._staff[reader.agency] and who.rank != "node"
@@ -142,10 +146,12 @@ class Judge:
 
     # -- who may have become a reader ---------------------------------------------------------------
 
-    def _allowed_readers(self, note: SealedNote) -> set[PublicKey]:
-        """Who may read something: whom its writer had for a reader, and whom others brought in of whom the writer had
-        not heard, unless it was known to the writer that those cannot bring in anybody. Of a circle that is added later
-        nobody asked the writer who had left it.
+    def _find_allowed_readers(self, note: SealedNote) -> set[PublicKey]:
+        """Return the keys that may read a sealed entry.
+
+        Those are the readers that its writer knew, and those whom others brought in without the writer's knowledge,
+        unless the writer knew that those others could no longer sign. For a grantee that is added later, former members
+        are allowed too, since nobody asked the writer who had left.
         """
         space = note.definition.space(self._sealing.network_id)
         writing = {key: who for key, who in note.heard.authority.standings.items() if not self._is_stopped(note, key)}
@@ -155,13 +161,18 @@ class Judge:
             if change.space == space and isinstance(change, Addition) and self._is_news(note, entry):
                 added |= set(change.readers)
         people: list[tuple[PublicKey, Described]] = [*writing.items(), *((act.subject, act) for _, act in news)]
-        once: list[tuple[PublicKey, Described]] = [(act.subject, act) for _, act in self._certified]
-        found = {key for one in readers for key, who in people if is_(who, one, self._staff[one.agency])}
-        found |= {key for one in added for key, who in (*people, *once) if is_(who, one, self._staff[one.agency])}
-        return found | self._now(note.definition)
+        ever_certified: list[tuple[PublicKey, Described]] = [(act.subject, act) for _, act in self._certified]
+        allowed = {key for grantee in readers for key, who in people if is_(who, grantee, self._staff[grantee.agency])}
+        allowed |= {
+            key
+            for grantee in added
+            for key, who in (*people, *ever_certified)
+            if is_(who, grantee, self._staff[grantee.agency])
+        }
+        return allowed | self._find_final_readers(note.definition)
 
-    def _came_back(self, note: SealedNote) -> set[PublicKey]:
-        """Former readers, as the writer knew them, whom a better informed giver of keys saw as readers again.
+    def _find_returned_readers(self, note: SealedNote) -> set[PublicKey]:
+        """Return former readers, as the writer knew them, whom a better informed giver of keys saw as readers again.
 
         For that giver their departure was void, after a cutoff unknown to the writer. They keep the keys given to them
         meanwhile, even if that cutoff became void too, or they left again.
@@ -170,118 +181,133 @@ class Judge:
         return {
             key
             for giver in self._sealing.givers
-            if giver.has_all_of(note.heard, self._found.forks)
+            if giver.has_all_of(note.heard, self._model.forks)
             for key, who in giver.authority.standings.items()
             if who.ended is None and key not in giver.forks
             if any(is_(who, reader, self._staff[reader.agency]) for reader in giver.readers[space])
         }
 
     def _is_news(self, note: SealedNote, entry: Written) -> bool:
-        """Whether the writer may have missed this entry, by an author whom the writer thought still active.
+        """Return whether the writer may have missed this entry, by an author whom the writer thought still active.
 
         In a forked log the writer may have held another branch.
         """
-        held = min(note.heard.held.get(entry.key, 0), self._found.forks.get(entry.key, SEQ_MAX))
-        return entry.seq >= held and not self._is_stopped(note, entry.key)
+        known_size = min(note.heard.held.get(entry.key, 0), self._model.forks.get(entry.key, SEQ_MAX))
+        return entry.seq >= known_size and not self._is_stopped(note, entry.key)
 
     def _is_stopped(self, note: SealedNote, key: PublicKey) -> bool:
-        """Whether a writer knew that a key writes no more, by something that has not become void since."""
+        """Return whether the writer knew that a key may no longer write, through an act that still counts."""
         standing = note.heard.authority.of(key)
         if standing is None or standing.ended is None:
             return key in note.heard.forks
-        return standing.ended.act in self._counted and key in self._found.judgement.cutoffs
+        return standing.ended.act in self._counted and key in self._model.judgement.cutoffs
 
     # -- what opens -------------------------------------------------------------------------------
 
-    def _read(self, held: Catalogue) -> list[str]:
-        """Try everybody's key; then let people help one another, and try those who read."""
-        everything = held.with_rows(self._row(entry, counts=False) for entry in self._signed.values())
+    def _check_decryption(self, catalogue: Catalogue) -> list[str]:
+        """Check that only allowed keys open each entry, and that after key repair all of its readers can."""
+        everything = catalogue.with_rows(self._to_row(entry, counts=False) for entry in self._signed.values())
         keys = [*self._sealing.keys.values(), *(machine.key for machine in self._stage.machines)]
         rings = {key.public: Ring(key) for key in keys}
         for giver, space, name, secret in self._sealing.offered:
             rings[giver].add(space, name, secret)
-        rows = {entry.id: self._row(entry, counts=entry.id in self._counted) for entry in self._signed.values()}
+        rows = {entry.id: self._to_row(entry, counts=entry.id in self._counted) for entry in self._signed.values()}
         notes = [
             (row, self._sealing.notes[row.body or b""]) for row in rows.values() if row.body in self._sealing.notes
         ]
         problems: list[str] = []
-        alive = set[EntryId]()
+        readable = set[EntryId]()
         for row, note in notes:
-            able = self._openers(everything, rings, row, note.content, problems)
-            if (others := able - self._allowed_readers(note)) and not others <= self._came_back(note):
+            openers = self._find_openers(everything, rings, row, note.content, problems)
+            if (others := openers - self._find_allowed_readers(note)) and not others <= self._find_returned_readers(
+                note
+            ):
                 problems.append(f"invariant 9: somebody reads entry {row.id.hex()[:12]} who was none of its readers")
         if problems:
             return problems
-        left = self._left(held)
+        with_void_keys = self._add_void_keys(catalogue)
         rings = {key.public: Ring(key) for key in keys}
         for row, note in notes:
-            able = self._openers(left, rings, row, note.content, problems)
-            if able & compartment(held, note.definition).people and row.id in self._counted:
-                alive.add(row.id)
-        helped = self._help(held, left, keys)
-        if helped is None:
+            openers = self._find_openers(with_void_keys, rings, row, note.content, problems)
+            if openers & compartment(catalogue, note.definition).people and row.id in self._counted:
+                readable.add(row.id)
+        repaired = self._repair_keys(catalogue, with_void_keys, keys)
+        if repaired is None:
             return ["invariant 9: people hand one another keys for ever"]
         rings = {key.public: Ring(key) for key in keys}
         for row, note in notes:
-            if row.id in alive:
-                able = self._openers(helped, rings, row, note.content, problems)
-                if not able >= compartment(helped, note.definition).people & rings.keys():
+            if row.id in readable:
+                openers = self._find_openers(repaired, rings, row, note.content, problems)
+                if not openers >= compartment(repaired, note.definition).people & rings.keys():
                     problems.append(f"invariant 9: somebody should read entry {row.id.hex()[:12]} and cannot")
         return problems
 
     @staticmethod
-    def _openers(
-        held: Catalogue, rings: Mapping[PublicKey, Ring], row: Kept, content: Content, problems: list[str]
+    def _find_openers(
+        catalogue: Catalogue, rings: Mapping[PublicKey, Ring], row: Kept, content: Content, problems: list[str]
     ) -> set[PublicKey]:
-        """The keys that can open an entry. All must get the same content."""
-        read = {key: read_sealed(held, ring, row) for key, ring in rings.items()}
-        if any(isinstance(found, Content) and found != content for found in read.values()):
+        """Return the keys that can open an entry, and add a problem unless all get the same content."""
+        contents = {key: read_sealed(catalogue, ring, row) for key, ring in rings.items()}
+        if any(
+            isinstance(opened_content, Content) and opened_content != content for opened_content in contents.values()
+        ):
             problems.append(f"invariant 9: entry {row.id.hex()[:12]} says something else to some of its readers")
-        return {key for key, found in read.items() if isinstance(found, Content)}
+        return {key for key, opened_content in contents.items() if isinstance(opened_content, Content)}
 
-    def _left(self, held: Catalogue) -> Catalogue:
-        """The catalogue plus the void `keys` entries that some machine still holds."""
+    def _add_void_keys(self, catalogue: Catalogue) -> Catalogue:
+        """Return the catalogue together with the void `keys` entries that some machine still holds."""
         machines = self._stage.machines
-        return held.with_rows(
-            self._row(entry, counts=False)
+        return catalogue.with_rows(
+            self._to_row(entry, counts=False)
             for entry in self._signed.values()
             if entry.kind == "keys" and any(machine.ledger.entry(entry.id) is not None for machine in machines)
         )
 
-    def _help(self, held: Catalogue, left: Catalogue, keys: Collection[SigningKey]) -> Catalogue | None:
-        """The catalogue after one write to each compartment and all key repairs; None if the repairs never end.
+    def _repair_keys(
+        self, catalogue: Catalogue, with_void_keys: Catalogue, keys: Collection[SigningKey]
+    ) -> Catalogue | None:
+        """Return the catalogue after one write to each compartment and all key repairs; None if the repairs never end.
 
-        left: the catalogue that the repairing readers see.
+        `with_void_keys` is the catalogue that the repairing readers see.
         """
-        rings = [Ring(key) for key in keys if left.people.authority.may_write(key.public)]
+        rings = [Ring(key) for key in keys if with_void_keys.people.authority.may_write(key.public)]
         entropy = self._stage.rng.randbytes
-        for where in self._sealing.definitions:
-            people = compartment(left, where).people
-            for ring in [one for one in rings if one.public in people][:1]:
-                rows = self._signed_by(ring.public, prepare(left, ring, where, entropy).drafts)
-                held, left = held.with_rows(rows), left.with_rows(rows)
+        for definition in self._sealing.definitions:
+            people = compartment(with_void_keys, definition).people
+            for ring in [candidate for candidate in rings if candidate.public in people][:1]:
+                rows = self._make_rows(ring.public, prepare(with_void_keys, ring, definition, entropy).drafts)
+                catalogue, with_void_keys = catalogue.with_rows(rows), with_void_keys.with_rows(rows)
         for _ in range(ROUNDS):
-            helped = False
+            has_repaired = False
             for ring in rings:
-                lacking = lacks(left, ring) if left.people.authority.is_node(ring.public) else lacks_now(left, ring)
-                rows = self._signed_by(ring.public, help_out(left, ring, lacking, entropy))
+                missing_keys = (
+                    lacks(with_void_keys, ring)
+                    if with_void_keys.people.authority.is_node(ring.public)
+                    else lacks_now(with_void_keys, ring)
+                )
+                rows = self._make_rows(ring.public, help_out(with_void_keys, ring, missing_keys, entropy))
                 if rows:
-                    held, left, helped = held.with_rows(rows), left.with_rows(rows), True
-            if not helped:
-                return held
+                    catalogue, with_void_keys, has_repaired = (
+                        catalogue.with_rows(rows),
+                        with_void_keys.with_rows(rows),
+                        True,
+                    )
+            if not has_repaired:
+                return catalogue
         return None
 
-    def _signed_by(self, author: PublicKey, drafts: Iterable[Draft]) -> list[Kept]:
+    def _make_rows(self, author: PublicKey, drafts: Iterable[Draft]) -> list[Kept]:
+        """Turn drafts into catalogue rows by `author`, with made-up ids and seqs after all real ones."""
         rows = []
         for draft in drafts:
-            self._made += 1  # as an id, and as a seq that comes after all others
-            known = EntryId(self._made.to_bytes(32, "big"))
+            self._last_made_seq += 1  # as an id, and as a seq that comes after all others
+            entry_id = EntryId(self._last_made_seq.to_bytes(32, "big"))
             rows.append(
                 Kept(
                     0,
-                    known,
+                    entry_id,
                     author,
-                    self._made,
+                    self._last_made_seq,
                     draft.kind,
                     0,
                     (),
@@ -294,7 +320,7 @@ class Judge:
         return rows
 
     @staticmethod
-    def _row(entry: Written, *, counts: bool) -> Kept:
+    def _to_row(entry: Written, *, counts: bool) -> Kept:
         return Kept(
             0,
             entry.id,

@@ -19,12 +19,13 @@ from sim.actors.writers import Writers, Written
 from sim.checks.model import judge_world, naive_root
 from sim.machines.stage import Machine, Stage
 
-CALM_S: Final = 4  # between a machine's looks at whether to attest, once the faults have stopped
-JUDGED: Final = 6  # checkpoints of a world for which a machine's disk is judged: that costs most
+CALM_S: Final = 4  # between a machine's checks of whether to attest, once the faults have stopped
+# how many of a world's checkpoints are compared with the machine's disk, which is the costliest check
+JUDGED: Final = 6
 
 
 class Attesters:
-    """Lets machines attest, each at an interval of its own."""
+    """Makes the machines write checkpoints, each at its own interval."""
 
     def __init__(self, stage: Stage, writers: Writers, charter: Charter) -> None:
         self._stage = stage
@@ -32,34 +33,35 @@ class Attesters:
         self._charter = charter
         self._silenced: set[int] = set()  # machines that may not sign now
         self._drafted = 0
-        self._met = False
+        self._have_converged = False
         self._attested: dict[int, bytes] = {}  # machine -> the heads of which it had nothing to attest
         weather = stage.weather
         for machine in stage.machines if weather.attest_every_s else ():
             if not weather.writers or machine.number < weather.writers:
-                stage.at(stage.interval(weather.attest_every_s), partial(self._look, machine))
+                stage.at(stage.interval(weather.attest_every_s), partial(self._attest_if_due, machine))
 
-    def _look(self, machine: Machine) -> None:
+    def _attest_if_due(self, machine: Machine) -> None:
+        """Have a machine sign a checkpoint if it is idle and has something new, and schedule its next turn."""
         stage = self._stage
         wait_s = CALM_S if stage.calm else stage.weather.attest_every_s
-        stage.at(stage.interval(wait_s), partial(self._look, machine))
+        stage.at(stage.interval(wait_s), partial(self._attest_if_due, machine))
         ready = machine.alive and not machine.outbox and machine.pending is None
-        if not ready or not self._together() or not self._news(machine):
+        if not ready or not self._may_attest_now() or not self._has_news(machine):
             return
-        self._writers.ask(machine, machine.key, partial(self._draft, machine))
+        self._writers.ask(machine, machine.key, partial(self._draft_checkpoint, machine))
         if self._writers.is_waiting(machine):
             self._silenced.discard(machine.number)
         else:
             self._silenced.add(machine.number)
 
-    def _together(self) -> bool:
-        """Whether machines may attest now. After the faults stop, they wait until all have matched once."""
-        if self._stage.calm and not self._met:
-            self._met = len({machine.ledger.heads.fingerprint() for machine in self._stage.machines}) == 1
-        return self._met or not self._stage.calm
+    def _may_attest_now(self) -> bool:
+        """Return whether machines may attest now. After the faults stop, they wait until all have matched once."""
+        if self._stage.calm and not self._have_converged:
+            self._have_converged = len({machine.ledger.heads.fingerprint() for machine in self._stage.machines}) == 1
+        return self._have_converged or not self._stage.calm
 
-    def _news(self, machine: Machine) -> bool:
-        """Whether there is something for a machine to attest, and its key may write."""
+    def _has_news(self, machine: Machine) -> bool:
+        """Return whether a machine has something to attest and its key may still write."""
         key, heads = machine.key.public, machine.ledger.heads
         forked = heads.get(key).forked or key in self._writers.silent
         if forked or not machine.ledger.authority.may_write(key):
@@ -73,16 +75,16 @@ class Attesters:
         return False
 
     def quiet(self) -> bool:
-        """Whether no machine that can has anything left to attest."""
-        every_s, most = self._stage.weather.attest_every_s, self._stage.weather.writers
+        """Return whether every machine that may sign has attested all that it holds."""
+        every_s, writer_count = self._stage.weather.attest_every_s, self._stage.weather.writers
         return not any(
-            machine.number not in self._silenced and self._news(machine)
+            machine.number not in self._silenced and self._has_news(machine)
             for machine in (self._stage.machines if every_s else ())
-            if not most or machine.number < most
+            if not writer_count or machine.number < writer_count
         )
 
-    def _draft(self, machine: Machine) -> list[Draft]:
-        """The machine's next checkpoint, as it signs it."""
+    def _draft_checkpoint(self, machine: Machine) -> list[Draft]:
+        """Return the drafts of the machine's next checkpoint, and now and then check them against the model."""
         key = machine.key.public
         with machine.storage.read() as view:
             bodies = draft_next(view, machine.key, self._charter.network_id)
@@ -91,24 +93,28 @@ class Attesters:
             return []  # the disk has more than the engine was told of yet
         self._drafted += 1
         if bodies and self._drafted & (self._drafted - 1) == 0 and self._drafted < 1 << JUDGED:
-            self._judge(machine, bodies)
+            self._judge_checkpoint(machine, bodies)
         return [(KIND, body, ()) for body in bodies]
 
-    def _judge(self, machine: Machine, bodies: list[bytes]) -> None:
+    def _judge_checkpoint(self, machine: Machine, bodies: list[bytes]) -> None:
         """Compare a drafted checkpoint with the model's judgement of the machine's disk."""
-        found = judge_world(self._charter, self._writers.signed, (), [machine])
-        counted = {key: ids for key, ids in found.counted.items() if ids}
-        said = parse_checkpoint(bodies[0])
+        model = judge_world(self._charter, self._writers.signed, (), [machine])
+        counted = {key: ids for key, ids in model.counted.items() if ids}
+        checkpoint = parse_checkpoint(bodies[0])
         sizes = sum(map(len, counted.values()))
-        if (said.logs, said.entries, said.root) != (len(counted), sizes, _root(counted)):
+        if (checkpoint.logs, checkpoint.entries, checkpoint.root) != (
+            len(counted),
+            sizes,
+            _compute_ledger_root(counted),
+        ):
             self._stage.problems.append(
-                f"invariant 3: machine {machine.number} attests {said.entries} entries in {said.logs} logs,"
+                f"invariant 3: machine {machine.number} attests {checkpoint.entries} entries in {checkpoint.logs} logs,"
                 f" of what is on its disk {sizes} count in {len(counted)}"
             )
 
 
 def check_attested(stage: Stage, writers: Writers) -> list[str]:
-    """The faults in honest machines' checkpoints, and in other machines' verdicts on them."""
+    """Return the faults in honest machines' checkpoints, and in another machine's verdicts on them."""
     problems: list[str] = []
     roots: dict[EntryId, bytes] = {}  # of a log up to that entry
     nodes = {machine.key.public: machine for machine in stage.machines}
@@ -119,45 +125,45 @@ def check_attested(stage: Stage, writers: Writers) -> list[str]:
     ranges = PastRoots()
     with reader.storage.read() as view:
         for key, machine in nodes.items() if stage.weather.attest_every_s else ():
-            for found in stated(view, key):
-                here = ranges.ledger_root(view, found.state)
-                if here not in (None, found.whole.root):
+            for checkpoint in stated(view, key):
+                local_root = ranges.ledger_root(view, checkpoint.state)
+                if local_root not in (None, checkpoint.whole.root):
                     problems.append(
                         f"invariant 1: machine {reader.number} finds another root at what"
-                        f" checkpoint {found.id.hex()[:12]} of machine {machine.number} attests"
+                        f" checkpoint {checkpoint.id.hex()[:12]} of machine {machine.number} attests"
                     )
     return problems
 
 
 def _check_chain(writers: Writers, machine: Machine, roots: dict[EntryId, bytes]) -> list[str]:
-    """A machine's checkpoints, one after another: each adds up, and its root is that of its state."""
+    """Check that each of a machine's checkpoints follows from the one before, and has the root of its state."""
     problems: list[str] = []
     chain = CheckpointChain()
     log = machine.ledger.log(machine.key.public)
     listed = machine.ledger.log_entries(machine.key.public, 0, log.size) if log is not None else []
-    for item in listed:
-        if item.entry.kind != KIND:
+    for logged in listed:
+        if logged.entry.kind != KIND:
             continue
-        who = f"checkpoint {item.entry.id.hex()[:12]} of machine {machine.number}"
-        whole, wrong = chain.take(item.entry.seq, item.entry.body)
-        if whole is None or wrong:
-            problems.append(f"invariant 5: {who} is malformed: {wrong}")
+        label = f"checkpoint {logged.entry.id.hex()[:12]} of machine {machine.number}"
+        checkpoint, fault = chain.take(logged.entry.seq, logged.entry.body)
+        if checkpoint is None or fault:
+            problems.append(f"invariant 5: {label} is malformed: {fault}")
             continue
         own = chain.state.get(machine.key.public, (0, None))[0]
-        if own != whole.first:
-            problems.append(f"invariant 3: {who} is entry {whole.first} and attests {own} before it")
+        if own != checkpoint.first:
+            problems.append(f"invariant 3: {label} is entry {checkpoint.first} and attests {own} before it")
         leaves = []
         for key, (size, last) in sorted(chain.state.items()):
             if last not in roots:
-                roots[last] = _log_root(writers.signed, key, last, size)
-            leaves.append(_leaf(key, size, roots[last]))
-        if whole.root != naive_root(leaves):
-            problems.append(f"invariant 1: {who} has another root than what it attests gives")
+                roots[last] = _compute_log_root(writers.signed, key, last, size)
+            leaves.append(_hash_leaf(key, size, roots[last]))
+        if checkpoint.root != naive_root(leaves):
+            problems.append(f"invariant 1: {label} has another root than what it attests gives")
     return problems
 
 
-def _log_root(signed: dict[EntryId, Written], key: PublicKey, last: EntryId, size: int) -> bytes:
-    """The naive root of a log up to an entry; b"" if that chain does not have this size."""
+def _compute_log_root(signed: dict[EntryId, Written], key: PublicKey, last: EntryId, size: int) -> bytes:
+    """Return the naive root of a log up to the entry `last`, or b"" if that chain does not have `size` entries."""
     ids: list[bytes] = []
     entry_id: EntryId | None = last
     while entry_id is not None and entry_id in signed and signed[entry_id].key == key:
@@ -166,9 +172,9 @@ def _log_root(signed: dict[EntryId, Written], key: PublicKey, last: EntryId, siz
     return naive_root(ids[::-1]) if len(ids) == size else b""
 
 
-def _root(counted: dict[PublicKey, list[EntryId]]) -> bytes:
-    return naive_root([_leaf(key, len(ids), naive_root(list(ids))) for key, ids in sorted(counted.items())])
+def _compute_ledger_root(counted: dict[PublicKey, list[EntryId]]) -> bytes:
+    return naive_root([_hash_leaf(key, len(ids), naive_root(list(ids))) for key, ids in sorted(counted.items())])
 
 
-def _leaf(key: bytes, size: int, log_root: bytes) -> bytes:
+def _hash_leaf(key: bytes, size: int, log_root: bytes) -> bytes:
     return sha256(b"\x00" + key + size.to_bytes(8, "big") + log_root).digest()

@@ -40,26 +40,29 @@ class Found:
 def judge_world(
     charter: Charter, signed: Mapping[EntryId, Written], honest: Iterable[PublicKey], machines: list[Machine]
 ) -> Found:
-    """Judge all that survived on the machines' disks. honest: keys of which no log may fork."""
+    """Return the state that every node must reach, judging all entries that survive on the machines' disks.
+
+    `honest` are the keys whose logs must not fork.
+    """
     problems: list[str] = []
-    held = {machine.number: _held(machine) for machine in machines}
+    ids_by_machine = {machine.number: _read_held_ids(machine) for machine in machines}
     for machine in machines:
-        unknown = held[machine.number] - signed.keys()
+        unknown = ids_by_machine[machine.number] - signed.keys()
         if unknown:
             problems.append(f"invariant 3: machine {machine.number} holds {len(unknown)} entries that nobody signed")
     logs: _Logs = {}
-    for known in set().union(*held.values()) & signed.keys():
-        logs.setdefault(signed[known].key, {})[known] = signed[known]
-    forks = _forks(logs, signed, machines, problems)
+    for signed_id in set().union(*ids_by_machine.values()) & signed.keys():
+        logs.setdefault(signed[signed_id].key, {})[signed_id] = signed[signed_id]
+    forks = _find_forks(logs, signed, machines, problems)
     problems += [
         f"invariant 2: log {key.hex()[:12]} was written twice at {forks[key]}, by one who keeps to the rules"
         for key in honest
         if key in forks
     ]
-    judgement, endorsed = _judge(charter, logs, forks)
+    judgement, endorsed = _judge_acts(charter, logs, forks)
     model = Found(judgement, {}, forks, set(), problems)
     for key, log in logs.items():
-        model.counted[key] = [entry.id for entry in _counts(key, log, forks, judgement, endorsed)]
+        model.counted[key] = [entry.id for entry in _list_counted(key, log, forks, judgement, endorsed)]
         cutoff = judgement.cutoffs.get(key)
         end = len(log) if cutoff is None else 0 if cutoff.id is None else cutoff.seq + 1
         if key in judgement.standing and key in forks and forks[key] < end:
@@ -68,7 +71,7 @@ def judge_world(
 
 
 def naive_root(leaves: list[bytes]) -> bytes:
-    """The tree hash as RFC 9162, 2.1.1 writes it down: slow, and sharing nothing with the ledger."""
+    """Return the Merkle tree hash as RFC 9162, 2.1.1 defines it: slowly, and sharing no code with the ledger."""
     if not leaves:
         return sha256(b"").digest()
     if len(leaves) == 1:
@@ -79,15 +82,15 @@ def naive_root(leaves: list[bytes]) -> bytes:
     return sha256(b"\x01" + naive_root(leaves[:split]) + naive_root(leaves[split:])).digest()
 
 
-def _held(machine: Machine) -> set[EntryId]:
+def _read_held_ids(machine: Machine) -> set[EntryId]:
     with machine.storage.read() as view:
-        return {EntryId(known) for known, _ in view.scan("ids")}
+        return {EntryId(stored_id) for stored_id, _ in view.scan("ids")}
 
 
-def _forks(
+def _find_forks(
     logs: _Logs, signed: Mapping[EntryId, Written], machines: list[Machine], problems: list[str]
 ) -> dict[PublicKey, int]:
-    """The lowest forked seq of each log, from the surviving entries and from any machine's fork proofs."""
+    """Return the lowest forked seq of each log, from the surviving entries and from any machine's fork proofs."""
     forks: dict[PublicKey, int] = {}
     for key, log in logs.items():
         seqs = [entry.seq for entry in log.values()]
@@ -104,8 +107,8 @@ def _forks(
     return forks
 
 
-def _chain(log: dict[EntryId, Written], last: EntryId | None) -> list[Written]:
-    """The entries from the log's first to that one; none where one of them did not survive."""
+def _trace_chain(log: dict[EntryId, Written], last: EntryId | None) -> list[Written]:
+    """Return the entries from the log's first up to `last`, or [] if one of them did not survive."""
     chain: list[Written] = []
     while last is not None:
         if last not in log:
@@ -115,13 +118,13 @@ def _chain(log: dict[EntryId, Written], last: EntryId | None) -> list[Written]:
     return chain[::-1]
 
 
-def _trunk(log: dict[EntryId, Written], end: int) -> list[Written]:
-    """The entries below `end`, of which there is one for each place."""
+def _take_trunk(log: dict[EntryId, Written], end: int) -> list[Written]:
+    """Return the log's entries below seq `end` in order, as far as there is exactly one for each position."""
     trunk = sorted((entry for entry in log.values() if entry.seq < end), key=lambda entry: entry.seq)
     return [entry for at, entry in enumerate(trunk) if entry.seq == at]
 
 
-def _judge(
+def _judge_acts(
     charter: Charter, logs: _Logs, forks: Mapping[PublicKey, int]
 ) -> tuple[Judgement, Mapping[PublicKey, EntryId]]:
     """Judge the acts repeatedly, adding endorsed branches, until the endorsed branches are those that were read.
@@ -132,7 +135,7 @@ def _judge(
     def read(endorsed: Mapping[PublicKey, EntryId]) -> Judgement:
         acts = []
         for key, log in logs.items():
-            chain = _chain(log, endorsed[key]) if key in endorsed else _trunk(log, forks.get(key, len(log)))
+            chain = _trace_chain(log, endorsed[key]) if key in endorsed else _take_trunk(log, forks.get(key, len(log)))
             acts += [
                 HeldAct(act.key, act.seq, act.id, act.refs, act.body)
                 for act in chain
@@ -149,7 +152,7 @@ def _judge(
             if (cutoff := judgement.cutoffs.get(key)) is not None
             and cutoff.id is not None
             and cutoff.seq >= seq
-            and len(_chain(logs.get(key, {}), cutoff.id)) == cutoff.seq + 1
+            and len(_trace_chain(logs.get(key, {}), cutoff.id)) == cutoff.seq + 1
         }
         if endorsed == readings[-1]:
             return judgement, endorsed
@@ -160,19 +163,19 @@ def _judge(
         readings.append(endorsed)
 
 
-def _counts(
+def _list_counted(
     key: PublicKey,
     log: dict[EntryId, Written],
     forks: Mapping[PublicKey, int],
     judgement: Judgement,
     endorsed: Mapping[PublicKey, EntryId],
 ) -> list[Written]:
-    """SPEC.md 4.4.4, in its order."""
+    """Return the entries of one log that count, following the steps of SPEC.md 4.4.4."""
     if key not in judgement.standing:
         return []
     cutoff = judgement.cutoffs.get(key)
     end = len(log) if cutoff is None else 0 if cutoff.id is None else cutoff.seq + 1
-    chain = _chain(log, endorsed[key]) if key in endorsed else _trunk(log, min(end, forks.get(key, end)))
+    chain = _trace_chain(log, endorsed[key]) if key in endorsed else _take_trunk(log, min(end, forks.get(key, end)))
     while chain and not chain[-1].holds:
         chain.pop()
     return chain

@@ -7,24 +7,24 @@ from sim.machines.stage import Machine
 
 
 def kept_back(machines: Sequence[Machine]) -> list[str]:
-    """A sentence on the first such body of each machine. For running machines that have converged.
+    """Return a sentence on the first withheld body of each machine. Call it once the machines have converged.
 
     Skips texts that some machine erased under orders that no longer count: it may be the only relay between the two.
     """
-    found = []
+    problems = []
     for machine in machines:
-        for known in _lacking(machine):
-            entries = [(other, entry) for other in machines if (entry := other.ledger.entry(known)) is not None]
+        for entry_id in _list_missing_bodies(machine):
+            entries = [(other, entry) for other in machines if (entry := other.ledger.entry(entry_id)) is not None]
             others = [other for other, entry in entries if entry.body is not None]
             if others and not any(other.ledger.text_state(entry) == "erased" for other, entry in entries):
                 where = f"machine {others[0].number} has"
-                found.append(f"machine {machine.number} lacks the body of {known.hex()[:12]}, which {where}")
+                problems.append(f"machine {machine.number} lacks the body of {entry_id.hex()[:12]}, which {where}")
                 break
-    return found
+    return problems
 
 
-def _lacking(machine: Machine) -> list[bytes]:
-    """The entries that count of which a machine lacks the bodies."""
+def _list_missing_bodies(machine: Machine) -> list[bytes]:
+    """Return the ids of the entries that count at a machine but whose bodies it lacks."""
     if not machine.ledger.wanted:
         return []
     with machine.storage.read() as view:

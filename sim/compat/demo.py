@@ -52,7 +52,7 @@ CHECKPOINT_S: Final = 4
 
 @dataclass(slots=True)
 class DemoNode:
-    """One node: its home, its process."""
+    """One node of the demo, with its home and its process."""
 
     unit: str
     agency: str
@@ -65,7 +65,7 @@ class DemoNode:
 
 
 class Demo:
-    """The network and the people in it."""
+    """The demo's network and the people in it."""
 
     def __init__(self, folder: Path, out: TextIO) -> None:
         self.folder = folder
@@ -74,10 +74,10 @@ class Demo:
         self.records: dict[str, str] = {}  # name in the case -> id
         self.sound = False
         self._out = out
-        self._started_s = _clock_s()
+        self._started_s = _read_clock_s()
 
     def play(self, data: Path | None) -> dict[str, object]:
-        """The whole story. Returns what --json prints."""
+        """Run the whole demo, and return what --json prints."""
         self.found()
         self.certify()
         self.start()
@@ -103,13 +103,13 @@ class Demo:
             "roots": {unit: node.status["root"] for unit, node in sorted(self.nodes.items())},
             "converged": converged,
             "audit": {name: audit[name] for name in ("verdict", "entries", "signatures", "faults")},
-            "seconds": round(_clock_s() - self._started_s, 1),
+            "seconds": round(_read_clock_s() - self._started_s, 1),
         }
 
     # -- founding ---------------------------------------------------------------------------------
 
     def found(self) -> None:
-        """Four agencies make their root keys, draft the charter and sign it one after another."""
+        """Have four agencies create their root keys, draft the charter and sign it one after another."""
         self.say(f"Four agencies found the network; the council needs {THRESHOLD} of {len(AGENCIES)}.")
         for agency, title in AGENCIES.items():
             self.command("agency", "new", agency, "--title", title, "--key", self.key(agency), "--kdf", "interactive")
@@ -131,8 +131,10 @@ class Demo:
         self.command("charter", "verify", self.charter)
 
     def certify(self) -> None:
-        """Each node and officer gets a key; its agency certifies it; the certificates travel in files."""
-        homes = [(f"{agency}-hq", agency) for agency in AGENCIES] + [(unit, of[0]) for unit, of in UNITS.items()]
+        """Create a key for each node and officer, have their agencies certify them, and exchange invitations."""
+        homes = [(f"{agency}-hq", agency) for agency in AGENCIES] + [
+            (unit, details[0]) for unit, details in UNITS.items()
+        ]
         for (unit, agency), port in zip(homes, free_ports(len(homes)), strict=True):
             node = DemoNode(unit, agency, self.folder / unit, port)
             self.nodes[unit] = node
@@ -238,27 +240,27 @@ class Demo:
         for step in steps:
             record = self.step(step)
             seen_on = "oct" if "oct" not in str(step["as"]) else "imt-1"
-            since = _clock_s()
+            since = _read_clock_s()
             self.until(partial(self.has, self.nodes[seen_on], record), 10.0, f"{seen_on} sees it")
-            self.say(f"  {step['say']} ({record[:10]}, at {seen_on} after {_clock_s() - since:.2f} s)")
+            self.say(f"  {step['say']} ({record[:10]}, at {seen_on} after {_read_clock_s() - since:.2f} s)")
             if "show" in step:
                 self.board(str(step["show"]))
 
     def board(self, name: str) -> None:
-        """What the OCT sees now."""
+        """Print what the coordination team sees now: the open requests, or else the seizures by region."""
         oct_ = self.nodes["oct"]
         if name == "requests":
-            shown = self.shown("rfi", "due", node=oct_)
+            output = self.shown("rfi", "due", node=oct_)
         else:
-            shown = self.shown("stats", "--by", "region", "sariosiyo", node=oct_)
-        self.say(indented(shown))
+            output = self.shown("stats", "--by", "region", "sariosiyo", node=oct_)
+        self.say(indented(output))
 
     def sees_conflict(self, unit: str) -> bool:
-        """Whether a node shows a second value."""
+        """Return whether a unit's node shows a field with a second value."""
         return "=2:" in self.shown("conflicts", node=self.nodes[unit])
 
     def conflict(self) -> None:
-        """Both sides see the two values and the proposal; settled on one node, they are settled on all."""
+        """Show that both sides see the two values and the proposal, and that settling them at one node settles all."""
         for unit in ("oct", "imt-4"):
             self.until(partial(self.sees_conflict, unit), 10.0, f"{unit} shows a conflict")
         self.say("The same field was set twice, neither seeing the other; every node shows both, and the proposal:")
@@ -271,7 +273,7 @@ class Demo:
         self.say("  Customs at IMT-4 take the first value and accept the proposal: settled on every node")
 
     def seal(self) -> None:
-        """Customs tell state security alone what an informant said: nobody else can read it, nor find it on a disk."""
+        """Seal a report for two agencies, and check that a third can neither find it nor has its text on disk."""
         name, reader, other = "Norqobilov", self.nodes["sss-hq"], self.nodes["ncdc-hq"]
         written = self.write(
             "scc@imt-4",
@@ -286,19 +288,21 @@ class Demo:
             "scc,sss",
             "--yes",
         )
-        known = str(written["ids"][-1])  # type: ignore[index]  # a list, in our own command's answer
-        self.until(lambda: known in self.shown("find", name, "--format", "ids", node=reader), 20.0, "sss-hq finds it")
-        self.until(partial(self.has, other, known), 10.0, "ncdc-hq carries it")
-        found = known in self.shown("find", name, "--format", "ids", node=other)
-        if found or is_on_disk(other.home, name):
+        entry_id = str(written["ids"][-1])  # type: ignore[index]  # a list, in our own command's answer
+        self.until(
+            lambda: entry_id in self.shown("find", name, "--format", "ids", node=reader), 20.0, "sss-hq finds it"
+        )
+        self.until(partial(self.has, other, entry_id), 10.0, "ncdc-hq carries it")
+        is_found = entry_id in self.shown("find", name, "--format", "ids", node=other)
+        if is_found or is_on_disk(other.home, name):
             raise DemoError("ncdc-hq can read what was sealed for others")
         self.say(
-            f"A report of customs ({known[:10]}) is for two of the four agencies. sss-hq finds it by a name in it;"
+            f"A report of customs ({entry_id[:10]}) is for two of the four agencies. sss-hq finds it by a name in it;"
             f" ncdc-hq carries it, does not find it, and has that name nowhere on its disk."
         )
 
     def step(self, step: dict[str, object]) -> str:
-        """One step of the case; returns the id of the entry that it wrote."""
+        """Run one step of the case, and return the id of the entry that it wrote."""
         path = self.folder / "step.json"
         fields = step.get("fields", {})
         path.write_text(json.dumps(fields, ensure_ascii=False))
@@ -336,7 +340,7 @@ class Demo:
         self.say(f"  the ledger stands at {len(roots)} different roots")
 
     def heal(self) -> None:
-        """Bring them back."""
+        """Reconnect the teams that were cut off, and wait until all roots are equal."""
         self.say("The links come back.")
         for unit in CUT_OFF:
             self.command("online", node=self.nodes[unit])
@@ -345,25 +349,25 @@ class Demo:
             node.healed_s = node.settled_s
 
     def attest(self) -> None:
-        """Every node signs what it holds, the others compare it, and then nobody has anything to add."""
+        """Wait until every node has signed a checkpoint of everything, and all agree with those."""
         self.until(
-            lambda: all(map(_agreeing, map(self.status, self.nodes.values()))),
+            lambda: all(map(_all_nodes_agree, map(self.status, self.nodes.values()))),
             CONVERGE_WAIT_S,
             "every node attests all that is here",
         )
         seizure = self.records["seizure"]
-        (found,) = self.rows("receipts", seizure, node=self.nodes["oct"])
-        nodes: list[dict[str, Any]] = found["nodes"]
-        held = [node for node in nodes if node["checkpoint"] is not None]
-        agencies = len({str(node["agency"]) for node in held})
+        (receipts,) = self.rows("receipts", seizure, node=self.nodes["oct"])
+        nodes: list[dict[str, Any]] = receipts["nodes"]
+        holders = [node for node in nodes if node["checkpoint"] is not None]
+        agencies = len({str(node["agency"]) for node in holders})
         self.say(
             f"Every node has signed a checkpoint of all that is here, and all agree. That the seizure {seizure[:10]}"
-            f" existed is attested by {len(held)} nodes of {agencies} agencies."
+            f" existed is attested by {len(holders)} nodes of {agencies} agencies."
         )
 
     def settle(self, what: str) -> bool:
-        """Wait until all roots are equal, noting when each node got there."""
-        since = _clock_s()
+        """Wait until all roots are equal, noting when each node got there. Return whether they became equal in time."""
+        since = _read_clock_s()
         reached: dict[str, tuple[str, float]] = {}
         first: dict[str, float] = {}  # when each reached the root that all had at first: then nodes attest it
         calm: tuple[float, str] = (since, "")  # since when all have this root: nodes write receipts of their own
@@ -373,14 +377,14 @@ class Demo:
                 node.status = self.status(node)
                 root = str(node.status["root"])
                 if reached.get(node.unit, ("", 0.0))[0] != root:
-                    reached[node.unit] = (root, _clock_s() - since)
+                    reached[node.unit] = (root, _read_clock_s() - since)
             roots = {root for root, _ in reached.values()}
             nonlocal calm, first
             if len(roots) == 1 and not first:
                 first = {unit: at for unit, (_, at) in reached.items()}
             if len(roots) != 1 or calm[1] not in roots:
-                calm = (_clock_s(), min(roots))
-            return len(roots) == 1 and _clock_s() - calm[0] > CALM_S
+                calm = (_read_clock_s(), min(roots))
+            return len(roots) == 1 and _read_clock_s() - calm[0] > CALM_S
 
         try:
             self.until(equal, CONVERGE_WAIT_S, what)
@@ -390,11 +394,11 @@ class Demo:
         finally:
             for unit, (_, at) in reached.items():
                 self.nodes[unit].settled_s = first.get(unit, at)
-        self.say(f"  {what} ({_clock_s() - since:.1f} s)")
+        self.say(f"  {what} ({_read_clock_s() - since:.1f} s)")
         return True
 
     def table(self) -> None:
-        """One line a node."""
+        """Print one line for each node: its entries, logs, lag and root."""
         self.say(f"\n  {'node':<10}{'entries':>9}{'logs':>7}{'lag s':>8}  root")
         for unit, node in sorted(self.nodes.items()):
             status = node.status
@@ -403,7 +407,7 @@ class Demo:
         self.say("")
 
     def audit(self) -> dict[str, object]:
-        """Export one node's ledger; audit the file in a process that has only the charter."""
+        """Export one node's ledger, audit the file in a process that has only the charter, and return the report."""
         bundle = self.folder / "audit" / "ledger.bundle"
         bundle.parent.mkdir(exist_ok=True)
         self.command("export", bundle, node=self.nodes["ncdc-hq"])
@@ -413,13 +417,13 @@ class Demo:
         done = subprocess.run(command, env=environment, capture_output=True, check=False, text=True)
         if done.returncode not in (0, 1):
             raise DemoError(f"the audit could not be made: {done.stderr.strip()[-300:]}")
-        found: dict[str, object] = json.loads(done.stdout)
-        self.sound = found["verdict"] == "sound" and found["root"] == self.nodes["oct"].status["root"]
+        report: dict[str, object] = json.loads(done.stdout)
+        self.sound = report["verdict"] == "sound" and report["root"] == self.nodes["oct"].status["root"]
         self.say(
-            f"An auditor with only the charter and a file checks {found['signatures']} signatures on"
-            f" {found['entries']} entries in {found['logs']} logs: {found['verdict']}."
+            f"An auditor with only the charter and a file checks {report['signatures']} signatures on"
+            f" {report['entries']} entries in {report['logs']} logs: {report['verdict']}."
         )
-        return found
+        return report
 
     def explain(self) -> None:
         """Say how to play with what was left running."""
@@ -434,27 +438,27 @@ class Demo:
         self.say(f"Stop it with: kill {pids}")
 
     def stop(self) -> None:
-        """End every node."""
+        """Stop every node."""
         end([node.process for node in self.nodes.values() if node.process is not None])
 
     # -- tools ------------------------------------------------------------------------------------
 
     def say(self, text: str) -> None:
-        """Tell the person who watches."""
+        """Print a line of the story."""
         self._out.write(text + "\n")
         self._out.flush()
 
     def key(self, name: str) -> Path:
-        """The path of a key file."""
+        """Return the path of the key file with this name."""
         return self.folder / "keys" / f"{name}.key"
 
     def command(self, *words: object, node: DemoNode | None = None) -> dict[str, object]:
-        """Run one hamkor command in this process, as a person would in a shell; returns its JSON."""
+        """Run one hamkor command in this process and return its JSON. Raises DemoError if it fails."""
         self.key("").parent.mkdir(mode=0o700, exist_ok=True)
         home = ["--home", str(node.home)] if node is not None else []
         argv = [*home, *map(str, words)]
         out, err = io.StringIO(), io.StringIO()
-        with _passphrase_fd() as descriptor:
+        with _open_passphrase_pipe() as descriptor:
             needs_key = "--key" in argv or ("-o" in argv and argv[0] == "officer")
             extra = ["--passphrase-fd", str(descriptor)] if needs_key else []
             with contextlib.redirect_stdout(out), contextlib.redirect_stderr(err):
@@ -466,7 +470,7 @@ class Demo:
         return answer
 
     def rows(self, *words: object, node: DemoNode) -> list[dict[str, Any]]:
-        """The JSON of a command that lists something."""
+        """Run a command that lists something, and return its JSON rows."""
         out = io.StringIO()
         with contextlib.redirect_stdout(out):
             hamkor(["--home", str(node.home), *map(str, words), "--json"])
@@ -474,23 +478,23 @@ class Demo:
         return listed
 
     def shown(self, *words: object, node: DemoNode) -> str:
-        """What a command prints for a person, both streams."""
+        """Run a command, and return what it prints for a person on both streams."""
         out = io.StringIO()
         with contextlib.redirect_stdout(out), contextlib.redirect_stderr(out):
             hamkor(["--home", str(node.home), "--lang", "en", *map(str, words)])
         return out.getvalue()
 
     def write(self, officer: str, *words: object) -> dict[str, object]:
-        """An officer writes on their unit's node."""
+        """Run a command with an officer's key at their unit's node, and return its JSON. `officer` is "agency@unit"."""
         node = self.nodes[officer.partition("@")[2]]
         return self.command(*words, "--key", self.key(officer), node=node)
 
     def status(self, node: DemoNode) -> dict[str, object]:
-        """What the node says of itself."""
+        """Return a node's `status --json`."""
         return self.command("status", node=node)
 
     def has(self, node: DemoNode, record: str) -> bool:
-        """Whether the node holds that entry."""
+        """Return whether the node holds the entry with the id `record`."""
         try:
             return bool(self.command("show", record, node=node))
         except DemoError:
@@ -498,15 +502,15 @@ class Demo:
 
     def until(self, true: Callable[[], bool], wait_s: float, what: str) -> None:
         """Wait until `true()`; raises DemoError after `wait_s` seconds."""
-        deadline = _clock_s() + wait_s
+        deadline = _read_clock_s() + wait_s
         while not true():
-            if _clock_s() > deadline:
+            if _read_clock_s() > deadline:
                 raise DemoError(f"waited {wait_s:.0f} s in vain until {what}")
             time.sleep(0.05)
 
 
-def _agreeing(status: dict[str, Any]) -> bool:
-    """Whether that node finds that every node has attested all that is there."""
+def _all_nodes_agree(status: dict[str, Any]) -> bool:
+    """Return whether a node's status says that every node has attested everything that it holds."""
     return all(
         row["checkpoint"] is not None and row["checkpoint"]["verdict"] == "agrees" and row["behind"]["entries"] == 0
         for row in status["checkpoints"]["nodes"]
@@ -514,17 +518,17 @@ def _agreeing(status: dict[str, Any]) -> bool:
 
 
 def indented(text: str) -> str:
-    """What a command printed, as part of the story."""
+    """Indent a command's output, so that it stands out within the story."""
     return "\n".join(f"      {line}" for line in text.splitlines())
 
 
-def _clock_s() -> float:
+def _read_clock_s() -> float:
     return time.perf_counter()
 
 
 @contextlib.contextmanager
-def _passphrase_fd() -> Iterator[int]:
-    """A descriptor from which the passphrase can be read."""
+def _open_passphrase_pipe() -> Iterator[int]:
+    """Yield a file descriptor from which the demo's passphrase can be read."""
     reading, writing = os.pipe()
     os.write(writing, (PASSPHRASE + "\n").encode())
     os.close(writing)

@@ -1,4 +1,4 @@
-"""Hit or no hit (SPEC.md 20) in a bad world, beside a model that sees everything in plain.
+"""Simulates hit or no hit (SPEC.md 20) under faults, and checks it against a model that sees every target.
 
     python -m sim.hits --seeds 1000             desks and opened entries, over days and years (`desk_world.py`)
     python -m sim.hits --seeds 20 --engine      sealed entries over the engines of `sim/world.py` (`engine_world.py`)

@@ -1,4 +1,4 @@
-"""Plays seeds in turn, and says what happened in all. Exit status 1 if a hit was missed or invented."""
+"""Run seeds one after another, and print the totals. Exit with 1 if a hit was missed or invented."""
 
 import argparse
 import sys
@@ -9,7 +9,10 @@ from sim.hits.seeds import play_hits
 
 
 def main() -> int:
-    """A failing seed is named at once; a single seed prints its whole story."""
+    """Run the seeds and return the exit status.
+
+    A failing seed is named at once; a single seed prints its whole trace.
+    """
     parser = argparse.ArgumentParser(prog="python -m sim.hits", description=__doc__)
     parser.add_argument("--seeds", type=int, default=1, metavar="N")
     parser.add_argument("--from", dest="first", type=int, default=1, metavar="SEED")
@@ -19,7 +22,11 @@ def main() -> int:
         run = play_hits(seed, engine=args.engine)
         counts.update(run.counts)
         failed += bool(run.violations)
-        lines = [*run.trace, *run.violations] if args.seeds == 1 else [f"seed {seed}: {x}" for x in run.violations[:1]]
+        lines = (
+            [*run.trace, *run.violations]
+            if args.seeds == 1
+            else [f"seed {seed}: {violation}" for violation in run.violations[:1]]
+        )
         sys.stdout.writelines(f"{line}\n" for line in lines)
         sys.stdout.flush()
     sys.stdout.write(", ".join(f"{name} {count:,}" for name, count in sorted(counts.items())) + "\n")

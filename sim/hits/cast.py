@@ -1,4 +1,4 @@
-"""The people and nodes of three agencies, and what a world must offer them."""
+"""The people and nodes of three agencies, and the interface of a world in which they act."""
 
 from collections.abc import Collection, Mapping
 from typing import Final, NamedTuple, Protocol
@@ -27,7 +27,7 @@ class Actor(NamedTuple):
 
     @property
     def key(self) -> SigningKey:
-        """The same in every world."""
+        """Their signing key, which is the same in every world."""
         return key_of("hits", self.name)
 
     @property
@@ -36,17 +36,17 @@ class Actor(NamedTuple):
         return Certify(self.key.public, self.rank, self.name, self.agency, self.unit, ())
 
     def readers(self, root: PublicKey) -> Circles:
-        """For whom they seal a target: their desk and their unit."""
+        """Return the readers for whom they seal a target: their desk and their unit."""
         return tuple(sorted({Grantee(root, f"{self.agency}-desk"), Grantee(root, self.unit)}))
 
 
-def _actors(code: str, rank: str, *places: tuple[str, str]) -> tuple[Actor, ...]:
+def _make_actors(code: str, rank: str, *places: tuple[str, str]) -> tuple[Actor, ...]:
     return tuple(Actor(code, f"{code} {name}", rank, f"{code}-{unit}") for name, unit in places)
 
 
-NODES: Final = {code: _actors(code, "node", *((f"node {n}", "desk") for n in range(4))) for code in CODES}
-OFFICERS: Final = {code: _actors(code, "officer", ("a", "a"), ("b", "b"), ("chief", "desk")) for code in CODES}
-DUTY: Final = {code: _actors(code, "officer", ("duty", "desk"))[0] for code in CODES}  # the second person
+NODES: Final = {code: _make_actors(code, "node", *((f"node {n}", "desk") for n in range(4))) for code in CODES}
+OFFICERS: Final = {code: _make_actors(code, "officer", ("a", "a"), ("b", "b"), ("chief", "desk")) for code in CODES}
+DUTY: Final = {code: _make_actors(code, "officer", ("duty", "desk"))[0] for code in CODES}  # the second person
 
 
 class HitWorld(Protocol):
@@ -55,16 +55,16 @@ class HitWorld(Protocol):
     stage: Stage
 
     def people(self) -> tuple[People, Mapping[str, AgencyDesk]]:
-        """Who is who, and the desks that have been set up."""
+        """Return who is who, and the desks that have been set up."""
 
     def write(self, author: Actor, body: HitBody) -> None:
-        """An officer seals something for their desk and their unit."""
+        """Have an officer seal a hit entry for their desk and their unit."""
 
     def erase(self, agency: str, ids: Collection[EntryId]) -> None:
-        """Two keys of an agency erase these texts."""
+        """Have two keys of an agency erase these texts."""
 
     def opened(self, reader: Actor) -> list[Paper]:
-        """The entries that somebody can read now."""
+        """Return the hit entries that somebody can read now."""
 
     def known_at_desk(self, agency: str) -> frozenset[EntryId | str]:
-        """The entries, and the agencies' desks, of which every node of that desk knows for good."""
+        """Return the entries, and the codes of the desks, that every node of that agency's desk knows."""

@@ -2,7 +2,7 @@
 
 An entry leaves its writer's machine when that is linked, and reaches each reader's after a delay of its own, so in any
 order. Machines are cut off, crash between two entries, start with their entries shuffled, have clocks that are wrong by
-days, and are lost for good. One desk may be set up late. A season is a storm, a calm, and the verdict.
+days, and are lost forever. One desk may be set up late. A season is a phase of faults, a quiet phase and the verdict.
 """
 
 from collections.abc import Collection, Mapping
@@ -36,7 +36,7 @@ _ROOTS: Final = {code: key_of("hits", code).public for code in CODES}
 
 
 class _Notice(NamedTuple):
-    """A plain entry: an agency has set up its desk, lost a node, or erased texts."""
+    """An unencrypted entry that says that an agency has set up its desk, lost a node, or erased texts."""
 
     desk: str = ""
     lost: Actor | None = None
@@ -62,19 +62,21 @@ class _Host:
 
 
 @cache
-def _people(lost: frozenset[Actor]) -> People:
-    """All that a lost node has sent goes on counting."""
+def _make_people(lost: frozenset[Actor]) -> People:
+    """Return the people of all agencies, with the nodes in `lost` revoked. All that those have sent still counts."""
     acts: list[ActEntry] = []
     for code in CODES:
-        said: list[Act] = [one.certificate for one in (*NODES[code], *OFFICERS[code], DUTY[code])]
-        said += [Revoke(one.key.public, 10**6, EntryId(bytes(32)), "lost") for one in lost if one.agency == code]
-        for seq, act in enumerate(said):
+        agency_acts: list[Act] = [actor.certificate for actor in (*NODES[code], *OFFICERS[code], DUTY[code])]
+        agency_acts += [
+            Revoke(actor.key.public, 10**6, EntryId(bytes(32)), "lost") for actor in lost if actor.agency == code
+        ]
+        for seq, act in enumerate(agency_acts):
             acts.append(ActEntry(EntryId(key_of(code, act).public), _ROOTS[code], seq, (), encode_act(act)))
     return people(evaluate(founding("hits", ()).charter, acts), acts)
 
 
 class DeskWorld:
-    """One seed's world: see `HitWorld`."""
+    """A `HitWorld` without sealing or engines, drawn from one seed."""
 
     def __init__(self, seed: int, measures: Measures) -> None:
         self.stage, self._measures = Stage(seed, Weather()), measures
@@ -97,46 +99,56 @@ class DeskWorld:
                 self._announce(code, _Notice(desk=code))
 
     def play(self) -> list[str]:
-        """One season, or in a tenth of the worlds three, half a year apart. Returns the first violations."""
+        """Run one season or, in a tenth of the worlds, three that are half a year apart.
+
+        Return the first violations.
+        """
         story, seasons = HitStory(self, self._measures), 3 if self._rng.randrange(10) == 0 else 1
         for season in range(seasons):
             if season:
-                self._sleep(self._rng.randint(168, 180) * _DAY)
-            self._storm(story, self._rng.randint(10, 26) // (2 if seasons > 1 else 1))
-            if found := self._calm(story):
-                return found
+                self._switch_all_off(self._rng.randint(168, 180) * _DAY)
+            self._run_fault_phase(story, self._rng.randint(10, 26) // (2 if seasons > 1 else 1))
+            if violations := self._settle_and_judge(story):
+                return violations
         return []
 
     # -- what the story sees --------------------------------------------------------------------------
 
     def people(self) -> tuple[People, Mapping[str, AgencyDesk]]:
-        """Who is who, and the desks that have been set up."""
-        return self._people_by(self._notices)
+        """Return who is who, and the desks that have been set up."""
+        return self._derive_people(self._notices)
 
     def write(self, author: Actor, body: HitBody) -> None:
-        """An officer seals something for their desk and their unit."""
+        """Have an officer seal a hit entry for their desk and their unit."""
         self._sign(self._posts[author.agency], author, author.readers(_ROOTS[author.agency]), body)
 
     def erase(self, agency: str, ids: Collection[EntryId]) -> None:
-        """Two keys of an agency erase these texts."""
+        """Have two keys of an agency erase these texts."""
         self._announce(agency, _Notice(erased=frozenset(ids)))
 
     def opened(self, reader: Actor) -> list[Paper]:
-        """What has left its writer's machine, is not erased, and is for this reader."""
-        circle, erased = Grantee(_ROOTS[reader.agency], reader.unit), _erased(self._notices)
-        return [one for one in self._sent if isinstance(one, Paper) and circle in one.readers and one.id not in erased]
+        """Return the entries for this reader that have left their writer's machine and are not erased."""
+        circle, erased = Grantee(_ROOTS[reader.agency], reader.unit), _collect_erased(self._notices)
+        return [
+            entry
+            for entry in self._sent
+            if isinstance(entry, Paper) and circle in entry.readers and entry.id not in erased
+        ]
 
     def known_at_desk(self, agency: str) -> frozenset[EntryId | str]:
-        """The entries, and the agencies' desks, of which every node of that desk knows for good."""
-        hosts = [one for one in self._nodes if one.actor.agency == agency]
+        """Return the entries, and the codes of the desks, that every node of that agency's desk knows."""
+        hosts = [host for host in self._nodes if host.actor.agency == agency]
         if len(hosts) < len(NODES[agency]) and agency in self._losing:
             return frozenset()  # a node that knows nothing may take a lost one's place
-        known = [frozenset[EntryId | str]((*one.held, *(said.desk for said in one.notices))) for one in hosts]
-        return known[0].intersection(*known)
+        known_by_host = [
+            frozenset[EntryId | str]((*host.held, *(notice.desk for notice in host.notices))) for host in hosts
+        ]
+        return known_by_host[0].intersection(*known_by_host)
 
     # -- the weather ----------------------------------------------------------------------------------
 
-    def _storm(self, story: HitStory, deeds: int) -> None:
+    def _run_fault_phase(self, story: HitStory, deeds: int) -> None:
+        """Run one to three days in which officers act `deeds` times while machines are cut off, crash and are lost."""
         stage, rng = self.stage, self._rng
         stage.calm, length_ns = False, rng.choice((1, 2, 3)) * _DAY
         moments = [rng.randrange(length_ns) for _ in range(deeds)]
@@ -147,45 +159,46 @@ class DeskWorld:
             stage.at(rng.choice(moments) + rng.randrange(3 * SECOND) + MINUTE, story.act)
         for fault in rng.choices((self._cut, self._cut, self._crash), k=rng.choice((0, 4, 10))):
             stage.at(rng.randrange(length_ns), partial(fault, rng.choice((MINUTE, 3 * _HOUR, 2 * _DAY))))
-        spare = {code for code in CODES if all(one.actor != NODES[code][-1] for one in self._nodes)}
+        spare = {code for code in CODES if all(node_host.actor != NODES[code][-1] for node_host in self._nodes)}
         self._losing = {code for code in sorted(spare) if rng.randrange(5) == 0}
         for code in sorted(self._losing):
             stage.at(rng.randrange(length_ns), partial(self._lose, code))
         self._run(length_ns + 2 * MINUTE)
 
-    def _calm(self, story: HitStory) -> list[str]:
-        """All is mended. When the logs that ran ahead have had their rounds, all must have been told."""
+    def _settle_and_judge(self, story: HitStory) -> list[str]:
+        """End all faults, wait until logs that ran ahead have had their rounds, and return the violations."""
         self.stage.calm = True
         self.stage.note("everything is mended")
         for host in (*self._nodes, *self._posts.values()):
             host.skew_ms = 0
-            self._mend(host)
+            self._recover(host)
         self._run(self._delay_ns + _HOUR)
-        self._agree(story)
+        self._approve_waiting(story)
         ahead_ms = max(self._last_ms.values()) - self._wall_ms()
         self._run(max(0, ahead_ms) * MS + 3 * _DAY)
-        if found := story.verdict():
-            return found
+        if violations := story.verdict():
+            return violations
         wishes = story.probe()
-        self._agree(story)
-        found = story.verdict(wishes)
+        self._approve_waiting(story)
+        violations = story.verdict(wishes)
         self._run(_DAY)
-        return found
+        return violations
 
-    def _agree(self, story: HitStory) -> None:
-        """A target may wait at its own desk, and then its question at the others."""
+    def _approve_waiting(self, story: HitStory) -> None:
+        """Let the duty officers approve what waits: first a target at its own desk, then its question at the others."""
         for _ in range(3):
             self._run(10 * MINUTE)
             if not sum(map(story.agree, CODES)):
                 return
 
-    def _sleep(self, length_ns: int) -> None:
+    def _switch_all_off(self, length_ns: int) -> None:
+        """Keep all desk nodes off for that long, then start them again."""
         self.stage.count("half year", "nobody does anything for half a year")
         for host in self._nodes:
             host.is_on, host.clerk = False, None
         self._run(length_ns)
         for host in self._nodes:
-            self._mend(host)
+            self._recover(host)
 
     def _run(self, length_ns: int) -> None:
         stage = self.stage
@@ -193,47 +206,55 @@ class DeskWorld:
             raise AssertionError("the desks never fall silent")
 
     def _cut(self, length_ns: int) -> None:
+        """Cut one or three random machines off for that long."""
         for host in self._rng.sample([*self._nodes, *self._posts.values()], self._rng.choice((1, 1, 3))):
             self.stage.count("cut", f"{host.actor.name} is cut off")
             host.is_linked = False
-            self.stage.at(length_ns, partial(self._mend, host))
+            self.stage.at(length_ns, partial(self._recover, host))
 
     def _crash(self, length_ns: int, host: _Host | None = None) -> None:
+        """Stop a desk's node, by default a random one, for that long."""
         host = host or self._rng.choice(self._nodes)
         self.stage.count("crash", f"{host.actor.name} crashes")
         host.is_on, host.clerk, host.turn, host.skew_ms = False, None, None, 0
-        self.stage.at(length_ns, partial(self._mend, host))
+        self.stage.at(length_ns, partial(self._recover, host))
 
     def _lose(self, agency: str) -> None:
-        """A node is gone with what it has not sent. The desk's spare one starts, and is sent everything."""
-        host, spare = self._rng.choice([one for one in self._nodes if one.actor.agency == agency]), NODES[agency][-1]
+        """Lose a desk's node with what it has not sent. The desk's spare node starts, and is sent everything."""
+        host, spare = (
+            self._rng.choice([candidate for candidate in self._nodes if candidate.actor.agency == agency]),
+            NODES[agency][-1],
+        )
         self.stage.count("lost node", f"{host.actor.name} is lost")
         host.is_lost, host.is_on = True, False
         self._nodes[self._nodes.index(host)] = fresh = _Host(spare, inbox=[*self._sent])
         self._announce(agency, _Notice(lost=host.actor))
-        self._mend(fresh)
+        self._recover(fresh)
 
-    def _mend(self, host: _Host) -> None:
+    def _recover(self, host: _Host) -> None:
+        """Switch a host on and link it, unless it is lost, and let its waiting entries flow."""
         if not host.is_lost:
             host.is_on = host.is_linked = True
             waiting, host.inbox = host.inbox, []
             for entry in waiting:
                 self._carry(host, entry)
             self._send(host)
-            self._wake(host, 0)
+            self._schedule_work(host, 0)
 
     # -- entries --------------------------------------------------------------------------------------
 
     def _wall_ms(self) -> int:
         return START_WALL_MS + self.stage.now_ns // MS
 
-    def _date_ms(self, host: _Host, author: Actor) -> int:
+    def _get_signing_time_ms(self, host: _Host, author: Actor) -> int:
+        """Return the time with which an author signs at a host: its clock, but never before their last entry."""
         return max(self._wall_ms() + host.skew_ms, self._last_ms.get(author, 0))
 
     def _sign(self, host: _Host, author: Actor, readers: Circles, body: HitBody) -> None:
-        known, time_ms = EntryId(self._rng.randbytes(32)), self._date_ms(host, author)
+        """Create a hit entry at a host, and send it if the host is linked."""
+        entry_id, time_ms = EntryId(self._rng.randbytes(32)), self._get_signing_time_ms(host, author)
         self._last_ms[author] = time_ms
-        paper = Paper(known, author.key.public, time_ms, readers, kind_of(body), encode_hit(body))
+        paper = Paper(entry_id, author.key.public, time_ms, readers, kind_of(body), encode_hit(body))
         self.stage.faults[paper.kind] += 1
         host.outbox.append(paper)
         if host.clerk is not None:
@@ -255,6 +276,7 @@ class DeskWorld:
                         self._carry(other, entry)
 
     def _carry(self, host: _Host, entry: Paper | _Notice) -> None:
+        """Deliver an entry to a host after a random delay, if it is a notice or the host may read it."""
         if isinstance(entry, _Notice) or Grantee(_ROOTS[host.actor.agency], host.actor.unit) in entry.readers:
             delay_ns = self._rng.randrange(self._delay_ns) if not self.stage.calm else self._rng.randrange(3) * SECOND
             self.stage.at(delay_ns, partial(self._arrive, host, entry))
@@ -262,60 +284,66 @@ class DeskWorld:
     def _arrive(self, host: _Host, entry: Paper | _Notice) -> None:
         if host.is_on and host.is_linked:
             self._take(host, entry)
-            self._wake(host, 50 * MS)
+            self._schedule_work(host, 50 * MS)
         else:
             host.inbox.append(entry)
 
     def _take(self, host: _Host, entry: Paper | _Notice) -> None:
+        """Store an entry at a host. A notice may erase entries, and makes the host rebuild its clerk."""
         if isinstance(entry, _Notice):
             host.notices.add(entry)
-            host.held, host.clerk = {known: one for known, one in host.held.items() if known not in entry.erased}, None
-        elif entry.id not in _erased(host.notices):
+            host.held, host.clerk = (
+                {entry_id: paper for entry_id, paper in host.held.items() if entry_id not in entry.erased},
+                None,
+            )
+        elif entry.id not in _collect_erased(host.notices):
             host.held[entry.id] = entry
             if host.clerk is not None:
                 host.clerk.papers.take([entry])
 
     # -- a desk's node --------------------------------------------------------------------------------
 
-    def _people_by(self, notices: Collection[_Notice]) -> tuple[People, Mapping[str, AgencyDesk]]:
-        who = _people(frozenset(one.lost for one in notices if one.lost))
-        codes = sorted(one.desk for one in notices if one.desk)
+    def _derive_people(self, notices: Collection[_Notice]) -> tuple[People, Mapping[str, AgencyDesk]]:
+        """Return who is who, and the desks, as somebody sees them who has these notices."""
+        who = _make_people(frozenset(notice.lost for notice in notices if notice.lost))
+        codes = sorted(notice.desk for notice in notices if notice.desk)
         return who, {code: desk_at(who, code, DeskBody(f"{code}-desk", "102", self._round_ms[code])) for code in codes}
 
-    def _wake(self, host: _Host, after_ns: int) -> None:
+    def _schedule_work(self, host: _Host, after_ns: int) -> None:
         at_ns = self.stage.now_ns + after_ns
         if host.actor.rank == "node" and (host.wakes_ns is None or at_ns < host.wakes_ns):
             host.wakes_ns = at_ns
             self.stage.at(after_ns, partial(self._work, host, at_ns))
 
     def _work(self, host: _Host, at_ns: int) -> None:
+        """Let a desk's node sign what is due, if it is its turn. During the faults it may crash halfway."""
         if host.wakes_ns != at_ns:
             return
-        host.wakes_ns, clerk = None, self._clerk(host) if host.is_on else None
+        host.wakes_ns, clerk = None, self._get_clerk(host) if host.is_on else None
         if clerk is None:
             return
-        now_ms = self._date_ms(host, host.actor)
+        now_ms = self._get_signing_time_ms(host, host.actor)
         letters = clerk.due(now_ms, self._rng.randbytes)
         host.turn = host.turn or DeskTurn(host.actor.key.public)
         wait_ms = host.turn.wait_ms(clerk.papers, at_ns // MS, is_due=bool(letters))
         if wait_ms or not letters:
-            self._wake(host, (wait_ms or clerk.next_ms(now_ms) - self._wall_ms() - host.skew_ms) * MS)
+            self._schedule_work(host, (wait_ms or clerk.next_ms(now_ms) - self._wall_ms() - host.skew_ms) * MS)
             return
         crashes = not self.stage.calm and self._rng.randrange(40) == 0
         for readers, body in letters[: self._rng.randrange(len(letters))] if crashes else letters:
             self._sign(host, host.actor, readers, body)
         if crashes:
             self._crash(self._rng.choice((SECOND, _HOUR)), host)
-        self._wake(host, 10 * MS)
+        self._schedule_work(host, 10 * MS)
 
-    def _clerk(self, host: _Host) -> Clerk | None:
-        """The node's clerk, made anew from its entries in any order if it has none; None: it knows of no own desk."""
+    def _get_clerk(self, host: _Host) -> Clerk | None:
+        """Return the node's clerk, building it from shuffled entries if needed; None if it knows of no own desk."""
         if host.clerk is None and _Notice(desk=host.actor.agency) in host.notices:
-            who, desks = self._people_by(host.notices)
+            who, desks = self._derive_people(host.notices)
             host.clerk = Clerk(Papers(host.actor.agency, desks, who), self._measures.officer)
             host.clerk.papers.take(self._rng.sample([*host.held.values()], len(host.held)))
         return host.clerk
 
 
-def _erased(notices: Collection[_Notice]) -> frozenset[EntryId]:
-    return frozenset[EntryId]().union(*(one.erased for one in notices))
+def _collect_erased(notices: Collection[_Notice]) -> frozenset[EntryId]:
+    return frozenset[EntryId]().union(*(notice.erased for notice in notices))

@@ -51,7 +51,7 @@ _ROWS: Final = 1 << 20
 
 
 class _Reader:
-    """What one key opens at its machine. It is made anew after a start, an erasure, and a change of people."""
+    """The hit entries that one key decrypts at its machine. They are read again after a start, an erasure or an act."""
 
     def __init__(self, actor: Actor, machine: Machine) -> None:
         self.actor, self.machine = actor, machine
@@ -62,36 +62,36 @@ class _Reader:
         self.quiet: tuple[object, int] = (None, 0)  # with this much of the ledger, nothing is due before then
         self._basis: object = None
         self._cursor = 0
-        self._closed: list[Arrived] = []
-        self._said: list[Entry] = []  # of kind `desk`
-        self._held: Catalogue | None = None
+        self._unopened: list[Arrived] = []
+        self._desk_entries: list[Entry] = []  # of kind `desk`
+        self._catalogue: Catalogue | None = None
 
     def follow(self) -> Catalogue:
-        """Take in what has arrived; returns the catalogue."""
+        """Decrypt the entries that have arrived, and return the catalogue of compartments."""
         ledger = self.machine.ledger
         basis = self.machine.life, len(ledger.acts), ledger.emptied(), len(ledger.late(0, _ROWS)[0])
-        if self._held is None or basis != self._basis:
-            self._basis, self._held = basis, hold(ledger.network_id, people(ledger.authority, ledger.acts))
-            self._cursor, self._closed, self._said, self.papers, self.clerk = 0, [], [], [], None
+        if self._catalogue is None or basis != self._basis:
+            self._basis, self._catalogue = basis, hold(ledger.network_id, people(ledger.authority, ledger.acts))
+            self._cursor, self._unopened, self._desk_entries, self.papers, self.clerk = 0, [], [], [], None
         rows = [row for row in ledger.kept(self._cursor, _ROWS)[0] if row.kind in SEALING]
         fresh, self._cursor = ledger.arrived(self._cursor, _ROWS)
-        held = self._held = self._held.with_rows(rows)
-        if said := [one.entry for one in fresh if one.entry.kind == DESK]:
-            self._said, self.clerk = [*self._said, *said], None
-            self.desks = desks_of(held.people, self._said)
-        sealed = [one for one in fresh if one.entry.kind == "sealed"]
+        catalogue = self._catalogue = self._catalogue.with_rows(rows)
+        if desk_entries := [arrival.entry for arrival in fresh if arrival.entry.kind == DESK]:
+            self._desk_entries, self.clerk = [*self._desk_entries, *desk_entries], None
+            self.desks = desks_of(catalogue.people, self._desk_entries)
+        sealed = [arrival for arrival in fresh if arrival.entry.kind == "sealed"]
         if any(row.kind != "sealed" for row in rows):
-            sealed, self._closed = [*self._closed, *sealed], []
-        found = {paper.id: paper for paper in papers_of(held, open_all(held, self.ring, sealed))}
-        self._closed += [one for one in sealed if one.entry.id not in found]
-        self.papers += found.values()
+            sealed, self._unopened = [*self._unopened, *sealed], []
+        papers = {paper.id: paper for paper in papers_of(catalogue, open_all(catalogue, self.ring, sealed))}
+        self._unopened += [arrival for arrival in sealed if arrival.entry.id not in papers]
+        self.papers += papers.values()
         if self.clerk is not None:
-            self.clerk.papers.take(found.values())
-        return held
+            self.clerk.papers.take(papers.values())
+        return catalogue
 
 
 class EngineWorld:
-    """One seed's world: see `HitWorld`."""
+    """A `HitWorld` with real sealing, ledgers and engines, drawn from one seed."""
 
     def __init__(self, seed: int, measures: Measures) -> None:
         weather = replace(
@@ -112,17 +112,17 @@ class EngineWorld:
         self.stage: Stage = self._world
         self._rng, self._measures = Random(f"engine world {seed}"), measures
         self._readers: dict[Actor, _Reader] = {}
-        for which, code in enumerate(CODES):
-            homes = self._world.machines[which :: len(CODES)]
+        for agency_index, code in enumerate(CODES):
+            homes = self._world.machines[agency_index :: len(CODES)]
             self._readers |= {node: _Reader(node, home) for node, home in zip(NODES[code], homes, strict=False)}
-            self._readers |= {one: _Reader(one, self._rng.choice(homes)) for one in (*OFFICERS[code], DUTY[code])}
-            acts = [("act", encode_act(one.certificate)) for one in (*NODES[code], *OFFICERS[code], DUTY[code])]
-            self._as_root(code, [*acts, (DESK, encode_desk(DeskBody(f"{code}-desk", "102", _ROUND_MS)))])
+            self._readers |= {actor: _Reader(actor, self._rng.choice(homes)) for actor in (*OFFICERS[code], DUTY[code])}
+            acts = [("act", encode_act(actor.certificate)) for actor in (*NODES[code], *OFFICERS[code], DUTY[code])]
+            self._sign_as_root(code, [*acts, (DESK, encode_desk(DeskBody(f"{code}-desk", "102", _ROUND_MS)))])
 
     def play(self) -> list[str]:
-        """A storm, a calm, and the verdict; then the invariants of every world, and an audit with a desk's key."""
+        """Run the faults, converge, and return the violations of the model, the invariants and an audit."""
         world, rng, story = self._world, self._rng, HitStory(self, self._measures)
-        while not all(len(self._desks_at(reader)) == len(CODES) for reader in self._readers.values()):
+        while not all(len(self._get_desks_at(reader)) == len(CODES) for reader in self._readers.values()):
             world.run(world.now_ns + 20 * SECOND)
         for reader in self._readers.values():
             if reader.actor.rank == "node":
@@ -131,7 +131,7 @@ class EngineWorld:
                 self._tick(reader)
         for _ in range(rng.randint(10, 20)):
             world.at(rng.randrange(_STORM_NS), story.act)
-        world.at(rng.randrange(_STORM_NS), partial(self._leave, rng.choice(CODES)))
+        world.at(rng.randrange(_STORM_NS), partial(self._revoke_spare_node, rng.choice(CODES)))
         world.run(world.now_ns + _STORM_NS)
         world.calm_down()
         for machine in world.machines:
@@ -144,94 +144,98 @@ class EngineWorld:
         return story.verdict() + check(world, converged=converged) + self._audit(rng.choice(CODES))
 
     def people(self) -> tuple[People, Mapping[str, AgencyDesk]]:
-        """Who is who, and the desks, as the first machine knows them."""
+        """Return who is who, and the desks, as the first machine knows them."""
         reader = self._readers[NODES[CODES[0]][0]]
         return reader.follow().people, reader.desks
 
     def write(self, author: Actor, body: HitBody) -> None:
-        """An officer seals something for their desk and their unit, once their machine runs."""
+        """Have an officer seal a hit entry for their desk and their unit, once their machine runs."""
         reader, root = self._readers[author], key_of(self._world.founding.name, author.agency).public
-        self._ask(reader, lambda: self._sealed(reader, [Letter(author.readers(root), body)]))
+        self._queue_write(reader, lambda: self._seal_letters(reader, [Letter(author.readers(root), body)]))
 
     def erase(self, agency: str, ids: Collection[EntryId]) -> None:
-        """Two keys of an agency erase these texts."""
+        """Have two keys of an agency erase these texts."""
         body = encode_erasure(Erasure(tuple(sorted(ids)), "expired", "its time is over"))
         for machine, signer in self._world.agencies.elders(ALL.index(agency)):
             self._world.writers.ask(machine, signer, lambda: [("erasure", body, ())])
 
     def opened(self, reader: Actor) -> list[Paper]:
-        """What somebody's own key opens at their machine."""
+        """Return the hit entries that somebody's own key decrypts at their machine."""
         self._readers[reader].follow()
         return self._readers[reader].papers
 
     def known_at_desk(self, agency: str) -> frozenset[EntryId | str]:
-        """All desks, and the entries that both nodes of that desk have opened."""
+        """Return the codes of all desks, and the entries that both nodes of that agency's desk have decrypted."""
         first, second = ({paper.id for paper in self.opened(node)} for node in NODES[agency][:2])
         return frozenset((*CODES, *(first & second)))
 
     def _audit(self, agency: str) -> list[str]:
-        """An honest desk has no fault, and no note but of what was erased."""
+        """Audit with a desk's key, and return its findings on hits. An honest desk has none but notes on erasures."""
         reader, charter = self._readers[DUTY[agency]], self._world.founding.charter
         report = audit_storage(reader.machine.storage, charter, Options(key=reader.actor.key))
-        found = (*report.faults, *(() if self._world.faults["erase"] else report.notes))
-        return [f"audit: {one.detail}" for one in found if one.kind == "hit"]
+        findings = (*report.faults, *(() if self._world.faults["erase"] else report.notes))
+        return [f"audit: {finding.detail}" for finding in findings if finding.kind == "hit"]
 
-    def _desks_at(self, reader: _Reader) -> Mapping[str, AgencyDesk]:
+    def _get_desks_at(self, reader: _Reader) -> Mapping[str, AgencyDesk]:
         reader.follow()
         return reader.desks
 
     def _settle(self, length_ns: int) -> bool:
+        """Let the world converge, run it for that long, and return whether it then converges again."""
         world = self._world
         world.run(world.now_ns + SETTLE_NS, world.settled)
         world.run(world.now_ns + length_ns)
         return world.run(world.now_ns + SETTLE_NS, world.settled)
 
-    def _as_root(self, agency: str, drafts: Sequence[tuple[str, bytes]]) -> None:
+    def _sign_as_root(self, agency: str, drafts: Sequence[tuple[str, bytes]]) -> None:
         machine, root = self._world.agencies.elders(ALL.index(agency))[0]
         self._world.writers.ask(machine, root, lambda: [(kind, body, ()) for kind, body in drafts])
 
-    def _leave(self, agency: str) -> None:
-        """A node that never ran is revoked: its desk needs a new secret, and its compartments new keys."""
+    def _revoke_spare_node(self, agency: str) -> None:
+        """Revoke a desk's node that never ran, so that its desk needs a new secret and its compartments new keys."""
         self._world.count("lost node", f"{NODES[agency][-1].name} is lost")
-        self._as_root(agency, [("act", encode_act(Revoke(NODES[agency][-1].key.public, 0, None, "lost")))])
+        self._sign_as_root(agency, [("act", encode_act(Revoke(NODES[agency][-1].key.public, 0, None, "lost")))])
 
-    def _ask(self, reader: _Reader, make: Callable[[], Iterable[Draft]]) -> None:
+    def _queue_write(self, reader: _Reader, make: Callable[[], Iterable[Draft]]) -> None:
+        """Have a reader sign at their machine the drafts that `make` returns when their turn comes."""
+
         def spaced() -> list[Spaced]:
-            return [(one.kind, one.body, (), one.space) for one in make()]
+            return [(draft.kind, draft.body, (), draft.space) for draft in make()]
 
         self._world.writers.ask(reader.machine, reader.actor.key, spaced)
 
     def _tick(self, reader: _Reader) -> None:
+        """Let a desk's node work if it is idle and something has changed or become due, and schedule the next check."""
         machine, (seen, until_ns) = reader.machine, reader.quiet
         is_free = machine.alive and not machine.outbox and machine.pending is None
         if is_free and (seen != (machine.life, machine.ledger.arrival()) or self._world.now_ns >= until_ns):
-            self._ask(reader, partial(self._work, reader))
+            self._queue_write(reader, partial(self._work, reader))
         self._world.at(self._rng.randint(SECOND, 3 * SECOND), partial(self._tick, reader))
 
     def _work(self, reader: _Reader) -> list[Draft]:
-        """What a desk's node signs now: its letters if it is its turn, else keys that others lack."""
-        world, machine, held = self._world, reader.machine, reader.follow()
+        """Return what a desk's node signs now: its letters if it is its turn, and otherwise keys that others lack."""
+        world, machine, catalogue = self._world, reader.machine, reader.follow()
         if reader.clerk is None:
-            reader.clerk = Clerk(Papers(reader.actor.agency, reader.desks, held.people), self._measures.officer)
+            reader.clerk = Clerk(Papers(reader.actor.agency, reader.desks, catalogue.people), self._measures.officer)
             reader.clerk.papers.take(reader.papers)
         log, wall_ms = machine.ledger.log(reader.ring.public), world.now(machine).wall_ms
         now_ms = max(wall_ms, 0 if log is None else log.time_ms)
         letters = reader.clerk.due(now_ms, self._rng.randbytes)
         wait_ms = reader.turn.wait_ms(reader.clerk.papers, world.now_ns // MS, is_due=bool(letters))
         if letters and not wait_ms:
-            return self._sealed(reader, letters)
+            return self._seal_letters(reader, letters)
         wait_ms = wait_ms or reader.clerk.next_ms(now_ms) - wall_ms
         reader.quiet = (machine.life, machine.ledger.arrival()), world.now_ns + wait_ms * MS
-        return help_out(held, reader.ring, lacks_now(held, reader.ring), self._rng.randbytes)
+        return help_out(catalogue, reader.ring, lacks_now(catalogue, reader.ring), self._rng.randbytes)
 
-    def _sealed(self, reader: _Reader, letters: Iterable[Letter]) -> list[Draft]:
-        """The letters, up to the first compartment that needs a key: the next must know of it."""
-        held, drafts = reader.follow(), list[Draft]()
-        for readers, same in groupby(letters, lambda letter: letter.readers):
-            pen = prepare(held, reader.ring, hit_definition(readers), self._rng.randbytes)
-            texts = [contents(kind_of(body), (), encode_hit(body)) for _, body in same]
+    def _seal_letters(self, reader: _Reader, letters: Iterable[Letter]) -> list[Draft]:
+        """Seal letters into drafts. Stop after a compartment that needed a new key, since the next must know of it."""
+        catalogue, drafts = reader.follow(), list[Draft]()
+        for readers, group in groupby(letters, lambda letter: letter.readers):
+            encryptor = prepare(catalogue, reader.ring, hit_definition(readers), self._rng.randbytes)
+            texts = [contents(kind_of(body), (), encode_hit(body)) for _, body in group]
             self._world.faults.update(text.kind for text in texts)
-            drafts += [*pen.drafts, *map(pen.seal, texts)]
-            if pen.drafts:
+            drafts += [*encryptor.drafts, *map(encryptor.seal, texts)]
+            if encryptor.drafts:
                 break
         return drafts

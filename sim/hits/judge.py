@@ -1,4 +1,4 @@
-"""The model: who is after the same thing, from what the officers meant. It shares no code with `ledger/hits`.
+"""The model of who is watching the same thing, from what the officers meant. It shares no code with `ledger/hits`.
 
 It knows things by number, whatever their spelling, and nothing of forms, keys or code names. Two targets *may* meet if
 nothing that their desks knew forbade it, and *must* if nothing at all does. What units are shown lies between the two.
@@ -22,7 +22,7 @@ _KEPT_DAYS: Final = 180
 
 
 class Measures(NamedTuple):
-    """For one day: an officer's selectors; an agency's items that are asked once, and that are kept."""
+    """The daily limits: selectors for one officer, and items that one agency asks about once or keeps."""
 
     officer: int = 200
     asked: int = 2000
@@ -33,29 +33,29 @@ class Measures(NamedTuple):
 class Wish:
     """What an officer meant by a target, and what people did about it later."""
 
-    why: str  # no other has it
+    why: str  # the purpose, which is unique and so identifies the wish
     officer: Actor
-    things: Mapping[str, int]  # by spelling
+    things: Mapping[str, int]  # a spelling -> the number of the thing
     mode: str
-    known: Mapping[str, frozenset[EntryId | str]]  # at each desk, when it was written
+    known: Mapping[str, frozenset[EntryId | str]]  # what each desk knew when it was written
     id: EntryId | None = None  # None: it was never signed
     from_ms: int = 0
     drops: dict[EntryId, int] = field(default_factory=dict)  # the orders that end it, and their times
     is_agreed: bool = False
     is_erased: bool = False
 
-    def until_ms(self, known: frozenset[EntryId | str] | None = None) -> int:
-        """Its end; by these drops alone, if any are named."""
-        ends = [time_ms for order, time_ms in self.drops.items() if known is None or order in known]
+    def until_ms(self, known_orders: frozenset[EntryId | str] | None = None) -> int:
+        """Return when the target ends. If `known_orders` is given, only those orders to drop it count."""
+        ends = [time_ms for order, time_ms in self.drops.items() if known_orders is None or order in known_orders]
         return min([self.from_ms + DAY_MS * (1 if self.mode == "once" else _KEPT_DAYS), *ends])
 
     def shared(self, other: "Wish") -> set[str]:
-        """Its spellings of what both are after."""
+        """Return this wish's spellings of the things that `other` names too."""
         return {text for text, thing in self.things.items() if thing in other.things.values()}
 
 
 def may_meet(asker: Wish, holder: Wish) -> bool:
-    """Whether the holder may be told of the asker."""
+    """Return whether the protocol may tell the holder of a target that the asker has asked about it."""
     until_ms = holder.until_ms(asker.known[holder.officer.agency])
     stood = max(asker.from_ms, holder.from_ms) < min(asker.until_ms(frozenset()), until_ms)
     is_open = holder.mode == "keep" or (holder.mode == "mute" and holder.is_agreed)
@@ -63,7 +63,7 @@ def may_meet(asker: Wish, holder: Wish) -> bool:
 
 
 class HitJudge:
-    """Compares what units are shown with the model. shown: by target. Violations are sentences."""
+    """Compares what units are shown about each target with the model. Violations are sentences."""
 
     def __init__(self, wishes: Iterable[Wish], shown: Mapping[EntryId, TargetStanding]) -> None:
         self._wishes = [wish for wish in wishes if wish.id is not None]
@@ -71,21 +71,33 @@ class HitJudge:
         self.hits = 0  # pairs that had to meet
 
     def invented(self) -> Iterator[str]:
-        """What is shown and is not so. It holds at any time."""
+        """Yield a violation for each hit that is shown but did not happen. This must hold at any time."""
         for wish, standing in self._shown.items():
             for call in standing.calls:
-                holders = [one for one in self._wishes if one.officer.agency == call.agency and one.mode == "keep"]
-                texts = {text for one in holders if may_meet(wish, one) for text in wish.shared(one)}
+                holders = [
+                    other for other in self._wishes if other.officer.agency == call.agency and other.mode == "keep"
+                ]
+                texts = {text for other in holders if may_meet(wish, other) for text in wish.shared(other)}
                 if not texts.issuperset(call.selectors):
                     yield f"invented: {wish.why} is told to call {call.agency} about {call.selectors}"
-            for told in standing.askers:
-                said = told.caller.why, told.agency, told.caller.name, told.caller.unit, told.time_ms, told.keeps
-                asker = next((one for one in self._wishes if said == _as_caller(one)), None)
-                if asker is None or not may_meet(asker, wish) or not wish.shared(asker).issuperset(told.selectors):
-                    yield f"invented: {wish.why} is told that {told.caller.why} asked about {told.selectors}"
+            for caller in standing.askers:
+                description = (
+                    caller.caller.why,
+                    caller.agency,
+                    caller.caller.name,
+                    caller.caller.unit,
+                    caller.time_ms,
+                    caller.keeps,
+                )
+                asker = next((other for other in self._wishes if description == _describe_caller(other)), None)
+                if asker is None or not may_meet(asker, wish) or not wish.shared(asker).issuperset(caller.selectors):
+                    yield f"invented: {wish.why} is told that {caller.caller.why} asked about {caller.selectors}"
 
     def missed(self, *, before_round: Sequence[Wish] = ()) -> Iterator[str]:
-        """What is so and is not shown, once all is calm. before_round: only the answers to these are looked at."""
+        """Yield a violation for each hit or answer that is not shown once all is quiet.
+
+        If `before_round` names wishes, only the answers to those are checked.
+        """
         for wish in before_round or self._wishes:
             if wish not in self._shown and not wish.is_erased:
                 yield f"missed: the unit of {wish.why} cannot read it"
@@ -95,10 +107,10 @@ class HitJudge:
         for asker, holder in permutations(self._shown, 2):
             if asker.shared(holder) and (asker in before_round or not before_round) and self._must_meet(asker, holder):
                 self.hits += 1
-                yield from self._untold(asker, holder, is_round_over=not before_round)
+                yield from self._check_pair_is_told(asker, holder, is_round_over=not before_round)
 
     def hasty(self, papers: Iterable[Paper]) -> Iterator[str]:
-        """Where a unit heard "done" without the hit, although that desk had long kept the target."""
+        """Yield a violation if a unit heard "done" without the hit, although that desk had long kept the target."""
         done, namings = defaultdict[tuple[EntryId | None, str], list[int]](list), defaultdict[str, set[EntryId]](set)
         for paper in papers:
             body = parse_hit(paper.kind, paper.body)
@@ -113,28 +125,30 @@ class HitJudge:
                 is_known = needed <= asker.known[agency]
                 if is_known and len(self._shown[asker].questions) == 1 and self._must_meet(asker, holder):
                     mask = sum(bit << at for at, bit in enumerate(bits))
-                    if any(mask & ~told for told in done[asker.id, agency]):
+                    if any(mask & ~heard_mask for heard_mask in done[asker.id, agency]):
                         yield f"missed: {asker.why} heard that {agency} is done before it heard of {holder.why}"
 
-    def _untold(self, asker: Wish, holder: Wish, *, is_round_over: bool) -> Iterator[str]:
-        calls = [one for one in self._shown[asker].calls if one.agency == holder.officer.agency]
-        if holder.mode == "keep" and not asker.shared(holder) <= {text for one in calls for text in one.selectors}:
+    def _check_pair_is_told(self, asker: Wish, holder: Wish, *, is_round_over: bool) -> Iterator[str]:
+        """Yield a violation if the asker or holder of a shared target was not told, or was told other code words."""
+        calls = [other for other in self._shown[asker].calls if other.agency == holder.officer.agency]
+        if holder.mode == "keep" and not asker.shared(holder) <= {text for other in calls for text in other.selectors}:
             yield f"missed: {asker.why} is not told to call about {holder.why}"
-        told = [one for one in self._shown[holder].askers if one.caller.why == asker.why]
-        if is_round_over and not holder.shared(asker) <= {text for one in told for text in one.selectors}:
+        callers = [other for other in self._shown[holder].askers if other.caller.why == asker.why]
+        if is_round_over and not holder.shared(asker) <= {text for other in callers for text in other.selectors}:
             yield f"missed: {holder.why} is not told that {asker.why} asked"
         elif is_round_over and holder.mode == "keep":
-            expected = {one.caller.words for one in told}
-            if any(one.words not in expected and asker.shared(holder) & {*one.selectors} for one in calls):
+            expected = {other.caller.words for other in callers}
+            if any(other.words not in expected and asker.shared(holder) & {*other.selectors} for other in calls):
                 yield f"missed: {asker.why} is to say words that {holder.why} does not expect"
 
     def _must_meet(self, asker: Wish, holder: Wish) -> bool:
+        """Return whether both targets were in force at once and both desks were asked, so that a hit is due."""
         stood = max(asker.from_ms, holder.from_ms) < min(asker.until_ms(), holder.until_ms())
         are_asked = self._is_asked(asker, holder.officer.agency) and self._is_asked(holder, asker.officer.agency)
         return stood and are_asked and may_meet(asker, holder)
 
     def _is_asked(self, wish: Wish, agency: str) -> bool:
-        """Whether that desk must have been asked. A target that has ended is not asked of a desk that is new."""
+        """Return whether that desk must have been asked. A target that has ended is not asked of a new desk."""
         own = wish.officer.agency
         if wish.is_erased or (wish.mode == "mute" and not wish.is_agreed):
             return False
@@ -143,7 +157,7 @@ class HitJudge:
         return agency in wish.known[own] or (wish.mode != "once" and not wish.drops)
 
 
-def _as_caller(wish: Wish) -> tuple[object, ...]:
+def _describe_caller(wish: Wish) -> tuple[object, ...]:
     return wish.why, wish.officer.agency, wish.officer.name, wish.officer.unit, wish.from_ms, wish.mode != "once"
 
 
@@ -154,7 +168,7 @@ def beyond_measure(
     agency_of: Mapping[PublicKey, str],
     measures: Measures,
 ) -> Iterator[str]:
-    """The days on which one node alone, with nobody's agreement, let more pass than the measure."""
+    """Yield a violation for each day on which one node, with nobody's approval, let more pass than a daily limit."""
     bodies = [(paper, parse_hit(paper.kind, paper.body)) for paper in papers]
     questions = {paper.id: (paper, body) for paper, body in bodies if isinstance(body, QuestionBody)}
     targets = {wish.id: wish for wish in wishes if not wish.is_erased}
@@ -165,16 +179,18 @@ def beyond_measure(
                 passed[reply.question, agency_of[paper.author]].append((paper.time_ms // DAY_MS, paper.author))
         for row in body.questions if isinstance(body, HeardBody) else ():
             if row.question in questions and row.target in targets:
-                asked = questions[row.question][0]
-                passed[row.target, ""].append((asked.time_ms // DAY_MS, asked.author))
-    left = Counter[tuple[tuple[int, PublicKey], str, str]]()
-    for (known, desk), times in passed.items():
-        if known not in agreed and len({node for _, node in times}) == 1:
+                question_paper = questions[row.question][0]
+                passed[row.target, ""].append((question_paper.time_ms // DAY_MS, question_paper.author))
+    totals = Counter[tuple[tuple[int, PublicKey], str, str]]()
+    for (passed_id, desk), times in passed.items():
+        if passed_id not in agreed and len({node for _, node in times}) == 1:
             if desk:
-                paper, question = questions[known]
-                left[min(times), agency_of[paper.author], "kept" if question.blinds else "asked"] += len(question.items)
+                paper, question = questions[passed_id]
+                totals[min(times), agency_of[paper.author], "kept" if question.blinds else "asked"] += len(
+                    question.items
+                )
             else:
-                left[min(times), targets[known].officer.name, "officer"] += len(targets[known].things)
-    for ((day, _), whose, measure), count in sorted(left.items()):
+                totals[min(times), targets[passed_id].officer.name, "officer"] += len(targets[passed_id].things)
+    for ((day, _), whose, measure), count in sorted(totals.items()):
         if count > getattr(measures, measure):
             yield f"measure: on day {day} a node let {count} of {whose} pass ({measure})"

@@ -29,7 +29,7 @@ _PURE: Final = (
 
 
 class HitRun(NamedTuple):
-    """What came of a seed. counts: how often each thing happened. trace: what people and the weather did."""
+    """A seed's result: its violations, how often each kind of event happened, and the trace of events."""
 
     violations: list[str]
     counts: dict[str, int]
@@ -37,9 +37,9 @@ class HitRun(NamedTuple):
 
 
 def play_hits(seed: int, *, engine: bool = False) -> HitRun:
-    """Play a seed. Whatever a desk raises is a violation, too."""
+    """Run one seed and return its result. Any exception from a desk counts as a violation."""
     measures = Random(f"measures {seed}").choice((Measures(), _SMALL))
-    with _as_in_a_world(measures):
+    with _patch_for_simulation(measures):
         world = EngineWorld(seed, measures) if engine else DeskWorld(seed, measures)
         try:
             violations = world.play()
@@ -49,8 +49,8 @@ def play_hits(seed: int, *, engine: bool = False) -> HitRun:
 
 
 @contextmanager
-def _as_in_a_world(measures: Measures) -> Iterator[None]:
-    """Set the desks' measures, and let the nodes share the results of pure functions."""
+def _patch_for_simulation(measures: Measures) -> Iterator[None]:
+    """Set the desks' daily limits, and cache the pure functions that all nodes call, while the block runs."""
     real = [(module, name, getattr(module, name)) for module, name in _PURE]
     cached = {function: lru_cache(None)(function) for _, _, function in real}
     try:

@@ -37,32 +37,40 @@ class HitStory:
         self._refused: set[str] = set()  # silent targets to which no second person ever agrees
 
     def act(self) -> None:
-        """Somebody does something."""
+        """Let a random officer ask about, keep, approve, drop or erase a target."""
         rng = self._rng
         officer = rng.choice(OFFICERS[rng.choice(sorted(self._world.people()[1]))])
-        deed = rng.choices((ONCE, KEEP, SILENT, "agree", "drop", "erase"), (8, 7, 2, 3, 2, 1))[0]
-        if deed in (ONCE, KEEP, SILENT):
-            self._ask(officer, rng.sample(range(len(THINGS)), rng.choice((1, 1, 2, 3))), deed)
-        elif deed == "agree":
+        action = rng.choices((ONCE, KEEP, SILENT, "agree", "drop", "erase"), (8, 7, 2, 3, 2, 1))[0]
+        if action in (ONCE, KEEP, SILENT):
+            self._ask(officer, rng.sample(range(len(THINGS)), rng.choice((1, 1, 2, 3))), action)
+        elif action == "agree":
             self.agree(officer.agency)
-        elif mine := [one for one in self._shown_to(officer) if one.target.author == officer.key.public]:
-            (self._drop if deed == "drop" else self._erase)(officer, rng.choice(mine))
+        elif own_targets := [
+            standing_row
+            for standing_row in self._list_shown_targets(officer)
+            if standing_row.target.author == officer.key.public
+        ]:
+            (self._drop if action == "drop" else self._erase)(officer, rng.choice(own_targets))
 
     def probe(self) -> list[Wish]:
-        """An officer of each agency asks about something."""
+        """Let an officer of each agency ask about two random things once, and return what they meant."""
         rng = self._rng
         return [self._ask(rng.choice(OFFICERS[code]), rng.sample(range(len(THINGS)), 2), ONCE) for code in CODES]
 
     def agree(self, agency: str) -> bool:
-        """The officer on duty agrees to what waits at their desk; False if nothing does."""
-        papers = self._papers(DUTY[agency])
+        """Let the duty officer approve what waits at their desk. Return whether anything did."""
+        papers = self._load_papers(DUTY[agency])
         targets = [
-            one.target
-            for one in standings(papers)
-            if one.progress[agency] == Progress.WAITS and one.target.body.why not in self._refused
+            standing_row.target
+            for standing_row in standings(papers)
+            if standing_row.progress[agency] == Progress.WAITS and standing_row.target.body.why not in self._refused
         ]
-        ids = {known for (known, by), said in papers.replies.items() if (by, said.progress) == (agency, Progress.WAITS)}
-        ids = ids.union(one.id for one in targets) - papers.agreed.keys()
+        ids = {
+            question_id
+            for (question_id, by), reply in papers.replies.items()
+            if (by, reply.progress) == (agency, Progress.WAITS)
+        }
+        ids = ids.union(standing_row.id for standing_row in targets) - papers.agreed.keys()
         for target in targets:
             self._wishes[target.body.why].is_agreed = True
         if ids:
@@ -72,24 +80,28 @@ class HitStory:
         return bool(ids)
 
     def verdict(self, before_round: Sequence[Wish] = ()) -> list[str]:
-        """The violations in a world that is calm. before_round: see `HitJudge.missed`."""
+        """Return the violations in a world that has become quiet. For `before_round`, see `HitJudge.missed`."""
         everything = {paper.id: paper for code in CODES for paper in self._world.opened(DUTY[code])}
         for paper in everything.values():
             self._learn(paper)
-        shown = {
-            one.target.id: one
+        shown_targets = {
+            standing_row.target.id: standing_row
             for code in CODES
             for officer in OFFICERS[code]
-            for one in self._shown_to(officer)
-            if one.target.author == officer.key.public
+            for standing_row in self._list_shown_targets(officer)
+            if standing_row.target.author == officer.key.public
         }
-        judge, agency_of = HitJudge(self._wishes.values(), shown), {n.key.public: c for c in CODES for n in NODES[c]}
-        found = [*judge.invented(), *judge.missed(before_round=before_round), *judge.hasty(everything.values())]
+        judge, agency_of = (
+            HitJudge(self._wishes.values(), shown_targets),
+            {n.key.public: c for c in CODES for n in NODES[c]},
+        )
+        violations = [*judge.invented(), *judge.missed(before_round=before_round), *judge.hasty(everything.values())]
         self._world.stage.faults["hits"] = max(judge.hits, self._world.stage.faults["hits"])
         wishes, agreed = self._wishes.values(), frozenset(self._agreed)
-        return [*found, *beyond_measure(everything.values(), wishes, agreed, agency_of, self._measures)]
+        return [*violations, *beyond_measure(everything.values(), wishes, agreed, agency_of, self._measures)]
 
     def _ask(self, officer: Actor, things: Sequence[int], mode: str) -> Wish:
+        """Let an officer write a target for these things in random spellings, and return what they meant."""
         world, why = self._world, f"target {len(self._wishes)}"
         texts = {self._rng.choice(THINGS[thing]): thing for thing in things}
         wish = self._wishes[why] = Wish(why, officer, texts, mode, {code: world.known_at_desk(code) for code in CODES})
@@ -118,11 +130,12 @@ class HitStory:
             if isinstance(body, OrderBody) and wish.id in body.drop:
                 wish.drops[paper.id] = paper.time_ms
 
-    def _papers(self, reader: Actor) -> Papers:
+    def _load_papers(self, reader: Actor) -> Papers:
         who, desks = self._world.people()
         papers = Papers(reader.agency, desks, who)
         papers.take(self._world.opened(reader))
         return papers
 
-    def _shown_to(self, officer: Actor) -> list[TargetStanding]:
-        return standings(self._papers(officer))
+    def _list_shown_targets(self, officer: Actor) -> list[TargetStanding]:
+        """Return the targets that an officer can read, each with its answers."""
+        return standings(self._load_papers(officer))

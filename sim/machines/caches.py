@@ -1,7 +1,7 @@
 """Caches the pure functions that every machine of a world calls with the same input.
 
-A message that a dozen machines get is decoded, and an entry that they admit is hashed and verified, with the same
-outcome on each. So the functions that do it, all pure, remember what they returned. Only successes are kept.
+A dozen machines decode the same message, and hash and verify the same entry, with the same outcome. So those functions
+remember what they returned. Only successes are cached.
 """
 
 from collections.abc import Callable
@@ -14,7 +14,7 @@ from ledger.entries import what_counts as measure
 from node.engine import engine
 
 REMEMBERED: Final = 1 << 15  # results of each function: more than are new within a few virtual minutes
-EVALUATED: Final = 1 << 10  # a name of 0.1; nothing here needs it
+EVALUATED: Final = 1 << 10  # released in 0.1; nothing uses it now
 _SHARED: Final = (
     (measure, "verify"),
     (store, "verify"),
@@ -25,11 +25,11 @@ _SHARED: Final = (
 
 
 def share() -> None:
-    """Install empty caches around the shared functions. Safe to repeat."""
-    remembering: dict[Callable[..., Any], Callable[..., Any]] = {}
+    """Wrap the shared functions in new, empty caches. Calling it again replaces the caches."""
+    cached_functions: dict[Callable[..., Any], Callable[..., Any]] = {}
     for module, name in _SHARED:
-        real = getattr(module, name)
-        real = getattr(real, "__wrapped__", real)
-        if real not in remembering:
-            remembering[real] = lru_cache(REMEMBERED)(real)
-        setattr(module, name, remembering[real])
+        original = getattr(module, name)
+        original = getattr(original, "__wrapped__", original)
+        if original not in cached_functions:
+            cached_functions[original] = lru_cache(REMEMBERED)(original)
+        setattr(module, name, cached_functions[original])

@@ -5,8 +5,8 @@
     disk.full_after(10_000)      # room for so many more bytes of keys and values, then StorageError
     backup = disk.snapshot()     # and later: disk.restore(backup), the backup that somebody put back
 
-Nothing here draws randomness or reads a clock, and scans come in order, so a seed gives the same run always.
-One thread. An empty disk costs about 1 KB; looking up costs a dictionary's time, inserting a bisection's.
+Nothing here draws randomness or reads a clock, and scans are ordered, so a seed always gives the same run.
+It is for one thread. An empty disk takes about 1 KB; a look-up is a dictionary access, and an insert a bisection.
 """
 
 from bisect import bisect_left, insort
@@ -20,7 +20,7 @@ from ledger.storage import KEY_BYTES_MAX, TABLES, check_keys
 
 
 class _Table:
-    """A sorted map of bytes. `frozen`: someone may look at it later, so a commit changes a copy."""
+    """A sorted map of bytes. If it is `frozen`, a snapshot refers to it, so a commit must change a copy."""
 
     __slots__ = ("frozen", "keys", "values")
 
@@ -64,7 +64,7 @@ class MemoryStorage:
     def __init__(self) -> None:
         self._tables: dict[str, _Table] = dict.fromkeys(TABLES, _EMPTY)
         self._size = 0
-        self._room: int | None = None  # bytes that may still be written; None: no bound
+        self._free_bytes: int | None = None  # bytes that may still be written; None: no bound
         self._views = 0
         self._transaction: _Transaction | None = None
         self._epoch = 0  # counts crashes; a crash invalidates open transactions
@@ -72,7 +72,7 @@ class MemoryStorage:
 
     @contextmanager
     def read(self) -> Iterator["_View"]:
-        """See `ledger.storage.Storage`."""
+        """Open a consistent view of the committed tables."""
         self._check_open()
         view = _View(self, dict(self._tables))
         self._views += 1
@@ -84,7 +84,7 @@ class MemoryStorage:
 
     @contextmanager
     def write(self) -> Iterator["_Transaction"]:
-        """See `ledger.storage.Storage`."""
+        """Open the one write transaction, which is committed when the block ends without an error."""
         self._check_open()
         if self._transaction is not None:
             raise RuntimeError("this thread has a write transaction open already")
@@ -98,19 +98,19 @@ class MemoryStorage:
                 self._transaction = None
 
     def reserve(self, size_bytes: int) -> None:
-        """Nothing to do: memory needs no map."""
+        """Do nothing: unlike LMDB, memory has no map to grow."""
 
     def size_bytes(self) -> int:
-        """The bytes of all keys and values."""
+        """Return the total size of all keys and values."""
         self._check_open()
         return self._size
 
     def scrub(self) -> bool:
-        """See `ledger.storage.Storage`. Deleted data leaves no remains here."""
+        """Return True at once, because deleted data leaves no remains in memory."""
         return True
 
     def close(self) -> None:
-        """See `ledger.storage.Storage`. `reopen` gives the disk to the next process."""
+        """Close the store until `reopen` is called."""
         self._closed = True
 
     # -- what can happen to a disk ----------------------------------------------------------------
@@ -122,22 +122,22 @@ class MemoryStorage:
         self._closed = False
 
     def reopen(self) -> "MemoryStorage":
-        """The same disk after a close, for a node that starts again."""
+        """Open the disk again after a close, for a node that restarts, and return it."""
         self._closed = False
         return self
 
     def full_after(self, size_bytes: int | None) -> None:
         """Let only that many more bytes of keys and values be written; None lifts the bound."""
-        self._room = size_bytes
+        self._free_bytes = size_bytes
 
     def snapshot(self) -> Snapshot:
-        """A snapshot of the committed state. O(tables)."""
+        """Return a snapshot of the committed state. The cost is one step for each table."""
         for table in self._tables.values():
             table.frozen = True
         return Snapshot(dict(self._tables), self._size)
 
     def restore(self, snapshot: Snapshot) -> None:
-        """Put that state back, as someone does who restores a backup. The open transaction is lost."""
+        """Return to the state of a snapshot, like somebody who restores a backup. The open transaction is lost."""
         self.crash()
         self._tables = dict(snapshot.tables)
         self._size = snapshot.size
@@ -146,7 +146,7 @@ class MemoryStorage:
 
     def take_room(self, taken: int) -> None:
         """Raise StorageError when an open transaction of `taken` bytes does not fit."""
-        if self._room is not None and taken > self._room:
+        if self._free_bytes is not None and taken > self._free_bytes:
             raise StorageError("the disk is full; nothing was changed; free some space and try again")
 
     def check_alive(self, epoch: int) -> None:
@@ -156,7 +156,7 @@ class MemoryStorage:
 
     @property
     def epoch(self) -> int:
-        """How often this disk has crashed."""
+        """The number of times that this disk has crashed."""
         return self._epoch
 
     def _commit(self, txn: "_Transaction") -> None:
@@ -170,8 +170,8 @@ class MemoryStorage:
                 table = self._tables[name] = table.copy()
             table.apply(changes)
             self._size += sum(_pair_size(key, value) for key, value in changes.items()) - before
-        if self._room is not None:
-            self._room -= txn.written
+        if self._free_bytes is not None:
+            self._free_bytes -= txn.written
 
     def _check_open(self) -> None:
         if self._closed:
@@ -188,42 +188,40 @@ class _View:
         self.ended = False
 
     def get(self, table: str, key: bytes) -> bytes | None:
-        """See `ledger.storage.Reader`."""
-        self._check()
+        self._check_usable()
         return self._tables[table].values.get(key)
 
     def get_many(self, table: str, keys: Sequence[bytes]) -> dict[bytes, bytes]:
-        """See `ledger.storage.Reader`."""
         return {key: value for key in keys if (value := self.get(table, key)) is not None}
 
     def count_max(self, table: str) -> int:
-        """See `ledger.storage.Reader`."""
-        self._check()
+        self._check_usable()
         return len(self._tables[table].keys)
 
     def scan(self, table: str, start: bytes = b"", stop: bytes | None = None) -> Iterator[tuple[bytes, bytes]]:
-        """See `ledger.storage.Reader`."""
-        found = self._tables[table]
-        upper = len(found.keys) if stop is None else bisect_left(found.keys, stop)
-        for index in range(bisect_left(found.keys, start), upper):
-            self._check()
-            key = found.keys[index]
-            yield key, found.values[key]
+        """Yield the pairs from `start` up to, but not including, `stop`, in key order."""
+        contents = self._tables[table]
+        upper = len(contents.keys) if stop is None else bisect_left(contents.keys, stop)
+        for index in range(bisect_left(contents.keys, start), upper):
+            self._check_usable()
+            key = contents.keys[index]
+            yield key, contents.values[key]
 
     def last(self, table: str) -> tuple[bytes, bytes] | None:
-        """See `ledger.storage.Reader`."""
-        self._check()
-        found = self._tables[table]
-        return (found.keys[-1], found.values[found.keys[-1]]) if found.keys else None
+        """Return the table's last pair, or None if it is empty."""
+        self._check_usable()
+        contents = self._tables[table]
+        return (contents.keys[-1], contents.values[contents.keys[-1]]) if contents.keys else None
 
     def before(self, table: str, key: bytes) -> tuple[bytes, bytes] | None:
-        """See `ledger.storage.Reader`."""
-        self._check()
-        found = self._tables[table]
-        index = bisect_left(found.keys, key)
-        return (found.keys[index - 1], found.values[found.keys[index - 1]]) if index else None
+        """Return the last pair whose key is less than `key`, or None."""
+        self._check_usable()
+        contents = self._tables[table]
+        index = bisect_left(contents.keys, key)
+        return (contents.keys[index - 1], contents.values[contents.keys[index - 1]]) if index else None
 
-    def _check(self) -> None:
+    def _check_usable(self) -> None:
+        """Raise an error if this view has ended, or the machine has crashed since it was opened."""
         if self.ended:
             raise RuntimeError("this view of the store has ended")
         self._storage.check_alive(self.epoch)
@@ -240,8 +238,11 @@ class _Transaction(_View):
         self._sorted: dict[str, list[bytes]] = {}  # the keys of `changes`
 
     def put(self, table: str, key: bytes, value: bytes) -> None:
-        """See `ledger.storage.Writer`. Raises ValueError on a key of no bytes, or of more than KEY_BYTES_MAX."""
-        self._check()
+        """Store a pair.
+
+        Raises ValueError for an empty key or one over KEY_BYTES_MAX, and StorageError on a full disk.
+        """
+        self._check_usable()
         check_keys((key,))
         self.written += _pair_size(key, value)
         try:
@@ -249,53 +250,50 @@ class _Transaction(_View):
         except StorageError:
             self.failed = True
             raise
-        self._change(table, key, bytes(value))
+        self._record_change(table, key, bytes(value))
 
     def put_many(self, table: str, pairs: Iterable[tuple[bytes, bytes]]) -> None:
-        """See `ledger.storage.Writer`."""
         for key, value in pairs:
             self.put(table, key, value)
 
     def delete(self, table: str, key: bytes) -> None:
-        """See `ledger.storage.Writer`."""
-        self._check()
-        self._change(table, key, None)
+        self._check_usable()
+        self._record_change(table, key, None)
 
     def get(self, table: str, key: bytes) -> bytes | None:
-        """See `ledger.storage.Reader`."""
         changes = self.changes.get(table)
         if changes is not None and key in changes:
-            self._check()
+            self._check_usable()
             return changes[key]
         return super().get(table, key)
 
     def count_max(self, table: str) -> int:
-        """See `ledger.storage.Reader`."""
+        """Return an upper bound on the table's number of pairs, with this transaction's changes."""
         return super().count_max(table) + len(self.changes.get(table, ()))
 
     def scan(self, table: str, start: bytes = b"", stop: bytes | None = None) -> Iterator[tuple[bytes, bytes]]:
-        """See `ledger.storage.Reader`. The scan sees changes made ahead of it."""
-        while (key := self._at_or_after(table, start)) is not None and (stop is None or key < stop):
+        """Yield the pairs from `start` up to `stop` in key order, including changes made ahead of the scan."""
+        while (key := self._find_key_at_or_after(table, start)) is not None and (stop is None or key < stop):
             value = self.get(table, key)
             if value is not None:
                 yield key, value
             start = key + b"\x00"
 
     def last(self, table: str) -> tuple[bytes, bytes] | None:
-        """See `ledger.storage.Reader`."""
+        """Return the table's last pair, with this transaction's changes, or None if it is empty."""
         return self.before(table, b"\xff" * (KEY_BYTES_MAX + 1))
 
     def before(self, table: str, key: bytes) -> tuple[bytes, bytes] | None:
-        """See `ledger.storage.Reader`."""
-        self._check()
-        while (found := self._below(table, key)) is not None:
-            value = self.get(table, found)
+        """Return the last pair whose key is less than `key`, with this transaction's changes, or None."""
+        self._check_usable()
+        while (lower_key := self._find_key_below(table, key)) is not None:
+            value = self.get(table, lower_key)
             if value is not None:
-                return found, value
-            key = found
+                return lower_key, value
+            key = lower_key
         return None
 
-    def _change(self, table: str, key: bytes, value: bytes | None) -> None:
+    def _record_change(self, table: str, key: bytes, value: bytes | None) -> None:
         changes = self.changes.setdefault(table, {})
         keys = self._sorted.setdefault(table, [])
         if key not in changes:
@@ -305,16 +303,18 @@ class _Transaction(_View):
                 insort(keys, key)
         changes[key] = value
 
-    def _at_or_after(self, table: str, key: bytes) -> bytes | None:
-        self._check()
-        both = (self._tables[table].keys, self._sorted.get(table, []))
-        found = [keys[index] for keys in both if (index := bisect_left(keys, key)) < len(keys)]
-        return min(found, default=None)
+    def _find_key_at_or_after(self, table: str, key: bytes) -> bytes | None:
+        """Return the lowest committed or changed key that is at least `key`, even a deleted one, or None."""
+        self._check_usable()
+        key_lists = (self._tables[table].keys, self._sorted.get(table, []))
+        candidates = [keys[index] for keys in key_lists if (index := bisect_left(keys, key)) < len(keys)]
+        return min(candidates, default=None)
 
-    def _below(self, table: str, key: bytes) -> bytes | None:
-        both = (self._tables[table].keys, self._sorted.get(table, []))
-        found = [keys[index - 1] for keys in both if (index := bisect_left(keys, key))]
-        return max(found, default=None)
+    def _find_key_below(self, table: str, key: bytes) -> bytes | None:
+        """Return the highest committed or changed key that is less than `key`, even a deleted one, or None."""
+        key_lists = (self._tables[table].keys, self._sorted.get(table, []))
+        candidates = [keys[index - 1] for keys in key_lists if (index := bisect_left(keys, key))]
+        return max(candidates, default=None)
 
 
 def _pair_size(key: bytes, value: bytes | None) -> int:

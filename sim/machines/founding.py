@@ -26,11 +26,7 @@ from sim.machines.disk import MemoryStorage, Snapshot
 START_WALL_MS: Final = 1_767_225_600_000  # 2026-01-01
 AGENCIES: Final = ("mia", "ncdc", "scc", "sss")  # each has machines
 GUESTS: Final = ("mfa", "mod")  # these have a say in the council and officers at others' machines, so they may leave
-ROGUES: Final = (
-    "rogue-1",
-    "rogue-2",
-    "rogue-3",
-)  # hostile ones (`sim/actors/hostile.py`), which most worlds do not have
+ROGUES: Final = ("rogue-1", "rogue-2", "rogue-3")  # hostile agencies (`sim/actors/hostile.py`); most worlds have none
 THRESHOLD: Final = 3
 
 
@@ -47,12 +43,12 @@ class Founding:
 
 @lru_cache(1 << 10)
 def key_of(*words: object) -> SigningKey:
-    """A key that depends on nothing but its name."""
+    """Return a signing key that is derived from `words` alone, so that it is the same in every run."""
     return SigningKey.from_seed(sha256(repr(words).encode()).digest())
 
 
 def found(name: str, others: tuple[str, ...] = ()) -> bytes:
-    """A charter file of six agencies and `others`, whose root keys are key_of(name, agency)."""
+    """Return the signed charter file of six agencies and `others`, whose root keys are key_of(name, agency)."""
     names = sorted(AGENCIES + GUESTS + others)
     cards = [Card("agency", key_of(name, agency).public, agency.upper(), agency) for agency in names]
     signed = draft_charter(cards, network=name, threshold=THRESHOLD, founded_ms=START_WALL_MS, nonce=bytes(16))
@@ -63,22 +59,22 @@ def found(name: str, others: tuple[str, ...] = ()) -> bytes:
 
 @lru_cache(2)
 def founding(name: str, nodes: tuple[SigningKey, ...], rogues: tuple[str, ...] = ()) -> Founding:
-    """A network in which each agency has certified its admin and, in turn, those nodes.
+    """Return a network in which each agency has certified its admin and its share of `nodes`.
 
-    rogues: hostile agencies, which have certified nobody yet. Where there are any, the certificates of the others
-    carry consents, so that nobody takes their nodes from them.
+    `rogues` are hostile agencies, which have certified nobody yet. If there are any, the others' certificates carry
+    consents, so that no rogue can claim their nodes.
     """
     charter_file = found(name, rogues)
     charter = verify_charter(decode_charter_file(charter_file))
     runs = []
-    for which, agency in enumerate(AGENCIES + GUESTS):
+    for agency_index, agency in enumerate(AGENCIES + GUESTS):
         root = key_of(name, agency)
         admin = key_of(name, agency, "admin")
         acts = [Certify(admin.public, "admin", "admin", agency, "", ("admin",))]
         if agency in AGENCIES:
             acts += [
                 Certify(nodes[n].public, "node", f"node {n}", agency, f"unit-{n}", ())
-                for n in range(which, len(nodes), len(AGENCIES))
+                for n in range(agency_index, len(nodes), len(AGENCIES))
             ]
         if rogues:
             secrets = {key.public: key for key in (*nodes, admin)}
@@ -93,5 +89,5 @@ def founding(name: str, nodes: tuple[SigningKey, ...], rogues: tuple[str, ...] =
 def sign_run(
     charter: Charter, signer: SigningKey, place: Place, drafts: Iterable[tuple[str, bytes]], at_ms: int
 ) -> Run:
-    """Entries (kind, body) without refs, signed one after another."""
+    """Sign (kind, body) drafts without refs as consecutive entries at `place`, and return them as a run."""
     return sign_drafts(signer, charter.network_id, place, [(kind, body, ()) for kind, body in drafts], at_ms)[0]

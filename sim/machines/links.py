@@ -11,8 +11,8 @@ from protocol.message import Frame, decode_message
 from sim.machines.stage import MS, SECOND, Machine, Stage
 
 FRAME_START: Final = bytes.fromhex("93a5") + b"frame"  # an array of three, the first of which is "frame"
-BIG: Final = 50  # machines: from here on they look for links seldom
-TRIED_MAX: Final = 16  # machines that one tries to link with at a time
+BIG: Final = 50  # in a world with more machines than this, they look for links less often
+TRIED_MAX: Final = 16  # machines that one machine tries to link with at a time
 
 
 class SimulatedFlow(NamedTuple):
@@ -24,26 +24,26 @@ class SimulatedFlow(NamedTuple):
 
 
 class SimulatedLinks:
-    """Which machines are linked, and what is on its way between them."""
+    """Tracks which machines are linked, and carries their messages."""
 
     def __init__(self, stage: Stage) -> None:
         self._stage = stage
         size = len(stage.machines)
-        self._of: list[dict[int, int]] = [{} for _ in range(size)]  # machine -> whom it is linked with -> which link
-        self._made = 0
+        self._links_of: list[dict[int, int]] = [{} for _ in range(size)]  # machine -> peer -> the number of their link
+        self._links_made = 0
         self._greeted: set[tuple[int, int, int]] = set()  # (link, from, to) on which something was sent
         self._free_at: dict[tuple[int, int, int], int] = {}  # (link, from, to) -> when it has sent what it was given
         self._sent_before: dict[tuple[int, int, int], History] = {}
         self._cut: frozenset[int] = frozenset()  # machines without a link to the others outside this set
         self._by_key: dict[PublicKey, Machine] = {machine.key.public: machine for machine in stage.machines}
-        self._must, self._may = _topology(stage.weather.shape, size)
-        stage.every(stage.weather.cut_every_s, self._cut_some)
+        self._must, self._may = _make_topology(stage.weather.shape, size)
+        stage.every(stage.weather.cut_every_s, self._cut_random_machines)
 
     # -- up and down ------------------------------------------------------------------------------
 
     def connect_soon(self, machine: Machine) -> None:
-        """Link to every machine that the shape of the network asks for, or to enough of them; again and again."""
-        stage, linked = self._stage, self._of[machine.number]
+        """Link a machine to the peers that the network's shape requires, and to enough others; retry periodically."""
+        stage, linked = self._stage, self._links_of[machine.number]
         for number in self._must[machine.number]:
             self._try_link(machine, number)
         others = self._may[machine.number]
@@ -60,66 +60,68 @@ class SimulatedLinks:
         stage.at(retry_ns, lambda: self.connect_soon(machine) if machine.alive and machine.life == life else None)
 
     def drop_all(self, machine: Machine, reason: str) -> None:
-        """Every link of a machine ends."""
-        for number in list(self._of[machine.number]):
+        """End every link of a machine."""
+        for number in list(self._links_of[machine.number]):
             self._unlink(machine, self._stage.machines[number], reason)
 
     def drop(self, machine: Machine, peer: PublicKey, reason: str) -> None:
-        """A machine hangs up."""
+        """End the link between a machine and one peer."""
         self._unlink(machine, self._by_key[peer], reason)
 
     def heal(self) -> None:
-        """The network is whole again; links come back when machines next try."""
+        """End the partition. Links return when the machines next try to connect."""
         self._cut = frozenset()
         self._stage.cut = False
 
-    def _number(self, one: Machine, other: Machine) -> int | None:
-        return self._of[one.number].get(other.number)
+    def _get_link_number(self, machine: Machine, other: Machine) -> int | None:
+        return self._links_of[machine.number].get(other.number)
 
-    def _try_link(self, one: Machine, number: int) -> None:
+    def _try_link(self, machine: Machine, number: int) -> None:
         other = self._stage.machines[number]
-        if number not in self._of[one.number] and self._reachable(one, other):
-            self._link(one, other)
+        if number not in self._links_of[machine.number] and self._can_reach(machine, other):
+            self._link(machine, other)
 
-    def _reachable(self, one: Machine, other: Machine) -> bool:
-        return one.alive and other.alive and (one.number in self._cut) == (other.number in self._cut)
+    def _can_reach(self, machine: Machine, other: Machine) -> bool:
+        return machine.alive and other.alive and (machine.number in self._cut) == (other.number in self._cut)
 
-    def _link(self, one: Machine, other: Machine) -> None:
+    def _link(self, machine: Machine, other: Machine) -> None:
+        """Link two machines and tell both engines, unless one has banned the other."""
         now = self._stage.now()
-        if one.engine.is_banned(other.key.public, now) or other.engine.is_banned(one.key.public, now):
+        if machine.engine.is_banned(other.key.public, now) or other.engine.is_banned(machine.key.public, now):
             return
-        self._made += 1
-        self._of[one.number][other.number] = self._of[other.number][one.number] = self._made
-        version = 1 if min(one.number, other.number) < self._stage.weather.released else 2
-        self._stage.feed(one, PeerUp(other.key.public, inbound=False, version=version))
-        self._stage.feed(other, PeerUp(one.key.public, inbound=True, version=version))
+        self._links_made += 1
+        self._links_of[machine.number][other.number] = self._links_of[other.number][machine.number] = self._links_made
+        version = 1 if min(machine.number, other.number) < self._stage.weather.released else 2
+        self._stage.feed(machine, PeerUp(other.key.public, inbound=False, version=version))
+        self._stage.feed(other, PeerUp(machine.key.public, inbound=True, version=version))
 
-    def _unlink(self, one: Machine, other: Machine, reason: str) -> None:
-        number = self._of[one.number].pop(other.number, None)
+    def _unlink(self, machine: Machine, other: Machine, reason: str) -> None:
+        """End the link between two machines, if there is one. Each engine learns of it after a short delay."""
+        number = self._links_of[machine.number].pop(other.number, None)
         if number is None:
             return
-        del self._of[other.number][one.number]
-        for end, far in ((one, other), (other, one)):
+        del self._links_of[other.number][machine.number]
+        for end, far in ((machine, other), (other, machine)):
             self._free_at.pop((number, end.number, far.number), None)
             self._sent_before.pop((number, end.number, far.number), None)
             self._greeted.discard((number, end.number, far.number))
             if end.alive:
-                told = partial(self._tell_down, end, far, end.life, reason)
-                self._stage.at(self._stage.rng.randrange(100 * MS), told)
+                report = partial(self._report_link_down, end, far, end.life, reason)
+                self._stage.at(self._stage.rng.randrange(100 * MS), report)
 
-    def _tell_down(self, end: Machine, far: Machine, life: int, reason: str) -> None:
-        if end.alive and end.life == life and self._number(end, far) is None:
+    def _report_link_down(self, end: Machine, far: Machine, life: int, reason: str) -> None:
+        if end.alive and end.life == life and self._get_link_number(end, far) is None:
             self._stage.feed(end, PeerDown(far.key.public, reason))
 
-    def _cut_some(self) -> None:
-        """Part of the machines lose every link to the rest, for a while."""
+    def _cut_random_machines(self) -> None:
+        """Cut up to half of the machines off from the rest, for a while."""
         stage = self._stage
         size = len(stage.machines)
         self.cut_off(frozenset(stage.rng.sample(range(size), stage.rng.randint(1, max(1, size // 2)))))
         stage.at(stage.interval(stage.weather.cut_for_s), self.heal)
 
     def cut_off(self, numbers: frozenset[int]) -> None:
-        """These machines lose every link to the rest; none: all come back."""
+        """Cut the machines with these numbers off from the rest. An empty set ends the partition."""
         stage = self._stage
         if stage.calm or not numbers:
             self.heal()
@@ -127,52 +129,54 @@ class SimulatedLinks:
         self._cut = numbers
         stage.cut = True
         stage.count("cut", f"machines {sorted(self._cut)} are cut off")
-        for one in stage.machines:
-            for number in sorted(self._of[one.number]):
-                if not self._reachable(one, stage.machines[number]):
-                    self._unlink(one, stage.machines[number], "the network is cut")
+        for machine in stage.machines:
+            for number in sorted(self._links_of[machine.number]):
+                if not self._can_reach(machine, stage.machines[number]):
+                    self._unlink(machine, stage.machines[number], "the network is cut")
 
     # -- messages ---------------------------------------------------------------------------------
 
     def flow(self, machine: Machine, peer: PublicKey) -> SimulatedFlow | None:
-        """The speed and backlog of a machine's link to a peer; None if bandwidth is unlimited."""
+        """Return the speed and backlog of a machine's link to a peer, or None if the bandwidth is unlimited."""
         rate, other = self._stage.weather.bytes_per_s, self._by_key.get(peer)
         if not rate or other is None:
             return None
-        way = self._number(machine, other) or 0, machine.number, other.number
-        waits_ns = max(0, self._free_at.get(way, 0) - self._stage.now_ns)
+        direction = self._get_link_number(machine, other) or 0, machine.number, other.number
+        waits_ns = max(0, self._free_at.get(direction, 0) - self._stage.now_ns)
         return SimulatedFlow(waits_ns * rate // SECOND, rate, self._stage.weather.delay_ms / 500)
 
     def carry(self, machine: Machine, send: Send) -> None:
-        """One message over a link, as good as the weather allows."""
+        """Send one message over a link, where the weather may delay, lose or repeat it."""
         stage, weather, rng = self._stage, self._stage.weather, self._stage.rng
         other = self._by_key[send.peer]
-        number = self._number(machine, other)
+        number = self._get_link_number(machine, other)
         if number is None:
             return
-        way = (number, machine.number, other.number)
-        greets = way not in self._greeted  # a stream begins with its first message, whatever becomes of the others
-        self._greeted.add(way)
-        lost = not stage.calm and rng.randrange(100) < weather.loss_percent and not greets
+        direction = (number, machine.number, other.number)
+        is_first = direction not in self._greeted  # the first message of a stream is never lost or overtaken
+        self._greeted.add(direction)
+        lost = not stage.calm and rng.randrange(100) < weather.loss_percent and not is_first
         copies = 0 if lost else 2 if not stage.calm and rng.randrange(100) < weather.repeat_percent else 1
         waits_ns = 0
         if weather.bytes_per_s:
-            sent_at = max(stage.now_ns, self._free_at.get(way, 0)) + len(send.message) * SECOND // weather.bytes_per_s
-            self._free_at[way] = sent_at
+            sent_at = (
+                max(stage.now_ns, self._free_at.get(direction, 0)) + len(send.message) * SECOND // weather.bytes_per_s
+            )
+            self._free_at[direction] = sent_at
             waits_ns = sent_at - stage.now_ns
 
         def arrive() -> None:
-            if self._number(machine, other) == number:
+            if self._get_link_number(machine, other) == number:
                 stage.feed(other, Received(machine.key.public, send.message))
 
         if send.message.startswith(FRAME_START):
-            self._check_durable(machine, send.message, self._sent_before.setdefault(way, History()))
+            self._check_durable(machine, send.message, self._sent_before.setdefault(direction, History()))
         stage.sent_bytes += len(send.message)
         stage.faults["loss"] += lost
         stage.faults["repeat"] += copies == 2
         for _ in range(copies):
             jitter = rng.randint(0, weather.jitter_ms * MS) if weather.jitter_ms else 0
-            stage.at(waits_ns + weather.delay_ms * MS + (0 if greets else jitter), arrive)
+            stage.at(waits_ns + weather.delay_ms * MS + (0 if is_first else jitter), arrive)
 
     def _check_durable(self, machine: Machine, message: bytes, before: History) -> None:
         """Check that the entries in a message are already on the sender's disk."""
@@ -188,26 +192,27 @@ class SimulatedLinks:
                     self._stage.problems.append(text)
 
 
-def _topology(shape: str, size: int) -> tuple[list[tuple[int, ...]], list[tuple[int, ...]]]:
-    """For each machine, its fixed neighbours and the candidates for its further links."""
+def _make_topology(shape: str, size: int) -> tuple[list[tuple[int, ...]], list[tuple[int, ...]]]:
+    """Return, for each machine, its fixed neighbours, and the candidates for its further links."""
     numbers = range(size)
     nobody: list[tuple[int, ...]] = [()] * size
     match shape:
         case "ring":
-            return _ring(0, size), nobody
+            return _make_ring(0, size), nobody
         case "line":
             return [tuple(m for m in (n - 1, n + 1) if 0 <= m < size) for n in numbers], nobody
         case "star":
             return [tuple(range(1, size)) if n == 0 else (0,) for n in numbers], nobody
         case "islands":  # two, with one bridge
             half = size // 2
-            rings = _ring(0, half) + _ring(half, size)
+            rings = _make_ring(0, half) + _make_ring(half, size)
             rings[0], rings[-1] = (*rings[0], size - 1), (*rings[-1], 0)
             return rings, [tuple(m for m in numbers if m != n and (m < half) == (n < half)) for n in numbers]
         case _:
-            return _ring(0, size), [tuple(m for m in numbers if m != n) for n in numbers]
+            return _make_ring(0, size), [tuple(m for m in numbers if m != n) for n in numbers]
 
 
-def _ring(first: int, stop: int) -> list[tuple[int, ...]]:
+def _make_ring(first: int, stop: int) -> list[tuple[int, ...]]:
+    """Return the neighbours of each machine from `first` up to `stop` when those form a ring."""
     size = stop - first
     return [tuple(sorted({first + (n - 1) % size, first + (n + 1) % size} - {first + n})) for n in range(size)]

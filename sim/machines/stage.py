@@ -40,7 +40,7 @@ TRACE_LINES: Final = 2000  # of what happened last
 
 @dataclass(frozen=True, slots=True)
 class Weather:
-    """How bad the world is. Probabilities are per message; intervals are means, 0 for never."""
+    """The kinds and rates of faults in a world. Percentages are per message; intervals are means, and 0 is never."""
 
     shape: str = "all"  # who links with whom: one of SHAPES
     neighbours: int = 0  # links a node keeps at least, in shapes "all" and "islands"; 0: to every other
@@ -50,7 +50,7 @@ class Weather:
     loss_percent: int = 0
     repeat_percent: int = 0
     commit_ms: int = 3
-    officers: int = 1  # a machine
+    officers: int = 1  # per machine
     writers: int = 0  # machines that have officers, the first so many; 0: all
     write_every_s: int = 30
     crash_every_s: int = 0
@@ -71,14 +71,10 @@ class Weather:
     away_for_s: int = 120
     attest_every_s: int = 0  # a machine attests what counts there, where that has changed
     released: int = 0  # machines that speak the first version of the link only, the first so many
-    hostile_every_s: int = (
-        0  # three more agencies, which are hostile, write any act there is; see `sim/actors/hostile.py`
-    )
+    hostile_every_s: int = 0  # three more agencies, which are hostile, write any act; see `sim/actors/hostile.py`
     sealed_every_s: int = 0  # somebody writes for some and not for others; see `sim/actors/sealed_writers.py`
-    erase_every_s: int = (
-        0  # an agency lets a text go; see `sim/actors/erasures.py`. Released nodes stop before the hole
-    )
-    replace_every_s: int = 0  # a machine gets a new disk, on which nothing is but the founding
+    erase_every_s: int = 0  # an agency erases a text (`sim/actors/erasures.py`); released nodes stop before the hole
+    replace_every_s: int = 0  # a machine gets a new disk that holds only the founding entries
     lists_every_s: int = 0  # with `sealed_every_s`: two officers change a named list at the same moment
 
 
@@ -137,7 +133,7 @@ class Stage:
         self.machines: list[Machine] = []
         self.faults: Counter[str] = Counter(dict.fromkeys(FAULTS, 0))  # how often each has happened
         self.trace: deque[str] = deque(maxlen=TRACE_LINES)
-        self.sent_bytes = 0  # over links, by whom ever
+        self.sent_bytes = 0  # over all links
         self.cut = False  # some machines cannot reach the others
         self._heap: list[tuple[int, int, Callable[[], None]]] = []
         self._number = 0
@@ -152,26 +148,29 @@ class Stage:
         self.trace.append(f"{clock(self.now_ns)}  {where:<12}  {text}")
 
     def at(self, delay_ns: int, action: Callable[[], None]) -> None:
-        """Do `action` after a while."""
+        """Schedule `action` to run after `delay_ns` of virtual time."""
         self._number += 1
         heapq.heappush(self._heap, (self.now_ns + delay_ns, self._number, action))
 
     def every(self, mean_s: int, action: Callable[[], None]) -> None:
-        """Do `action` again and again, after half to one and a half times that; never when 0."""
-        if mean_s:
-            self.at(self.interval(mean_s), partial(self._again, mean_s, action))
+        """Run `action` repeatedly, at random intervals around `mean_s`, until the faults stop.
 
-    def _again(self, mean_s: int, action: Callable[[], None]) -> None:
+        If `mean_s` is 0, never.
+        """
+        if mean_s:
+            self.at(self.interval(mean_s), partial(self._repeat, mean_s, action))
+
+    def _repeat(self, mean_s: int, action: Callable[[], None]) -> None:
         if not self.calm:
             action()
             self.every(mean_s, action)
 
     def interval(self, mean_s: int) -> int:
-        """Half to one and a half times that, ns."""
+        """Return a random interval in nanoseconds, from half to one and a half times `mean_s`."""
         return self.rng.randint(mean_s * SECOND // 2, mean_s * SECOND * 3 // 2)
 
     def run(self, until_ns: int, stop: Callable[[], bool] | None = None) -> bool:
-        """Let time pass until then, or until `stop()` after a step; True when it stopped."""
+        """Run the scheduled actions up to `until_ns`, or until `stop()` is true. Return whether it became true."""
         while self._heap and self._heap[0][0] <= until_ns:
             self.now_ns, _, action = heapq.heappop(self._heap)
             action()
@@ -182,7 +181,7 @@ class Stage:
         return stop is not None and stop()
 
     def now(self, machine: Machine | None = None) -> Now:
-        """Both clocks, as that machine shows them."""
+        """Return the monotonic and the wall clock, with that machine's skew if one is given."""
         return Now(self.now_ns, START_WALL_MS + self.now_ns // MS + (0 if machine is None else machine.skew_ms))
 
     def count(self, fault: str, text: str, machine: Machine | None = None) -> None:
@@ -192,6 +191,6 @@ class Stage:
 
 
 def clock(now_ns: int) -> str:
-    """Virtual time as hours:minutes:seconds."""
+    """Format virtual time as hours:minutes:seconds.milliseconds."""
     seconds, ms = divmod(now_ns // MS, 1000)
     return f"{seconds // 3600:02}:{seconds // 60 % 60:02}:{seconds % 60:02}.{ms:03}"
