@@ -5,7 +5,7 @@ Rows of answers say in "marked" what a record's handling names, empty where noth
 and say how many there are (`node/requests/audit_log/marked_search.py`). Every request is in `table.py`.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Final
 
 from node.api.table import row_of
@@ -48,6 +48,19 @@ def take_counted(answer: Value) -> set[EntryId]:
     """Remove from an answer the list of the marked records that its figures count, and return it."""
     counted = answer.pop("counted", None) if isinstance(answer, dict) else None
     return {EntryId(one) for one in counted if isinstance(one, bytes)} if isinstance(counted, list) else set()
+
+
+def hide_or_collect(request: Mapping[str, Value], rows: Iterable[dict[str, Value]]) -> set[EntryId]:
+    """Hide the marked ones among `rows` unless the request states a purpose; return the marked records still shown.
+
+    The caller must log the reading of the returned records, durably, before anybody sees the rows.
+    """
+    marked_rows = [row for row in rows if row["marked"]]
+    if request.get("why"):
+        return {record_id_of(row) for row in marked_rows}
+    for row in marked_rows:
+        hide(row)
+    return set()
 
 
 def hide(row: dict[str, Value]) -> None:

@@ -11,10 +11,11 @@ from pathlib import Path
 from time import sleep
 from typing import TYPE_CHECKING, Final, Protocol
 
-from keys.errors import BusyError, FormatError, HomeInUseError
+from keys.errors import BusyError, HomeInUseError
 from keys.signing import PublicKey, Signature
+from keys.translatable import told
 from node.api.errors import not_understood, raised
-from node.api.framing import ANSWER_BYTES_MAX, REQUEST_BYTES_MAX, framed, message
+from node.api.framing import REQUEST_BYTES_MAX, MessageReader, framed
 from node.api.incomplete import Coverage
 from node.home import Home, open_home
 from node.home.layout import CONNECT_WAIT_S, is_alive, is_closed, socket_address
@@ -86,7 +87,7 @@ class _Daemon:
                 yield answer["item"]
             else:
                 return
-        raise BusyError("the node has stopped; to see later entries, run: hamkor log")
+        raise BusyError("the node has stopped", hint=told("to see later entries, run: hamkor log"))
 
 
 def _answers(
@@ -94,6 +95,7 @@ def _answers(
 ) -> Iterator[dict[str, Value]]:
     """The answers to one request, errors raised."""
     raw = framed(fields, REQUEST_BYTES_MAX)
+    reader = MessageReader()
     try:
         with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as stream:
             stream.settimeout(CONNECT_WAIT_S)
@@ -102,23 +104,18 @@ def _answers(
             stream.settimeout(wait_s)
             stream.sendall(raw)
             with stream.makefile("rb") as file:
-                while size_raw := file.read(4):
-                    size = int.from_bytes(size_raw, "big")
-                    if size > ANSWER_BYTES_MAX:
-                        raise FormatError(
-                            "the node answers with {size} bytes; command line and node differ in version", size=size
-                        )
-                    raw = file.read(size)
-                    if len(raw) < size:
-                        raise BusyError(
-                            "the node behind {path} stopped in the middle of its answer; see its log", path=path
-                        )
-                    answer = message(raw)
+                while True:
+                    answer = reader.read(file.read)
                     if isinstance(error := answer.get("error"), dict):
                         raise raised(error)
                     yield answer
                     if "ok" in answer:
                         return
+    except EOFError:
+        if reader.has_partial_message:
+            raise BusyError(
+                "the node behind {path} stopped in the middle of its answer; see its log", path=path
+            ) from None
     except TimeoutError:
         raise BusyError("the node behind {path} does not answer; see its log, or restart it", path=path) from None
     except OSError as error:
@@ -145,7 +142,7 @@ class _Direct:
         return self._direct.answer(_run_request(run))
 
     def follow(self, op: str, **fields: Value) -> Iterator[Value]:
-        raise BusyError("nothing new arrives while the node is stopped; start it with: hamkor run")
+        raise BusyError("nothing new arrives while the node is stopped", hint=told("start it with: hamkor run"))
 
     def close(self) -> None:
         if self._readings is not None:

@@ -23,7 +23,6 @@ from ledger.authority.evaluate import evaluate_held
 from ledger.compartments.catalogue import Catalogue, hold
 from ledger.compartments.key_repair import Draft, help_out, lacks_now
 from ledger.compartments.people import People, people
-from ledger.compartments.plain_entries import open_all
 from ledger.compartments.ring import Ring
 from ledger.compartments.scope import compartment
 from ledger.compartments.teams import TeamEntry, words
@@ -32,6 +31,7 @@ from ledger.entries.ledger import Arrived
 from ledger.entries.rows import Kept
 from node.api.arguments import Request
 from node.api.errors import not_understood
+from node.api.masking import content_rows, entry_id_of
 from node.client.connection import Node
 from node.home import Home
 from node.requests.handlers.router import Desk
@@ -80,6 +80,16 @@ class Sealed:
         """Open the entries with a key. Cost: 25 us an entry, plus indexing as in a node."""
         return Mine(self, Ring(key))
 
+    def decrypt(self, ring: Ring, index: Opened | None = None) -> Opened:
+        """Decrypt the entries into an index for the ring's owner alone, and return it. By default it is a new one."""
+        authority = self.held.people.authority
+        if index is None:
+            index = Opened(InMemory(self.charter_file, self.charter, authority))
+            index.viewers = frozenset([ring.public])
+        index.ledger.authority = authority
+        index.decrypt(self.held, ring, self.entries)
+        return index
+
 
 @dataclass(frozen=True)
 class Mine:
@@ -92,24 +102,14 @@ class Mine:
     @cached_property
     def opened(self) -> Opened:
         """The opened entries. Nobody else is told who reads them."""
-        if self.ready is not None:
-            return self.ready
-        authority = self.sealed.held.people.authority
-        found = Opened(InMemory(self.sealed.charter_file, self.sealed.charter, authority))
-        found.viewers = frozenset([self.ring.public])
-        found.take(open_all(self.sealed.held, self.ring, self.sealed.entries))
-        return found
+        return self.sealed.decrypt(self.ring) if self.ready is None else self.ready
 
     def with_more(self, sealed: Sealed) -> "Mine":
         """The same key with what `fetch_more` gave; this one is spent. Opens all anew if an old entry opens now."""
-        items = self.opened.records.items
-        found = open_all(sealed.held, self.ring, (item for item in sealed.entries if item.entry.id not in items))
-        order = [*items, *(item.entry.id for item in found)]
-        is_open = set(order).__contains__
-        if order != [*filter(is_open, (item.entry.id for item in sealed.entries))]:
-            return Mine(sealed, self.ring)
-        self.opened.take(found)
-        return Mine(sealed, self.ring, self.opened)
+        index = sealed.decrypt(self.ring, self.opened)
+        decrypted = index.records.items
+        ids_by_arrival = [arrived.entry.id for arrived in sealed.entries if arrived.entry.id in decrypted]
+        return Mine(sealed, self.ring, index if list(decrypted) == ids_by_arrival else None)
 
     def joined(self, request: Request, answer: Value, asked: Request, in_plain: Events) -> Value:
         """The node's answer with these entries. asked: by `join.question`; in_plain: see `Opened`.
@@ -128,6 +128,10 @@ class Mine:
         if isinstance(both, dict) and isinstance(own, dict) and own.get("counted"):
             both["counted"] = own["counted"]
         return both
+
+    def own_rows(self, request: Request, answer: Value) -> list[dict[str, Value]]:
+        """Return the rows of a joined answer that this key decrypted. The node has disclosed the others itself."""
+        return [row for row in content_rows(str(request["op"]), answer) if self.opened.ledger.opened(entry_id_of(row))]
 
     def help_others(self, entropy: Entropy) -> list[Draft]:
         """The entries to be signed so that other readers get the keys that they lack."""

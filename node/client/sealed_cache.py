@@ -118,7 +118,7 @@ def _state(node: Node) -> tuple[Value, Value]:
 def _in_plain(caller: BufferedRWPair, records: Collection[bytes], _marked: object) -> InPlain:
     """The command asks the node, since it has the purpose and signs the reading."""
     _send(caller, {"same": [*sorted(records)]})
-    return read_same(cast("list[dict[str, Value]]", read_message(caller)["rows"]))
+    return read_same(cast("list[dict[str, Value]]", read_message(caller.read)["rows"]))
 
 
 def _send(caller: BufferedRWPair, value: Mapping[str, Value]) -> None:
@@ -128,7 +128,7 @@ def _send(caller: BufferedRWPair, value: Mapping[str, Value]) -> None:
 
 def _serve(caller: BufferedRWPair, key: SigningKey, kept: dict[Path, KeptEntries]) -> None:
     """Answer one command. Raises HamkorError where this process has to end; EOFError, OSError: the command has."""
-    match read_message(caller):
+    match read_message(caller.read):
         case {"home": bytes() as folder, "request": dict() as request, "answer": plain}:
             home = open_home(Path(os.fsdecode(folder)))  # each time: it also sets the clock of an exercise
         case _:

@@ -15,6 +15,7 @@ from keys.entropy import system_entropy
 from keys.errors import BusyError, KeyFileError, MarkError
 from keys.mark import Mark, mark_path
 from keys.signing import PublicKey, SigningKey
+from keys.translatable import told
 from node.api.errors import not_understood
 from node.api.submit import BATCH_MAX, batch_size, naming, pending_runs, refuse_other_network, remember, salted
 from node.client.connection import Node
@@ -186,8 +187,8 @@ def _check_mark(mark: Mark, prepared: _Prepared) -> str:
         return state
     if not prepared.whole:
         raise MarkError(
-            "the high-water mark {path} is missing, so the key's entries must come from other nodes first: run the "
-            "node, let it link with another (hamkor peers), and try again",
+            "the high-water mark {path} is missing, so the key's entries must come from other nodes first",
+            hint=told("run the node, let it link with another (hamkor peers), and try again"),
             path=mark.path,
         )
     mark.adopt(place.seq, place.prev)

@@ -31,11 +31,11 @@ from keys.signing import PublicKey
 from ledger.audit.resume_file import read_journal
 from ledger.entries.ledger import Ledger, create
 from ledger.search.sqlite.projection import Projection
-from node.api.framing import framed
+from node.api.framing import MessageReader, framed
 from node.api.submit import pending_runs, read_run
 from node.app.tables.sheet import is_workbook, sheet_of
 from node.cli.commands.admin.heads import HEADS_BYTES_MAX, read_heads
-from node.daemon.control.server import REQUEST_BYTES_MAX, Request, _read
+from node.daemon.control.server import REQUEST_BYTES_MAX, Request, _receive_request
 from node.requests.handlers.router import Desk
 from protocol.acts import Certify, encode_act, parse_act
 from protocol.body import encode_address, encode_record, encode_step, parse_address, parse_record, parse_step
@@ -408,7 +408,7 @@ def check_control(raw: bytes) -> None:
 
 
 def _check_control(raw: bytes) -> None:
-    request = _awaited(_read(_Stream(raw), bytearray()))  # type: ignore[arg-type]
+    request = _awaited(_receive_request(_Stream(raw), MessageReader(REQUEST_BYTES_MAX)))  # type: ignore[arg-type]
     if request is None:
         raise FormatError("the client went away")
     assert raw.startswith(framed(request))
@@ -434,7 +434,7 @@ class _Stream:
     def __init__(self, raw: bytes) -> None:
         self._raw = raw
 
-    async def receive_some(self, most: int) -> bytes:
+    async def receive_some(self, most: int = 1 << 16) -> bytes:
         part, self._raw = self._raw[:most], self._raw[most:]
         return part
 

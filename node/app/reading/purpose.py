@@ -7,20 +7,22 @@ Without a purpose, lists show that marked records exist but hide their content, 
 refuses.
 """
 
-import sys
 from collections.abc import Collection, Iterable, Iterator, Mapping
+from contextlib import suppress
 from typing import Final
 
 from keys.errors import UsageError
 from keys.keyfile import read_owner
 from keys.signing import SigningKey
+from keys.translatable import told
 from node.api.errors import not_understood
 from node.api.masking import content_rows, record_id_of
 from node.api.table import REQUESTS, RUNNING
+from node.app.core.interaction import ask_text, can_ask, current_prompter, notify
 from node.app.core.session import Session
-from node.cli.terminal.output import note
 from node.client import Node
 from node.text.i18n import _
+from node.text.notices import Notice
 from protocol.codec import Value
 from protocol.ids import EntryId
 
@@ -60,8 +62,8 @@ def _sign_for_answer(node: Node, signer: SigningKey, op: str, fields: Mapping[st
 
     found = node.ask("signed", **sign_reading(signer, given, str(fields["command"]), str(fields["why"])))
     match found:
-        case {"answer": told, "read": read}:
-            rows = content_rows(op, told)
+        case {"answer": released, "read": read}:
+            rows = content_rows(op, released)
             shown = {record_id_of(row) for row in rows if row["marked"] and not row.get("masked")}
             named = fields.get("records")  # of "consult"
             shown |= {EntryId(one) for one in named if isinstance(one, bytes)} if isinstance(named, list) else set()
@@ -69,7 +71,7 @@ def _sign_for_answer(node: Node, signer: SigningKey, op: str, fields: Mapping[st
         case _:
             raise not_understood()
     beside = {name: value for name, value in answer.items() if name not in ("to_sign", "cursor")}
-    return {**told, **beside} if isinstance(told, dict) else told
+    return {**released, **beside} if isinstance(released, dict) else released
 
 
 def read_one(session: Session, node: Node, op: str, **fields: Value) -> Value:
@@ -122,17 +124,19 @@ def reader(session: Session) -> SigningKey | None:
 
 
 def asked(mark: str) -> str:
-    """Prompt for the purpose. Raises UsageError if there is no terminal, or the answer is empty."""
-    if sys.stdin.isatty() and sys.stderr.isatty():
-        note(_("Your answer stays in the ledger for ever: give a case number, and no name."))
-        sys.stderr.write(_("This record is marked {mark}. Why do you need to read it? ").format(mark=mark))
-        sys.stderr.flush()
-        said = sys.stdin.readline().strip()
-        if said:
-            return said
+    """Ask the person for their purpose. Raises UsageError if they cannot be asked now, or give no answer.
+
+    The page cannot wait for an answer in the middle of a reading, just as it cannot wait for a passphrase. It has a
+    form of its own for the purpose.
+    """
+    if can_ask() and current_prompter().can_ask_passphrase():
+        notify(Notice(_("Your answer stays in the ledger for ever: give a case number, and no name.")))
+        with suppress(EOFError):
+            if purpose := ask_text(_("This record is marked {mark}. Why do you need to read it?").format(mark=mark)):
+                return purpose
     raise UsageError(
-        "this record is marked {mark}: say what you read it for, with --why TEXT or in HAMKOR_WHY;"
-        " it is written into the ledger",
+        "this record is marked {mark}: say what you read it for",
+        hint=told("give it with --why TEXT or in HAMKOR_WHY; it is written into the ledger"),
         mark=mark,
     )
 

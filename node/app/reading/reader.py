@@ -32,14 +32,19 @@ def answer_rows(value: Value) -> list[dict[str, Any]]:
     return [row for row in value if isinstance(row, dict)]
 
 
-class _Reading:
-    """A node whose answers include the records that only the officer's own key opens."""
+class ReadingNode:
+    """A `Node` whose answers include the records that only the officer's own key decrypts.
+
+    `own_entries` has the ids of the entries that this key decrypted for the answers so far. It is None until the key
+    has been used for an answer: for example, it stayed locked, or nothing is sealed for it.
+    """
 
     def __init__(self, session: Session, node: Node) -> None:
         self._session = session
         self._node = node
         self.running = node.running
         self.coverage = node.coverage
+        self.own_entries: set[bytes] | None = None
 
     def ask(self, op: str, **fields: Value) -> Value:
         """See `Node.ask`. It prompts for a passphrase only if the key would open something more."""
@@ -50,21 +55,25 @@ class _Reading:
             return answer
         if answer is None or (isinstance(answer, list) and op != "conflicts"):
             return answer
-        return self._with_own({"op": op, **fields}, answer)
+        joined_answer, own_entries = self._with_own({"op": op, **fields}, answer)
+        if own_entries is not None:
+            self.own_entries = {*(self.own_entries or ()), *own_entries}
+            self._session.memory.note_own(own_entries)
+        return joined_answer
 
-    def _with_own(self, request: Mapping[str, Value], answer: Value) -> Value:
+    def _with_own(self, request: Mapping[str, Value], answer: Value) -> tuple[Value, frozenset[bytes] | None]:
         """The cheapest way first: nothing is for the key; its keeper has it open; this process opens it."""
         session, node = self._session, self._node
         if session.own_key() is None:
-            return answer
+            return answer, None
         if (officer := officer_of(session)) is not None and not session.memory.opened:
             if not officer_facts(session, node).get("arrivals"):
-                return answer
+                return answer, None
             if (kept := kept_answer(session, node, officer[0], request, answer)) is not None:
                 return kept
-        from node.app.reading.sealed import with_mine  # not above: it loads all that opens and searches
+        from node.app.reading.sealed import join_own_records  # not above: it loads all that opens and searches
 
-        return with_mine(session, node, request, answer)
+        return join_own_records(session, node, request, answer)
 
     def _may_add(self, op: str, answer: Mapping[str, Value]) -> bool:
         """Whether a key that is at hand may open sealed comments on the plain record in an answer."""
@@ -93,10 +102,10 @@ def _is_closed(op: str, answer: Mapping[str, Value]) -> bool:
 
 
 @contextmanager
-def open_reading(session: Session) -> Iterator[Node]:
+def open_reading(session: Session) -> Iterator[ReadingNode]:
     """The home's node, for reading commands."""
     with session.node() as node:
-        yield _Reading(session, node)
+        yield ReadingNode(session, node)
 
 
 def agency_titles(node: Node) -> dict[str, str]:

@@ -1,7 +1,6 @@
 """Reading sealed entries with the officer's own key, in this process (`node/client/sealed_access.py`)."""
 
 import os
-import sys
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import cast
@@ -10,26 +9,27 @@ from keys.entropy import system_entropy
 from keys.errors import HamkorError, LocalError, PassphraseError
 from keys.keyfile import load_key_file, read_owner
 from keys.locked_memory import close_to_others
+from keys.translatable import told
 from ledger.compartments.catalogue import Catalogue
 from ledger.compartments.encryption import NoWriterError, prepare, prepare_any
 from ledger.compartments.key_repair import Draft as SpacedDraft
 from ledger.compartments.lists import members_of
 from ledger.compartments.ring import Ring
-from node.api.masking import content_rows, entry_id_of, hide, record_id_of, take_counted
+from node.api.masking import entry_id_of, hide_or_collect, take_counted
 from node.api.signed_reading import check_purpose
 from node.app.core.input_errors import misuse
-from node.app.core.interaction import can_ask
+from node.app.core.interaction import can_ask, current_prompter, notify
 from node.app.core.passphrase import ask_passphrase, try_passphrases
 from node.app.core.session import Session
 from node.app.reading.purpose import same_in_plain
-from node.cli.terminal.output import note
 from node.client import Node
 from node.client.sealed_access import Mine, Sealed, fetch
 from node.requests.sealed.merge import question, sealed_subject
 from node.requests.views.reader_names import compartment_text, list_text, names_of, reader_text
 from node.requests.views.same_event import read_same
 from node.system.accounts import account_name
-from node.text.i18n import _, spoken
+from node.text.i18n import _
+from node.text.notices import Notice, notice_of
 from protocol.body import Consultation, encode_consultation, parse_record, parse_step
 from protocol.codec import Value
 from protocol.compartment import Definition, Grantee, Space, list_name
@@ -54,9 +54,9 @@ def open_mine(session: Session, sealed: Sealed, only: EntryId | None = None) -> 
     if session.open_signer(path) is None:
         if not session.memory.asks_to_open:
             return None
-        if session.passphrase_fd is None and not sys.stdin.isatty():
-            message = _("sealed entries for {name}: {count}; to read them, give the passphrase with --passphrase-fd N")
-            note(message.format(name=owner.name, count=len(here)))
+        if session.passphrase_fd is None and not current_prompter().can_ask_passphrase():
+            text = _("sealed entries for {name}: {count}").format(name=owner.name, count=len(here))
+            notify(Notice(text, _("to read them, give the passphrase with --passphrase-fd N")))
             return None
         if only is None and not unlock_if_wanted(session, path, owner.name):
             return None
@@ -80,7 +80,7 @@ def unlock_if_wanted(session: Session, path: Path, name: str) -> bool:
     try:
         session.memory.unlocked[path] = try_passphrases(path, prompt)
     except (EOFError, PassphraseError):
-        session.memory.last_words.append(_("What is sealed for you was not opened, and is missing above."))
+        notify(Notice(_("What is sealed for you was not opened, and is missing from this answer.")))
         return False
     return True
 
@@ -93,7 +93,9 @@ def help_newcomers(session: Session, node: Node, mine: Mine | None) -> None:
     try:
         sign_drafts(session, node, mine.help_others(system_entropy))
     except HamkorError as error:
-        note(_("others lack keys to read this, and could not be given them: {why}").format(why=spoken(error.told)))
+        reason = notice_of(error)
+        text = _("others lack keys to read this, and could not be given them: {why}")
+        notify(Notice(text.format(why=reason.text), reason.advice))
 
 
 def hand_on_steps(session: Session, node: Node, ring: Ring) -> None:
@@ -114,33 +116,41 @@ def sign_drafts(session: Session, node: Node, drafts: Sequence[SpacedDraft]) -> 
 
 
 def with_mine(session: Session, node: Node, request: Mapping[str, Value], answer: Value) -> Value:
-    """The node's answer, joined with the records that only the officer's key opens."""
-    asked = question(request, answer)
-    if asked is None:
-        return answer
-    mine = _open_own(session, node, sealed_subject(asked))
+    """Return the node's answer together with the records that only the officer's key decrypts."""
+    return join_own_records(session, node, request, answer)[0]
+
+
+def join_own_records(
+    session: Session, node: Node, request: Mapping[str, Value], answer: Value
+) -> tuple[Value, frozenset[bytes] | None]:
+    """Decrypt the officer's own records in this process and add them to the node's answer.
+
+    Returns the joined answer, and the ids of the entries in it that the officer's key decrypted (None if that key was
+    not used). Marked records among them are hidden, or their reading is logged before this returns.
+    """
+    sealed_question = question(request, answer)
+    if sealed_question is None:
+        return answer, None
+    mine = _open_own(session, node, sealed_subject(sealed_question))
     if mine is None:
-        return answer
-    both = mine.joined(request, answer, asked, lambda ids, _: read_same(same_in_plain(session, node, request, ids)))
-    own = [row for row in content_rows(str(request["op"]), both) if mine.opened.ledger.opened(entry_id_of(row))]
-    session.memory.note_own(map(entry_id_of, own))
-    note_or_hide(session, node, mine, request, [row for row in own if not row.get("masked")])
-    if counted := take_counted(both):
+        return answer, None
+    joined_answer = mine.joined(
+        request, answer, sealed_question, lambda ids, _: read_same(same_in_plain(session, node, request, ids))
+    )
+    own_rows = mine.own_rows(request, joined_answer)
+    own_entries = frozenset(map(entry_id_of, own_rows))
+    note_or_hide(session, node, mine, request, [row for row in own_rows if not row.get("masked")])
+    if counted := take_counted(joined_answer):
         note_reading(session, node, mine, counted, str(request["command"]), str(request["why"]))
-    return both
+    return joined_answer, own_entries
 
 
 def note_or_hide(
     session: Session, node: Node, mine: Mine, request: Mapping[str, Value], rows: Iterable[dict[str, Value]]
 ) -> None:
-    """Log the reading of marked rows that the officer's key opened, or hide them if there is no purpose."""
-    marked = [row for row in rows if row["marked"]]
-    if marked and request.get("why"):
-        read = {record_id_of(row) for row in marked}
-        note_reading(session, node, mine, read, str(request["command"]), str(request["why"]))
-    else:
-        for row in marked:
-            hide(row)
+    """Log the reading of marked rows that the officer's key decrypted, or hide them if there is no purpose."""
+    if records := hide_or_collect(request, rows):
+        note_reading(session, node, mine, records, str(request["command"]), str(request["why"]))
 
 
 def _open_own(session: Session, node: Node, only: EntryId | None) -> Mine | None:
@@ -160,7 +170,8 @@ def _open_own(session: Session, node: Node, only: EntryId | None) -> Mine | None
     mine = open_mine(session, fetch(session.home, node, cast("list[int]", arrivals)), only)
     if mine is not None:
         if only is not None and only not in mine.opened.records.items and mine.reads(only):
-            note(_("you may read this, but its key has not arrived. It comes when another reader's program is online"))
+            text = _("you may read this, but its key has not arrived. It comes when another reader's program is online")
+            notify(Notice(text))
         help_newcomers(session, node, mine)
         cache[only] = mine
     return cache[only]
@@ -179,7 +190,7 @@ def sealed_target(session: Session, node: Node, known: str) -> tuple[Value, Mine
             compartment_text(sealed.held, one)
             for one in (audiences.home, *(sealed.held.definitions[space] for space in audiences.tells))
         )
-        note(_("{id} and what you add to it are sealed for: {readers}").format(id=known[:7], readers=names))
+        notify(Notice(_("{id} and what you add to it are sealed for: {readers}").format(id=known[:7], readers=names)))
     space = next(item.entry.space for item in sealed.entries if item.entry.id == found["record"])
     return found, mine, sealed.held.definitions[Space(space or b"")]
 
@@ -187,8 +198,8 @@ def sealed_target(session: Session, node: Node, known: str) -> tuple[Value, Mine
 def closed(known: str) -> LocalError:
     """The error for a sealed entry that the given key, if any, cannot open."""
     return LocalError(
-        "{id} is sealed, and only its readers can open it, each with their own key (--key); to see who they are: "
-        "hamkor show {id}",
+        "{id} is sealed, and only its readers can open it, each with their own key",
+        hint=told("give it with --key; to see who they are: hamkor show {id}", id=known[:10]),
         id=known[:10],
     )
 
@@ -218,10 +229,10 @@ def seal(session: Session, node: Node, mine: Mine, where: Definition, drafts: Se
     """Seal entries for the readers of a compartment, sign them and hand them in; returns their ids."""
     held = mine.sealed.held
     records = {parse_step(body).record for kind, body, _refs in drafts if kind == "step"}
-    told = records & held.handed.keys()
-    is_guest = bool(told) and all(map(mine.courier.admits, records))
+    shared = records & held.handed.keys()
+    is_guest = bool(shared) and all(map(mine.courier.admits, records))
     ids = _seal(session, node, mine, where, drafts, is_guest=is_guest)
-    if told or (
+    if shared or (
         held.handed and any(kind == "record" and parse_record(body).type == "alert" for kind, body, _refs in drafts)
     ):
         hand_on_steps(session, node, mine.ring)

@@ -7,9 +7,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any, cast
 
 from keys.signing import SigningKey
-from ledger.compartments.plain_entries import open_all
 from ledger.compartments.ring import Ring
-from ledger.entries.in_memory import InMemory
 from node.api.arguments import LIMIT_MAX
 from node.app.core.session import Session
 from node.app.reading.sealed import note_or_hide
@@ -84,13 +82,14 @@ class _Own:
     def _take(self, arrivals: Collection[int]) -> int:
         """Open these, too; returns how many were open before."""
         sealed = fetch(self._session.home, self._node, sorted(arrivals))
-        authority, ring = sealed.held.people.authority, Ring(self._signer)
-        opened = self._opened or Opened(InMemory(sealed.charter_file, sealed.charter, authority))
-        self._mine, self._opened = Mine(sealed, ring), opened
-        opened.ledger.authority, before = authority, opened.ledger.arrival()
-        opened.viewers, ledger = frozenset([self._signer.public]), opened.ledger
-        found = open_all(sealed.held, ring, sealed.entries)
-        opened.take(item for item in found if opened.ledger.opened(item.entry.id) is None)
-        if opened.ledger is not ledger:  # a withdrawal has renumbered them; those that just came are the last
-            return sum(item.arrival < min(arrivals, default=0) for item in opened.ledger.found())
-        return before
+        ring = Ring(self._signer)
+        self._mine = Mine(sealed, ring)
+        if self._opened is None:
+            self._opened = sealed.decrypt(ring)
+            return 0
+        ledger = self._opened.ledger
+        count_before = ledger.arrival()
+        sealed.decrypt(ring, self._opened)
+        if self._opened.ledger is not ledger:  # a withdrawal has renumbered them; those that just came are the last
+            return sum(arrived.arrival < min(arrivals, default=0) for arrived in self._opened.ledger.found())
+        return count_before

@@ -18,7 +18,7 @@ import trio
 from keys.errors import BusyError, FormatError, HamkorError, LocalError
 from node.api.arguments import Request
 from node.api.errors import error_value
-from node.api.framing import REQUEST_BYTES_MAX, framed, message
+from node.api.framing import REQUEST_BYTES_MAX, MessageReader, framed
 from node.api.incomplete import Partial
 from node.api.table import row_of
 from node.daemon.control.access import Caller, caller, give_to_group
@@ -85,9 +85,9 @@ def _listen(path: Path, group: int | None) -> trio.socket.SocketType:
 
 
 async def _serve_client(stream: trio.SocketStream, answer: Answer, who: Caller) -> None:
-    held = bytearray()
+    reader = MessageReader(REQUEST_BYTES_MAX)
     while True:
-        request = await _read(stream, held)
+        request = await _receive_request(stream, reader)
         if request is None:
             return
 
@@ -143,32 +143,15 @@ async def _cancel_when_gone(stream: trio.SocketStream, scope: trio.CancelScope) 
         scope.cancel()
 
 
-async def _read(stream: trio.SocketStream, held: bytearray) -> Request | None:
-    """The next request, or None at the end. held: the receive buffer, kept between calls."""
-    if not await _fill(stream, held, 4):
+async def _receive_request(stream: trio.SocketStream, reader: MessageReader) -> Request | None:
+    """Return the next request, or None if the client has closed the connection. Raises FormatError."""
+    try:
+        request = await reader.receive(stream.receive_some)
+    except EOFError:
         return None
-    size = int.from_bytes(held[:4], "big")
-    if size > REQUEST_BYTES_MAX:
-        raise FormatError(
-            "a request of {size} bytes; at most {request_bytes_max}", size=size, request_bytes_max=REQUEST_BYTES_MAX
-        )
-    if not await _fill(stream, held, 4 + size):
-        return None
-    value = message(bytes(held[4 : 4 + size]))
-    del held[: 4 + size]
-    if not isinstance(value.get("op"), str):
+    if not isinstance(request.get("op"), str):
         raise FormatError('a request is a map with "op"')
-    return value
-
-
-async def _fill(stream: trio.SocketStream, held: bytearray, size: int) -> bool:
-    """Read until so many bytes are held; False: the end came before."""
-    while len(held) < size:
-        part = await stream.receive_some(1 << 16)
-        if not part:
-            return False
-        held += part
-    return True
+    return request
 
 
 async def _write(stream: trio.SocketStream, *values: dict[str, Value]) -> None:

@@ -2,6 +2,7 @@
 
 import socket
 from collections.abc import Mapping
+from functools import partial
 from typing import Final
 
 import trio
@@ -9,11 +10,12 @@ import trio
 from keys.errors import BusyError
 from keys.signing import SigningKey
 from node.api.errors import raised
-from node.api.framing import framed, message
+from node.api.framing import MessageReader, framed
 from node.text.i18n import noted
 from protocol.codec import Value
 
 _WAIT_S: Final = 10.0  # for an answer
+_CHUNK_BYTES: Final = 1 << 18
 SILENT: Final = noted("the process that opens what is sealed does not answer")
 
 
@@ -24,7 +26,7 @@ class Asking:
         self._stream = trio.SocketStream(trio.socket.from_stdlib_socket(stream))
         self._turn = trio.Lock()
         self._started = trio.Event()
-        self._held = bytearray()
+        self._reader = MessageReader()
         self._number = 0
         self._key = key
 
@@ -40,7 +42,7 @@ class Asking:
                 with trio.fail_after(_WAIT_S):
                     await self._started.wait()
                     return await self._ask(question)
-        except (trio.TooSlowError, trio.BrokenResourceError, trio.ClosedResourceError):
+        except (EOFError, trio.TooSlowError, trio.BrokenResourceError, trio.ClosedResourceError):
             raise BusyError(SILENT) from None
 
     async def _ask(self, question: Mapping[str, Value]) -> dict[str, Value]:
@@ -51,26 +53,10 @@ class Asking:
             await self._stream.aclose()  # the rest of the question cannot follow
             raise trio.TooSlowError
         while True:
-            found = message(await self._next())
+            found = await self._reader.receive(partial(self._stream.receive_some, _CHUNK_BYTES))
             if found.get("number") != self._number:
                 continue  # to a question whose asker has gone
             if isinstance(error := found.get("error"), dict):
                 raise raised(error)
             answer = found.get("answer")
             return answer if isinstance(answer, dict) else {}
-
-    async def _next(self) -> bytes:
-        """The next message. A partial message stays buffered if the caller is cancelled."""
-        await self._fill(4)
-        size = 4 + int.from_bytes(self._held[:4], "big")
-        await self._fill(size)
-        raw = bytes(self._held[4:size])
-        del self._held[:size]
-        return raw
-
-    async def _fill(self, size: int) -> None:
-        while len(self._held) < size:
-            part = await self._stream.receive_some(1 << 18)
-            if not part:
-                raise trio.BrokenResourceError
-            self._held += part

@@ -15,7 +15,7 @@ from ledger.entries.eraser import ErasedText
 from ledger.entries.follower import Follower
 from ledger.search.index import Index
 from node.api.errors import error_value, not_understood
-from node.api.framing import framed, message
+from node.api.framing import framed, read_message
 from node.requests.sealed.hit_desk import HitDesk
 from node.requests.sealed.reader import SealedReader
 from node.system.clock import now
@@ -33,7 +33,7 @@ class Answering:
         self._stream = socket.socket(fileno=descriptor)
         self._follower = follower
         self.more = False
-        seed = self._read().get("key")
+        seed = read_message(self._stream.recv).get("key")
         self._reader = SealedReader(SigningKey.from_seed(seed if isinstance(seed, bytes) else b""), search)
         self._hits = HitDesk(self._reader)
 
@@ -50,7 +50,7 @@ class Answering:
     def answer_waiting(self) -> None:
         """Answer the questions that wait. Raises EOFError when the daemon has gone."""
         while select([self], [], [], 0)[0]:
-            asked = self._read()
+            asked = read_message(self._stream.recv)
             number, question = asked.get("number"), asked.get("question")
             try:
                 answer = self._answer(question if isinstance(question, dict) else {})
@@ -98,16 +98,3 @@ class Answering:
                 return self._reader.answer(asked)
             case _:
                 raise not_understood()
-
-    def _read(self) -> dict[str, Value]:
-        size = int.from_bytes(self._exactly(4), "big")
-        return message(self._exactly(size))
-
-    def _exactly(self, size: int) -> bytes:
-        found = bytearray()
-        while len(found) < size:
-            part = self._stream.recv(size - len(found))
-            if not part:
-                raise EOFError
-            found += part
-        return bytes(found)

@@ -12,7 +12,7 @@ from ledger.entries.ledger import Ledger
 from ledger.search.index import Index
 from ledger.search.marked_records import late_marks
 from node.api.arguments import Request, ids_in
-from node.api.masking import content_rows, drop_links, hide, record_id_of, take_counted
+from node.api.masking import content_rows, drop_links, hide_or_collect, record_id_of, take_counted
 from node.api.signed_reading import check_purpose
 from node.api.table import row_of
 from node.requests.audit_log.journal import Noted
@@ -76,15 +76,12 @@ class Disclosure:
             row["marked"] = row["marked"] or late.get(record_id_of(row), "")
         if self._ledger.charter.exercise:
             self._note_plain(request, {record_id_of(row) for row in rows if not row["marked"]})
-        every, rows = rows, [row for row in rows if row["marked"]]
         counted, plain, sealed = _looked_into(request, answer)
+        read = hide_or_collect(request, rows) | counted
         if not request.get("why"):
             for row in rows:
-                hide(row)
-            for row in every:
                 drop_links(row)
             return answer
-        read = {record_id_of(row) for row in rows} | counted
         if not read and (follows or not plain + sealed):
             return answer
         by = [request.get(name) for name in ("officer", "user", "command", "why")]

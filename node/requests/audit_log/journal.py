@@ -30,6 +30,7 @@ from keys.errors import LocalError, UsageError
 from keys.files import give_to_owner, replace_file, sync_folder
 from keys.sealing import seal_text
 from keys.signing import PublicKey, Signature
+from keys.translatable import told
 from node.api.signed_reading import to_be_signed
 from node.requests.audit_log.journal_copy import copied as copied_lines
 from node.requests.audit_log.journal_copy import copy
@@ -174,7 +175,8 @@ class ReadingJournal:
             if whole + len(added) > BYTES_MAX:
                 raise LocalError(
                     "{count} readings of marked records wait here to be written into the ledger, and there is no "
-                    "room for more; start the node (hamkor run) and let it link with another",
+                    "room for more",
+                    hint=told("start the node (hamkor run) and let it link with another"),
                     count=len(known),
                 )
             os.ftruncate(descriptor, whole)  # drop a line torn by a power cut; nothing was shown for it

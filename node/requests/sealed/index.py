@@ -1,18 +1,21 @@
 """The entries that one key opens, as a small in-memory ledger with its own search index.
 
     opened = Opened(InMemory(charter_file, charter, authority))
-    opened.take(open_all(held, ring, sealed))
+    opened.decrypt(catalogue, ring, sealed_entries)
     opened.answer({"op": "find", "words": "geroin"})
 
 A node has one for the entries sealed for it. An officer's program has one for those that only the officer's key opens.
 `merge.py` merges their answers with the plain ones. Nothing of it reaches a disk.
 """
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Container, Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import cast
 
 from keys.signing import PublicKey
+from ledger.compartments.catalogue import Catalogue
+from ledger.compartments.plain_entries import open_all
+from ledger.compartments.ring import Ring
 from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Arrived
 from ledger.hits.companions import companions
@@ -34,6 +37,7 @@ from node.requests.views.boards import receipts_due
 from node.requests.views.news import News
 from node.requests.views.same_event import Events, indexed
 from protocol.codec import Value
+from protocol.compartment import Space
 from protocol.entry import EntryId
 from protocol.limits import SEQ_MAX
 
@@ -111,6 +115,16 @@ class Opened:
         self.desk = Desk(ledger, self._index, self._me)
         self.desk.searched.elsewhere = self._counted_in_plain
         self._receipted = -1  # up to where records were looked at that may need a receipt
+
+    def decrypt(
+        self, catalogue: Catalogue, ring: Ring, sealed: Iterable[Arrived], hidden_spaces: Container[Space] = ()
+    ) -> None:
+        """Decrypt and index those of the sealed entries that are not indexed yet and that the ring can decrypt.
+
+        The keys of the compartments in `hidden_spaces` are not used. Cost: 25 us for each new entry, plus indexing.
+        """
+        new_entries = (arrived for arrived in sealed if self.ledger.opened(arrived.entry.id) is None)
+        self.take(open_all(catalogue, ring, new_entries, hidden_spaces))
 
     def take(self, found: Iterable[Arrived]) -> None:
         """Take in opened entries, and make them searchable. Cost: as much as in the index of a node."""

@@ -125,7 +125,7 @@ class SealedReader:
             self._basis_name = system_entropy(16)
             return True
         if batch := self._due[:_OPENED_AT_ONCE]:
-            opened.take(open_all(held, self._ring, _entries(ledger, batch), self._unshown))
+            opened.decrypt(held, self._ring, _entries(ledger, batch), self._unshown)
             self._looked = None
             del self._due[: len(batch)]  # only now: what fails is tried again
         return bool(self._due)

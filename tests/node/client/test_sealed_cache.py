@@ -39,7 +39,7 @@ def office(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Office]:
 @pytest.fixture(autouse=True)
 def unlocked(office: Office, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     monkeypatch.setenv("XDG_RUNTIME_DIR", str(tmp_path))
-    monkeypatch.setattr("node.app.core.officer_keys.other_officer", lambda *_: None)  # the keys share a folder
+    monkeypatch.setattr("node.cli.commands.trust.unlock.other_officer", lambda *_: None)  # the keys share a folder
     monkeypatch.setattr("node.cli.commands.trust.unlock.is_swapped", lambda: False)
     for module in ("node.cli.commands.trust.unlock", "node.app.reading.sealed", "keys.locked_memory"):
         monkeypatch.setattr(f"{module}.close_to_others", lambda: "")  # it would hold for all other tests
@@ -52,7 +52,7 @@ def unlocked(office: Office, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) ->
 def kept(office: Office, *words: str) -> tuple[int, str, str]:
     """What a command says that may open nothing itself."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.delattr("node.app.reading.sealed.with_mine")
+        patch.delattr("node.app.reading.sealed.join_own_records")
         return office.run(1, *words)
 
 

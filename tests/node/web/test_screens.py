@@ -217,6 +217,19 @@ def test_one_look_at_a_marked_record_is_written_down_once(units: Units, window: 
     assert len(readings(units, "karimov", record)) == 1
 
 
+def test_file_of_a_marked_record_is_refused_without_a_purpose_and_nothing_is_asked(window: Window) -> None:
+    token = window.request("POST", "/upload", b"a picture", X_Name="a.png").json["token"]
+    address = window.send("/new/case", {"title": "Surat", ":tlp": "AMBER", ":file": token})
+    screen = window.get(window.send("/purpose", {"why": "case 9, duty officer", ":back": address}))
+    picture = re.search('href="([^"]*/file/[^"]*)"', screen)[1]
+    assert window.request("GET", picture).content == b"a picture"
+    window.get("/")  # another screen ends the purpose
+    refusal = window.request("GET", picture)
+    assert refusal.status == 422
+    assert "say what you read it for" in refusal.text
+    assert "--why" not in refusal.text
+
+
 def test_readers_are_shown_before_the_signature(units: Units, window: Window) -> None:
     form = {"to": "oct", "question": "Who is Lochin?", "urgency": "normal", ":sealed": "on"}
     dialog = window.post("/new/rfi", form).json["dialog"]

@@ -18,8 +18,7 @@ from keys.keyfile import KeyOwner, create_key_file, read_owner
 from keys.signing import PublicKey
 from node.api.submit import run_request
 from node.app.core.session import Session
-from node.app.reading.reader import open_reading
-from node.client import Node as AnyNode
+from node.app.reading.reader import ReadingNode, open_reading
 from node.client import open_node
 from protocol.acts import Act, Certify, Revoke, encode_act
 from protocol.codec import Value
@@ -111,7 +110,7 @@ def test_a_reader_node_reads_it_alone_wherever_it_was_written(office: Office) ->
 
 
 @contextmanager
-def reading_at(office: Office, at: int, by: int) -> Iterator[AnyNode]:
+def reading_at(office: Office, at: int, by: int) -> Iterator[ReadingNode]:
     """A node as an officer's commands ask it, who gave their passphrase."""
     reading, writing = os.pipe()
     os.write(writing, SECRET + b"\n")
@@ -122,6 +121,17 @@ def reading_at(office: Office, at: int, by: int) -> Iterator[AnyNode]:
             yield node
     finally:
         os.close(reading)
+
+
+def test_reading_names_the_entries_that_only_the_officers_key_decrypted(office: Office) -> None:
+    record = write(office, "Shaxsiylik", "--to", "unit-0", "--yes")
+    with reading_at(office, 0, 2) as node:  # this node decrypts it itself
+        assert len(node.ask("find", words="Shaxsiylik")["hits"]) == 1
+        assert not node.own_entries
+    with reading_at(office, 1, 2) as node:
+        assert node.own_entries is None
+        node.ask("find", words="Shaxsiylik")
+        assert [entry_id.hex()[: len(record)] for entry_id in node.own_entries] == [record]
 
 
 @pytest.mark.parametrize("op", ["watch", "log"])
