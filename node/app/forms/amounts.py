@@ -8,10 +8,10 @@ from typing import Final
 from ledger.records.field_values import decimal
 from ledger.search.language.gazetteer import substance_name, unit_of
 from ledger.search.language.selectors import plain_gaps
-from node.app.core.interaction import Choose, Unranked, agreed
-from node.cli.terminal.output import alarm
+from node.app.core.interaction import Choose, Unranked, agreed, notify
 from node.text.i18n import _, language
 from node.text.labels import THOUSANDTHS, amount_text, label
+from node.text.notices import Notice
 from protocol.codec import Value
 
 NUMBER: Final = re.compile(r"\d{1,3}(?:[ '\u00a0\u202f]\d{3})+(?!\d)(?:[.,]\d+)*|\d+(?:[.,]\d+)*")
@@ -98,7 +98,7 @@ def leaps_are_meant(before: Mapping[str, Value], changed: Mapping[str, Value]) -
         if others and min(others)[0] >= _LEAP:
             times, was = min(others)
             told = _("{what}: {was} → {now}. That is a {times}-fold change.")
-            alarm(told.format(what=what[0], was=was, now=text, times=round(times)))
+            notify(Notice(told.format(what=what[0], was=was, now=text, times=round(times)), is_alarm=True))
             if not agreed(_("Is that what you mean?"), default=False):
                 return False
     return True

@@ -1,18 +1,21 @@
 """What a form offers so that it need not be typed: the last place, one's own unit, a number, one's last seizures."""
 
 from datetime import datetime
-from typing import Any, Final
+from typing import Final
 
 from ledger.records.field_values import time_ms
+from node.api.calls.members import UnitsRequest
+from node.api.calls.records import ShowRequest
+from node.api.calls.search import FindRequest, SearchMatch
+from node.api.request import send
 from node.app.core.officer_files import own_file, read_own
 from node.app.core.session import Session
 from node.app.forms.normalize import fill_record
 from node.app.forms.parse_values import place_text
 from node.app.forms.questions import Answers, Question
 from node.app.forms.regions import regions_named
-from node.app.reading.reader import answer_map, answer_rows, open_reading
-from node.cli.terminal.output import room
-from node.text.formatting import fit, gist
+from node.app.reading.reader import open_reading
+from node.text.formatting import gist
 from node.text.i18n import _
 from node.text.labels import item_told
 from node.text.record_state import days_of
@@ -29,7 +32,7 @@ def offered(session: Session, answers: Answers) -> dict[str, str]:
         return _own(session, answers)
     found = {"seized_at": _("now")}
     owner = session.key[1]
-    hits = answer_rows(answer_map(session.ask("find", words=f'type:seizure by:"{owner.name}"', limit=1))["hits"])
+    hits = send(session, FindRequest(words=f'type:seizure by:"{owner.name}"', limit=1))["hits"]
     if hits and not (hits[0].get("masked") or hits[0].get("retracted") or "import_id" in hits[0]["fields"]):
         fields = hits[0]["fields"]
         found["place"] = place_text(fields)
@@ -63,11 +66,13 @@ def menu(session: Session, question: Question, answers: Answers) -> list[tuple[s
     """(answer, how it is shown) for each answer that may be picked by its number. Others may be typed."""
     if question.name == "record":
         hits = _last_seizures(session)
-        return [(hit["id"], fit(f"{days_of(hit)[0]}  {gist(hit)}", room() - 8)) for hit in hits]
+        return [(hit["id"], f"{days_of(hit)[0]}  {gist(hit)}") for hit in hits]
     if question.name == "object" and (seizure := answers.values.get("record")):
         with open_reading(session) as node:
-            shown: dict[str, Any] = answer_map(node.ask("show", prefix=seizure[0], **session.purpose()))
-        items = [] if shown.get("masked") or shown.get("sealed") else (shown.get("fields") or {}).get("items") or []
+            view = send(node, ShowRequest(prefix=str(seizure[0]), **session.purpose()))
+        if view is None or view.get("masked") or view.get("sealed"):
+            return []
+        items = view["fields"].get("items") or []
         return [(item_told(item), item_told(item)) for item in items]
     if question.name in ("to", "participants") and question.many:
         return other_units(session)
@@ -76,22 +81,22 @@ def menu(session: Session, question: Question, answers: Answers) -> list[tuple[s
 
 def other_units(session: Session) -> list[tuple[str, str]]:
     """(short name, name and title) of each unit but the officer's own."""
-    rows = [row for row in answer_rows(session.ask("units")) if row["unit"] != session.key[1].unit]
+    rows = [row for row in send(session, UnitsRequest()) if row["unit"] != session.key[1].unit]
     return [(row["unit"], f"{row['unit']} {row['title']}".strip()) for row in rows]
 
 
-def _last_seizures(session: Session) -> list[dict[str, Any]]:
+def _last_seizures(session: Session) -> list[SearchMatch]:
     """The seizures of the officer's unit that happened last; no sealed or masked one: the form may be plain."""
     owner = session.key[1]
     whose = f"unit:{owner.unit}" if owner.unit else f"agency:{owner.agency}"
     hits = {  # `find` goes by the time of writing, so an import of old seizures would hide those of this month
         hit["id"]: hit
         for words in (f"type:seizure {whose} since:30d", f"type:seizure {whose}")
-        for hit in answer_rows(answer_map(session.ask("find", words=words, limit=_SEARCHED_MAX))["hits"])
+        for hit in send(session, FindRequest(words=words, limit=_SEARCHED_MAX))["hits"]
         if not (hit.get("masked") or hit.get("sealed") or hit.get("retracted"))
     }
     return sorted(hits.values(), key=_seized_ms, reverse=True)[:_SEIZURES_MAX]
 
 
-def _seized_ms(hit: dict[str, Any]) -> int:
-    return time_ms(hit["fields"].get("seized_at")) or int(hit["time_ms"])
+def _seized_ms(hit: SearchMatch) -> int:
+    return time_ms(hit["fields"].get("seized_at")) or hit["time_ms"]

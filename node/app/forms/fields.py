@@ -1,20 +1,16 @@
-"""Fields as a person gives them: words of the command line, JSON from a file or standard input, an editor."""
+"""Parses the fields of a record from FIELD=VALUE words and from JSON."""
 
 import copy
 import json
 import re
-import sys
 from collections.abc import Iterator, Mapping
 from contextlib import nullcontext
 from functools import lru_cache
 from pathlib import Path
-from tempfile import TemporaryDirectory
-from typing import Final
+from typing import BinaryIO, Final
 
 from keys.errors import FormatError, LocalError, UsageError
-from node.cli.terminal.editor import Typed
 from node.system.encodings import encoding_of
-from node.text.i18n import _
 from protocol.codec import Value
 
 _INT_DIGITS_MAX: Final = 20  # 2^64 has as many
@@ -23,67 +19,16 @@ _PART: Final = re.compile(r"([^.\[\]]+)|\[(\d{0,9})\]")
 _ITEMS_MAX: Final = 1000  # in one array given on the command line
 
 
-def given_fields(*, empty: bool, fields: list[str], file: str | None) -> list[tuple[str, dict[str, Value]]]:
-    """(position, fields) of each entry to write: from a file, standard input, or the command line.
+def read_json(source: str, stream: BinaryIO | None = None) -> Iterator[dict[str, Value]]:
+    """Yield the objects in the file `source`, which holds one JSON object, one on each line, or a list of them.
 
-    empty: allow no input, which gives one entry without fields.
+    If `stream` is given, it is read instead, and `source` only names it in messages.
     """
-    words = fields
-    source = file or ("-" if words == ["-"] else None)
-    if source is None:
-        if not words and not empty:
-            raise UsageError("no fields; give FIELD=VALUE, or --file FILE")
-        return [("", parse_fields(words))]
-    if words and words != ["-"]:
-        raise UsageError("give fields on the command line or in a file, not both")
-    found = [(f"{source}, entry {number}", values) for number, values in enumerate(read_json(source), 1)]
-    if not found:
-        raise UsageError("{source} holds no fields", source=source)
-    return found
-
-
-def edited_fields(fields: Mapping[str, Value], about: list[str], typed: Typed | None = None) -> dict[str, Value]:
-    """The fields as a person leaves them in $VISUAL or $EDITOR, as JSON. Raises LocalError where they gave up.
-
-    about: lines of explanation; lines that begin with '#' are dropped.
-    typed: keeps the text, so that an unsent draft is offered again; None: keep nothing.
-    Invalid JSON reopens the editor with the mistake named, until it is valid or left unchanged.
-    """
-    if typed is None:
-        with TemporaryDirectory(prefix="hamkor-") as folder:
-            return edited_fields(fields, about, Typed(Path(folder) / "fields.json"))
-    lines = [json.dumps(fields, ensure_ascii=False, indent=2), "", *(f"# {line}" for line in about)]
-    before = "\n".join(lines) + "\n"
-    if again := typed.before:
-        message = _("you typed this before and did not send it: save and quit to send it, or empty the file")
-        before = f"# {message}\n" + "\n".join(line for line in again.split("\n") if not line.startswith(f"# {message}"))
-    while True:
-        after = typed.edit(before)
-        text = "\n".join(line for line in after.split("\n") if not line.lstrip().startswith("#"))
-        if (after == before and not again) or not text.strip():
-            typed.forget()
-            raise LocalError("nothing was changed; nothing was written")
-        try:
-            value = _parse_json(text)
-        except json.JSONDecodeError as error:
-            why = _("line {line} is not JSON: {why}; nothing was written").format(line=error.lineno, why=error.msg)
-        else:
-            if isinstance(value, dict):
-                return value
-            why = _("the fields are one JSON object; nothing was written")
-        if not sys.stdin.isatty():
-            raise UsageError(why)
-        again = ""
-        before = f"# {why}\n{text.strip()}\n\n" + "".join(f"# {line}\n" for line in about)
-
-
-def read_json(source: str) -> Iterator[dict[str, Value]]:
-    """One JSON object, one a line, or a list of them."""
-    text = _text_in(source)
+    text = _read_text(source, stream)
     if not text.strip():
         return
     try:
-        whole = [_parse_json(text)]
+        whole = [parse_json(text)]
     except json.JSONDecodeError as mistake:
         lines = [(number, line) for number, line in enumerate(text.split("\n"), 1) if line.strip()]
         if len(lines) < 2 or not lines[0][1].rstrip().endswith("}"):  # one object, over one line or many
@@ -103,10 +48,10 @@ def without_nothing(fields: Mapping[str, Value]) -> dict[str, Value]:
     return {name: value for name, value in kept.items() if value not in (None, "")}
 
 
-def _text_in(source: str) -> str:
-    """The text of a file or of standard input ("-"), in any known encoding."""
+def _read_text(source: str, stream: BinaryIO | None) -> str:
+    """Return the text of a stream, or else of a file, in any Unicode encoding. Line ends become LF."""
     try:
-        with nullcontext(sys.stdin.buffer) if source == "-" else Path(source).open("rb") as file:
+        with Path(source).open("rb") if stream is None else nullcontext(stream) as file:
             raw = file.read(INPUT_BYTES_MAX + 1)
         encoding = encoding_of([raw])
         size, text = len(raw), raw.decode(encoding) if encoding and encoding.startswith("utf") else None
@@ -127,14 +72,14 @@ def _text_in(source: str) -> str:
 
 def _parse_line(line: str, where: str) -> Value:
     try:
-        return _parse_json(line)
+        return parse_json(line)
     except json.JSONDecodeError as error:
         raise FormatError("{where}: not JSON: {msg}", where=where, msg=error.msg) from None
     except FormatError as error:
         raise FormatError("{where}: {error}", where=where, error=error) from None
 
 
-def _parse_json(text: str) -> Value:
+def parse_json(text: str) -> Value:
     """JSON in which a number with a fraction becomes the text that was written. Raises also FormatError."""
     try:
         value: Value = json.loads(
@@ -221,7 +166,7 @@ def _assignments(words: list[str]) -> Iterator[tuple[str, Value]]:
         if name.endswith(":"):
             name = name[:-1]
             try:
-                value = _parse_json(text)
+                value = parse_json(text)
             except json.JSONDecodeError as error:
                 raise UsageError(
                     "{name}: {text} is not JSON: {msg}; for text write {name}=...",

@@ -83,6 +83,7 @@ class Answers:
     kept: bool = True  # in a draft
     unfinished: str = ""  # the question of which there may be more lines
     typed: str = ""  # its last line, while that is not understood yet
+    is_for_everybody: bool = False  # the officer has chosen that every agency reads the record
 
     def fields(self, questions: Sequence[Question]) -> dict[str, Value]:
         """The record's fields."""

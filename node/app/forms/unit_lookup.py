@@ -4,14 +4,16 @@ from collections.abc import Mapping, Sequence
 from difflib import get_close_matches
 from typing import Final
 
-from node.app.core.interaction import Unranked, choose
+from node.api.calls.members import UnitsRequest
+from node.api.request import send
+from node.app.core.interaction import Unranked, choose, notify
 from node.app.core.typed_text import text_of
 from node.app.forms.unit_match import AND, phrases, units_called
-from node.app.reading.reader import agency_titles, answer_rows
-from node.cli.terminal.output import note
+from node.app.reading.reader import agency_titles
 from node.client import Node
 from node.text.formatting import fit
 from node.text.i18n import _
+from node.text.notices import Notice
 
 _OFFERED_MAX: Final = 20
 
@@ -20,7 +22,7 @@ class UnitNames:
     """The units of a network. own: the officer's, which is not offered."""
 
     def __init__(self, node: Node, own: str = "") -> None:
-        self.units = {str(row["unit"]): str(row["title"]) for row in answer_rows(node.ask("units"))}
+        self.units = {row["unit"]: row["title"] for row in send(node, UnitsRequest())}
         self.agencies = agency_titles(node)
         self._others = [unit for unit in self.units if unit != own]
 
@@ -33,7 +35,7 @@ class UnitNames:
         """The units in a list. An empty list, and each part that is not certain, is asked about."""
         while not phrases(text):
             if 0 < len(self._others) <= _OFFERED_MAX:
-                note(_("Units: {names}").format(names=", ".join(self._others)))
+                notify(Notice(_("Units: {names}").format(names=", ".join(self._others))))
             text = text_of([], _("To which units?"))
         units = (unit for phrase in phrases(text) for unit in self._certain(phrase) or self._chosen(phrase))
         return list(dict.fromkeys(units))

@@ -4,32 +4,37 @@ import mimetypes
 import re
 import time
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager
-from dataclasses import dataclass
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass, replace
 from hashlib import sha256
 from pathlib import Path
-from typing import Any
 
 from keys.entropy import system_entropy
 from keys.errors import BusyError, HamkorError, LocalError, UsageError
+from keys.translatable import told
+from node.api.calls.files import ChunkRequest, FetchRequest
+from node.api.calls.operating import PeersRequest
+from node.api.calls.records import FileRow, ShowAnswer, ShowRequest
+from node.api.calls.rows import SilentNode
+from node.api.calls.status import StatusRequest
 from node.api.errors import not_understood
+from node.api.request import send
 from node.app.core.input_errors import digits
+from node.app.core.interaction import progress
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
+from node.app.reading.gaps import nothing_notice
 from node.app.reading.purpose import read_one
-from node.app.reading.reader import answer_map, answer_rows, open_reading
+from node.app.reading.reader import open_reading
 from node.app.records.write import step_draft, target_of, write_steps
-from node.cli.terminal.output import note, print_json, say
-from node.cli.terminal.progress import ProgressBar
-from node.cli.views.gaps import tell_missing, tell_nothing
 from node.client import Node, open_node
-from node.files.names import Named, names_here, safe_name
+from node.files.names import Named, names_here
 from node.files.store import FileStore, is_file
 from node.home import Home
 from node.home.layout import is_closed
-from node.text.i18n import _, spoken
-from node.text.notices import Notice
-from node.text.transfers import duration_text
+from node.text.i18n import _
+from node.text.notices import Notice, notice_of
+from node.text.transfers import duration_text, file_times
 from protocol.codec import Value
 from protocol.sealed_file import FILE_KEY_BYTES
 
@@ -48,19 +53,19 @@ class _AtNode(FileStore):
         return self.read(known) is not None
 
     def read(self, known: bytes) -> bytes | None:
-        found = self._node.ask("chunk", chunk=known)
-        return found if isinstance(found, bytes) and sha256(found).digest() == known else None
+        found = send(self._node, ChunkRequest(chunk=known))
+        return found if found is not None and sha256(found).digest() == known else None
 
     def save_all(self, chunks: Mapping[bytes, bytes]) -> None:
         for known, content in chunks.items():
-            if self._node.ask("chunk", content=content) != known:
+            if send(self._node, ChunkRequest(content=content)) != known:
                 raise not_understood()
 
     def pin(self, list_hash: bytes) -> None:
-        self._node.ask("chunk", chunk=list_hash, pin=True)
+        send(self._node, ChunkRequest(chunk=list_hash, pin=True))
 
     def note_step(self, list_hash: bytes, step: bytes) -> None:
-        self._node.ask("chunk", chunk=list_hash, step=step)
+        send(self._node, ChunkRequest(chunk=list_hash, step=step))
 
 
 @contextmanager
@@ -76,7 +81,7 @@ def open_chunks(home: Home) -> Iterator[FileStore]:
 def attach_file(session: Session, prefix: str, path: Path, name: str) -> WriteResult:
     """Attach a file to the record whose id begins with `prefix`."""
     if name != name.encode("utf-8", "replace").decode():
-        raise UsageError("the name of {file} is not UTF-8; say it with --name", file=repr(name))
+        raise UsageError("the name of {file} is not UTF-8", file=repr(name), hint=told("say it with --name"))
     target = target_of(session, prefix)
     key = None if target.readers is None else system_entropy(FILE_KEY_BYTES)
     with open_chunks(session.home) as store:
@@ -96,8 +101,16 @@ def attach_file(session: Session, prefix: str, path: Path, name: str) -> WriteRe
                 store.note_step(list_hash, written.ids[0])
         except LocalError as error:  # the step is written: whoever tried again would attach the file twice
             text = _("the file is attached, but no other node may get a copy: {why}")
-            return written.with_notices(Notice(text.format(why=spoken(error.told))))
+            reason = notice_of(error)
+            return written.with_notices(Notice(text.format(why=reason.text), reason.advice))
     return written
+
+
+def transfer_notices(session: Session, size_bytes: int) -> list[Notice]:
+    """Say how long a file of this size will take over the node's slow links."""
+    with suppress(HamkorError):  # the node is stopped: the file is attached all the same
+        return [*map(Notice, file_times(size_bytes, send(session, PeersRequest())["peers"]))]
+    return []
 
 
 @dataclass(slots=True)
@@ -116,54 +129,47 @@ class AttachedFile:
     path: Path | None = None  # where it stands now
     problem: HamkorError | None = None
     rate: int = 0  # bytes a second at which it is coming; 0: it is not, or that is not known
-
-    @property
-    def status(self) -> int:
-        """This file's exit status; the command returns the highest."""
-        return self.problem.exit_code if self.problem is not None else int(self.missing > 0)
+    was_present: bool = False  # the folder had this file already, so it was not written again
 
 
-def fetch(session: Session, *, id_: str, output: Path | None, name: str | None, wait: int) -> int:
-    """`fetch`: exit 1 when some part could not be had in time; what came is kept, and the next fetch goes on.
+@dataclass(frozen=True, slots=True)
+class FetchResult:
+    """The files of a record after a fetch. If there is no such record, there are none and `not_found` says so."""
 
-    A file that cannot be written does not stop the others; the exit status is then that error's.
+    files: Sequence[AttachedFile]
+    unheard_nodes: Sequence[SilentNode]  # they may have what is missing
+    not_found: Notice | None = None
+
+
+def fetch_files(session: Session, id_: str, *, folder: Path | None, name: str | None, wait_s: int) -> FetchResult:
+    """Download a record's files, or those called `name`, and write the complete ones to `folder` if one is given.
+
+    Chunks that arrive are stored, so the next fetch continues from there. A file that fails does not stop the others.
     """
-    home = session.home
-    if output is not None and not output.is_dir():
-        raise LocalError("there is no folder {folder}; make it first", folder=output)
-    with open_reading(session) as node, open_chunks(home) as store:
-        record = read_one(session, node, "show", prefix=digits(id_))
-        if not isinstance(record, dict):
-            tell_nothing(node, as_json=session.json)
-            return 1
-        if "gone" in record:
-            raise UsageError("the text of {id} was erased, or is to be: hamkor erased {id}", id=record["short"])
-        if record.get("kind") == "sealed":
-            from node.app.reading.sealed import closed  # not above: most files are in plain
-
-            raise closed(str(record["id"]))
+    if folder is not None and not folder.is_dir():
+        raise LocalError("there is no folder {folder}; make it first", folder=folder)
+    with open_reading(session) as node, open_chunks(session.home) as store:
+        record = _load_record(session, node, id_)
+        if record is None:
+            unheard = _unheard_nodes(node) if node.running else ()
+            return FetchResult((), unheard, nothing_notice(node))
         files = [file for file in attached_files(record) if name in (None, file.name, file.here)]
         if not files:
             raise UsageError("{id} has no such file", id=id_)
-        _bring(node, store, files, wait)
-        missing = answer_map(node.ask("status")).get("not_heard") if any(file.missing for file in files) else None
-        there = [file for file in files if output and not file.missing and _is_there(file, output)]
+        _bring(node, store, files, wait_s)
+        unheard = _unheard_nodes(node) if any(file.missing for file in files) else ()
         for file in files:
-            if output and not file.missing and file not in there:
-                _write_out(store, file, output, 0o600 if record.get("marked") or file.key else 0o666)
-    if session.json:
-        _print_files(files, there)
-    else:
-        _tell_files(files, there, name)
-        tell_missing(missing)
-    return max(file.status for file in files)
+            if folder and not file.missing:
+                _write_out(store, file, folder, 0o600 if record.get("marked") or file.key else 0o666)
+    return FetchResult(files, unheard)
 
 
 def read_attached(session: Session, id_: str, here: str, wait_s: int) -> bytes:
-    """One file of a record, by its name here, in memory only. Raises HamkorError."""
+    """Return the content of the file whose local name is `here`, without writing it to disk. Raises HamkorError."""
     with open_reading(session) as node, open_chunks(session.home) as store:
-        record = answer_map(read_one(session, node, "show", prefix=digits(id_)) or {})
-        file = next((file for file in attached_files(record) if file.here == here), None)
+        record = _load_record(session, node, id_)
+        files = [] if record is None else attached_files(record)
+        file = next((file for file in files if file.here == here), None)
         if file is None:
             raise UsageError("{id} has no such file", id=id_)
         _bring(node, store, [file], wait_s)
@@ -172,11 +178,29 @@ def read_attached(session: Session, id_: str, here: str, wait_s: int) -> bytes:
         return b"".join(store.pieces(file.list_hash, file.whole, here, file.key))
 
 
-def attached_files(record: Mapping[str, Value]) -> list[AttachedFile]:
+def _load_record(session: Session, node: Node, id_: str) -> ShowAnswer | None:
+    """Return a record, or None if there is none. Raises HamkorError if it was erased or cannot be decrypted."""
+    request = ShowRequest(prefix=digits(id_))
+    record = request.answer_from(read_one(session, node, request.op, **request.fields()))
+    if record is not None and "gone" in record:
+        advice = told("see: hamkor erased {id}", id=record["short"])
+        raise UsageError("the text of {id} was erased, or is to be", id=record["short"], hint=advice)
+    if record is not None and record["kind"] == "sealed":
+        from node.app.reading.sealed import closed  # imported late: most files are not sealed
+
+        raise closed(record["id"])
+    return record
+
+
+def _unheard_nodes(node: Node) -> Sequence[SilentNode]:
+    return send(node, StatusRequest()).get("not_heard") or ()
+
+
+def attached_files(record: ShowAnswer) -> list[AttachedFile]:
     """A record's files, the oldest first, each with a name of its own; one that several attached alike is one."""
-    rows = [row for row in answer_rows(record.get("files", [])) if _is_described(row)]
+    rows = [row for row in record.get("files", []) if _is_described(row)]
     rows.sort(key=lambda row: (row["time_ms"], row["sha256"]))
-    agency = answer_map(record.get("author", {})).get("agency")
+    agency = record["author"]["agency"]
     named = [Named(row["name"], row["sha256"].lower(), row["by"]["agency"] == agency, row["time_ms"]) for row in rows]
     files: dict[str, AttachedFile] = {}
     for row, here in zip(rows, names_here(named), strict=True):
@@ -186,7 +210,7 @@ def attached_files(record: Mapping[str, Value]) -> list[AttachedFile]:
     return list(files.values())
 
 
-def _is_described(row: Mapping[str, Any]) -> bool:
+def _is_described(row: FileRow) -> bool:
     """Whether an attachment has the fields needed to fetch it. Any program may have written the step."""
     whole = row.get("sha256")
     known = all(isinstance(one, str) and _HASH.fullmatch(one) for one in (whole, row.get("key", whole)))
@@ -196,30 +220,30 @@ def _is_described(row: Mapping[str, Any]) -> bool:
 def _bring(node: Node, store: FileStore, files: Sequence[AttachedFile], wait_s: int) -> None:
     """Fetch until all files are here, or nothing has arrived for `wait_s`, or `wait_s` per file has passed."""
     start = moved = time.perf_counter()
-    before, bar = -1, ProgressBar(shown=node.running)
-    while True:
-        looked = time.perf_counter()
-        for file in reversed([file for file in files if file.missing and file.problem is None]):  # the first last:
-            _ask(node, store, file)  # it is what the node asks for first
-        missing = sum(file.missing for file in files if file.problem is None)
-        now = time.perf_counter()
-        if missing != before:
-            before, moved = missing, now
-        count = sum(file.chunks for file in files)
-        bar.count(count - missing, count)
-        if not missing or not node.running or now - moved > wait_s or now - start > wait_s * len(files):
-            bar.clear()
-            return
-        time.sleep(max(_POLL_S, now - looked))
+    last_missing = -1
+    with progress(is_shown=node.running) as bar:
+        while True:
+            polled = time.perf_counter()
+            pending = [file for file in files if file.missing and file.problem is None]
+            for file in reversed(pending):  # the node downloads first what was requested last
+                _ask(node, store, file)
+            missing = sum(file.missing for file in files if file.problem is None)
+            now = time.perf_counter()
+            if missing != last_missing:
+                last_missing, moved = missing, now
+            count = sum(file.chunks for file in files)
+            bar.count(count - missing, count)
+            if not missing or not node.running or now - moved > wait_s or now - start > wait_s * len(files):
+                return
+            time.sleep(max(_POLL_S, now - polled))
 
 
 def _ask(node: Node, store: FileStore, file: AttachedFile) -> None:
     """Want a file, and note how much of it is missing."""
     try:
         if node.running:
-            answer = answer_map(node.ask("fetch", chunks=file.list_hash))
-            file.missing, file.chunks = int(str(answer["missing"])), int(str(answer["chunks"]))
-            file.rate = int(str(answer.get("rate", 0)))
+            answer = send(node, FetchRequest(chunks=file.list_hash))
+            file.missing, file.chunks, file.rate = answer["missing"], answer["chunks"], answer.get("rate", 0)
         else:
             file.missing = len(store.missing(file.list_hash))
     except BusyError:
@@ -228,76 +252,28 @@ def _ask(node: Node, store: FileStore, file: AttachedFile) -> None:
         file.problem = error
 
 
-def _is_there(file: AttachedFile, folder: Path) -> bool:
-    """Whether the folder has that file already."""
-    if not is_file(folder / file.here, file.size, file.whole):
-        return False
-    file.path = folder / file.here
-    return True
-
-
 def _write_out(store: FileStore, file: AttachedFile, folder: Path, mode: int) -> None:
+    """Write a complete file to the folder unless it is there already, and record the outcome in `file`."""
+    path = folder / file.here
+    file.was_present = is_file(path, file.size, file.whole)
     try:
-        store.write_out(file.list_hash, file.whole, folder / file.here, mode=mode, key=file.key)
+        if not file.was_present:
+            store.write_out(file.list_hash, file.whole, path, mode=mode, key=file.key)
     except HamkorError as error:
         file.problem = error
     else:
-        file.path = folder / file.here
+        file.path = path
 
 
-def _print_files(files: Sequence[AttachedFile], there: Sequence[AttachedFile]) -> None:
-    rows = [
-        {
-            "name": file.name,
-            "here": file.here,
-            "agency": file.agency,
-            "sha256": file.whole,
-            "missing": file.missing,
-            "path": str(file.path) if file.path else None,
-            "problem": str(file.problem) if file.problem else None,
-        }
-        for file in files
-    ]
-    print_json({"files": rows, "written": [str(file.path) for file in files if file.path and file not in there]})
-
-
-def _tell_files(files: Sequence[AttachedFile], there: Sequence[AttachedFile], name: str | None) -> None:
-    """Print the names of the fetched files, one a line, with notes on renamed and failed ones."""
-    if len(files) > 1 and name is not None:
-        note(_("{count} files are called {name}").format(count=len(files), name=_line(name)))
-    for file in files:
-        if file.here != file.name and safe_name(file.name) == file.here:
-            note(
-                _("{name} is not a safe file name; here it is called {here}").format(
-                    name=_line(file.name), here=file.here
-                )
-            )
-        elif file.here != file.name:
-            note(
-                _("several files are called {name}; this one, of {agency}, is called {here}").format(
-                    name=_line(file.name), agency=file.agency, here=file.here
-                )
-            )
-        if file.problem is not None:
-            note(f"{file.here}: {spoken(file.problem.told)}")
-        elif file.missing and file.rate:
-            wait = duration_text(file.size * file.missing // file.chunks // file.rate)
-            note(_("{name} is on its way; ask again in about {time}").format(name=file.here, time=wait))
-        elif file.missing:
-            note(
-                _("{name}: {count} parts are not available now; ask again later").format(
-                    name=file.here, count=file.missing
-                )
-            )
-        else:
-            say(file.here)
-        if file in there:
-            note(_("{path} exists already, with the same content").format(path=file.path))
-    done = sum(not file.status for file in files)
-    if done < len(files) > 1:
-        note(_("{done} of {count} files are done, the others are not").format(done=done, count=len(files)))
-
-
-def _line(name: str) -> str:
-    """A name that others gave, on one line."""
-    return " ".join(name.splitlines())
+def failure_notice(file: AttachedFile) -> Notice | None:
+    """Say why a file is not available after a fetch. Return None if it is."""
+    if file.problem is not None:
+        reason = notice_of(file.problem)
+        return replace(reason, text=f"{file.here}: {reason.text}")
+    if file.missing and file.rate:
+        wait = duration_text(file.size * file.missing // file.chunks // file.rate)
+        return Notice(_("{name} is on its way; ask again in about {time}").format(name=file.here, time=wait))
+    if file.missing:
+        template = _("{name}: {count} parts are not available now; ask again later")
+        return Notice(template.format(name=file.here, count=file.missing))
+    return None

@@ -1,37 +1,72 @@
-"""Work out which fields a correction changes."""
+"""Corrects a record: works out which fields change, shows that to the officer, and signs it."""
 
 from collections.abc import Mapping, Sequence
 
+from keys.errors import UsageError
+from node.app.core.interaction import can_ask, notify
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
+from node.app.forms.amounts import leaps_are_meant
 from node.app.forms.questions import Answers, Question
+from node.app.records.write import Target, tell_readers, write_changes
+from node.text.changes import change_lines
+from node.text.labels import is_bookkeeping
+from node.text.notices import Notice
 from protocol.codec import Value
 
 
-def _at(fields: Mapping[str, Value], name: str) -> Value:
-    """The value at a dotted name."""
-    here: Value = dict(fields)
-    for part in name.split("."):
-        here = here.get(part) if isinstance(here, dict) else None
-    return here
+def correct_record(
+    session: Session, target: Target, changed: Mapping[str, Value], *, is_reviewed: bool = False
+) -> WriteResult:
+    """Sign a correction, in which None removes a field. From another agency's officer it is a proposal.
+
+    First ask about amounts that change a hundredfold, and say what changes and who will read it. `is_reviewed` means
+    that the caller has done both already. Raises UsageError if nothing is left to sign.
+    """
+    must_ask = can_ask() and not is_reviewed
+    if not changed or (must_ask and not leaps_are_meant(target.values, changed)):
+        raise UsageError("nothing was changed; nothing was written")
+    if not is_reviewed:
+        show_changes(target, changed)
+        tell_readers(session, target)
+    return write_changes(session, target, "amend", changed)
 
 
-def current_answers(type_name: str, now: Mapping[str, Value], questions: Sequence[Question]) -> Answers:
-    """A record's fields as answers to the questions of its form."""
-    asked = {question.name.partition(".")[0] for question in questions}
-    asked |= {"region"} if type_name == "seizure" else set()
-    answers = Answers(type_name, given={name: value for name, value in now.items() if name not in asked}, kept=False)
+def show_changes(target: Target, changed: Mapping[str, Value]) -> None:
+    """Show each changed field before and after. Bookkeeping fields are left out, unless nothing else changes."""
+    new_values = {name: value for name, value in changed.items() if not is_bookkeeping(name)} or changed
+    old_values = {name: target.values.get(name) for name in new_values}
+    for line in change_lines(old_values, new_values):
+        notify(Notice(line))
+
+
+def current_answers(type_name: str, fields: Mapping[str, Value], questions: Sequence[Question]) -> Answers:
+    """Return a record's fields as answers to the questions of its form. The remaining fields are in `given`."""
+    form_fields = {question.name.partition(".")[0] for question in questions}
+    form_fields |= {"region"} if type_name == "seizure" else set()
+    other_fields = {name: value for name, value in fields.items() if name not in form_fields}
+    answers = Answers(type_name, given=other_fields, kept=False)
     for question in questions:
-        value = _at(now, question.name)
+        value = _get_nested(fields, question.name)
         if question.name == "place" and type_name == "seizure":
-            value = {name: now[name] for name in ("region", "place") if name in now}
+            value = {name: fields[name] for name in ("region", "place") if name in fields}
         values = value if question.many and isinstance(value, list) else [value] if value else []
         answers.values[question.name] = list(values)
-        answers.lines[question.name] = [question.show(one) for one in values]
+        answers.lines[question.name] = [*map(question.show, values)]
     return answers
 
 
-def differences(now: Mapping[str, Value], after: Mapping[str, Value]) -> dict[str, Value]:
-    """The fields that changed; None for one that was taken away."""
-    changed = {name: value for name, value in after.items() if now.get(name) != value}
-    changed |= dict.fromkeys(name for name in now if name not in after)
+def _get_nested(fields: Mapping[str, Value], dotted_name: str) -> Value:
+    """Return the value at a name such as "window.from", or None if there is none."""
+    nested: Value = dict(fields)
+    for part in dotted_name.split("."):
+        nested = nested.get(part) if isinstance(nested, dict) else None
+    return nested
+
+
+def differences(before: Mapping[str, Value], after: Mapping[str, Value]) -> dict[str, Value]:
+    """Return the fields that changed, with None for one that was removed."""
+    changed = {name: value for name, value in after.items() if before.get(name) != value}
+    changed |= dict.fromkeys(name for name in before if name not in after)
     # The form shows a value in its own words. Those must not replace the author's while the value is the same.
     return {name: value for name, value in changed.items() if name.removesuffix("_as_written") in changed}

@@ -1,50 +1,15 @@
 """Save and restore the answers of a form that was not finished."""
 
-import re
 from collections.abc import Iterator
 from typing import Any, Final
 
-from keys.errors import UsageError
-from node.app.core.interaction import choose
 from node.app.core.officer_files import own_file, read_own, write_own
 from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.session import Session
-from node.app.forms.fields import put_field
-from node.app.forms.normalize import derive
-from node.app.forms.questions import MAY_BE_A_DAY, Answers, Question
-from node.app.forms.split_answers import items_in, people_in, plates_in
+from node.app.forms.questions import Answers
 from protocol.codec import Value
-from protocol.schema import record_problems
 
 _DRAFTS_MAX: Final = 20
-_DAY: Final = re.compile(r"\d{4}-\d{2}-\d{2}")
-
-
-def parts_of(question: Question, text: str) -> list[str]:
-    """The answers in one line: where a question takes many, a semicolon separates them, and a comma may."""
-    if not question.many:
-        return [text]
-    parts = [part.strip() for part in text.replace("\n", ";").split(";")]
-    if question.name in ("suspects", "persons"):
-        return [one for part in parts for one in people_in(part, choose)]
-    if question.name == "items":
-        return [one for part in parts for one in items_in(part)]
-    return [one for part in parts for one in plates_in(part)] if question.about == "plate" else parts
-
-
-def check_answer(question: Question, type_name: str, value: Value) -> None:
-    """Raise UsageError where the value does not fit the type's schema."""
-    is_day = question.name in MAY_BE_A_DAY and bool(_DAY.fullmatch(str(value)))  # it gets its hour later
-    if is_day or question.name in ("photos", "seized_at"):  # their readers have checked them
-        return
-    fields: dict[str, Value] = {}
-    if question.name == "place" and isinstance(value, dict):
-        fields |= value
-    else:
-        put_field(fields, question.name, [value] if question.many else value)
-    for problem in record_problems(type_name, derive(type_name, fields)):
-        if problem.field.startswith(question.name) or problem.field in fields:
-            raise UsageError(problem.told)
 
 
 def read_drafts(session: Session) -> dict[str, Value]:
@@ -65,6 +30,7 @@ def drafts_of(session: Session, type_name: str) -> Iterator[Answers]:
                 int(began),
                 unfinished=str(draft.get("unfinished") or ""),
                 typed=str(draft.get("typed") or ""),
+                is_for_everybody=bool(draft.get("is_for_everybody")),
             )
 
 
@@ -82,6 +48,7 @@ def keep(session: Session, answers: Answers, *, readers: Readers = None) -> None
         "given": answers.given,
         "unfinished": answers.unfinished,
         "typed": answers.typed,
+        "is_for_everybody": answers.is_for_everybody,
     }
     write_own(own_file(session, "drafts"), dict(sorted(drafts.items())[-_DRAFTS_MAX:]))
 

@@ -5,8 +5,7 @@ The answer is a link, `same_event` or `other_event`. A new record carries it, so
 
 from collections.abc import Mapping, Sequence
 from functools import cached_property
-from textwrap import wrap
-from typing import Any, Final, cast
+from typing import Final, cast
 
 from keys.errors import HamkorError
 from keys.keyfile import KeyOwner
@@ -14,13 +13,15 @@ from ledger.records.field_values import time_ms
 from ledger.search.likeness import OTHER_EVENT, SAME_EVENT, SeizureFacts, SeizurePool, added_amounts, day_number
 from ledger.search.sqlite.index_rows import doc_row, seizure_plates
 from node.api.arguments import LIMIT_MAX
-from node.app.core.interaction import Unranked, can_ask, choose
+from node.api.calls.rows import FieldValue
+from node.api.calls.seizures import SeizureBrief, SeizureBriefsRequest, SeizureFactsRequest
+from node.api.request import send
+from node.app.core.interaction import Unranked, can_ask, choose, notify
 from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.session import Session
-from node.app.reading.reader import answer_map
-from node.cli.terminal.output import note, room
-from node.text.i18n import _, spoken
+from node.text.i18n import _
 from node.text.labels import page_lines, value_text
+from node.text.notices import Notice, notice_of
 from protocol.body import encode_record
 from protocol.codec import Value
 from protocol.frame import Draft
@@ -40,17 +41,16 @@ def seizure_text(fields: Mapping[str, Value]) -> str:
     return ", ".join(value_text(part) for part in (time, place, fields.get("vehicles"), fields.get("items")) if part)
 
 
-def report_text(brief: Mapping[str, Any]) -> str:
-    """The same with its id and unit. brief: as the requests in `node/requests/handlers/seizures.py` give it."""
+def report_text(brief: SeizureBrief) -> str:
+    """The same with its id and unit."""
     author = brief["author"]
     return f"{brief['short']} {author['unit'] or author['agency']}: {seizure_text(brief['fields'])}"
 
 
 def show_pair(pair: tuple[str, str]) -> None:
     """Two reports, one under the other."""
-    for mark, text in zip(("  ", "≈ "), pair, strict=True):
-        for line in wrap(text, room(), initial_indent=mark, subsequent_indent="    "):
-            note(line)
+    for mark, text in zip(("   ", " ≈ "), pair, strict=True):  # a terminal wraps indented lines further in
+        notify(Notice(mark + " ".join(text.split())))
 
 
 def ask_same(pairs: Sequence[tuple[str, str]]) -> list[str]:
@@ -73,7 +73,7 @@ def _show_first(pairs: Sequence[tuple[str, str]]) -> None:
     for pair in pairs[:_LISTED]:
         show_pair(pair)
     if len(pairs) > _LISTED:
-        note(_("and {count} more").format(count=len(pairs) - _LISTED))
+        notify(Notice(_("and {count} more").format(count=len(pairs) - _LISTED)))
 
 
 class TwinCheck:
@@ -93,15 +93,15 @@ class TwinCheck:
         try:
             twins = {} if self._session.json else self._twins([fields for fields, _draft in records])
         except HamkorError as error:  # a broken index must not keep anybody from writing
-            self._warn(spoken(error.told))
+            self._warn(notice_of(error))
             return result
         if not twins:
             return result
-        note(_("Perhaps reported by another unit already: {count}").format(count=len(twins)))
+        notify(Notice(_("Perhaps reported by another unit already: {count}").format(count=len(twins))))
         pairs = [(seizure_text(records[at][0]), report_text(twin)) for at, twin in twins.items()]
         if not self._ask:
             _show_first(pairs)
-            note(_("They count twice until both sides answer: hamkor same"))
+            notify(Notice("", _("They count twice until both sides answer: hamkor same")))
             return result
         for (at, twin), relation in zip(twins.items(), ask_same(pairs), strict=True):
             if relation:
@@ -110,11 +110,11 @@ class TwinCheck:
                 result[at] = fields, ("record", encode_record("seizure", fields), ())
         return result
 
-    def twin_of(self, fields: Mapping[str, Value]) -> dict[str, Any] | None:
+    def twin_of(self, fields: Mapping[str, Value]) -> SeizureBrief | None:
         """Another unit's report that resembles this seizure and is not among its links."""
         return self._twins([fields]).get(0)
 
-    def _twins(self, records: Sequence[Mapping[str, Value]]) -> dict[int, dict[str, Any]]:
+    def _twins(self, records: Sequence[Mapping[str, Value]]) -> dict[int, SeizureBrief]:
         """The twin of each record that has one, by its place in `records`."""
         days = {
             at: day_number(time_ms(happened(fields)) or 0)
@@ -124,15 +124,16 @@ class TwinCheck:
             and not is_sealed(fields, readers=self._readers)  # even its day is no business of this node
         }
         self._fetch({day + step for day in set(days.values()) for step in (-1, 0, 1)})
-        ids: dict[int, Value] = {}
+        ids: dict[int, bytes] = {}
         for at in days if self._held else ():
             linked = {bytes.fromhex(link["to"]) for link in _links(records[at])}
             if twin := self._pool.take_twin(self._facts(records[at]), linked):
                 ids[at] = twin.record
-        briefs: list[Any] = []
+        briefs: list[SeizureBrief | None] = []
         for start in range(0, len(ids), LIMIT_MAX):
             part = list(ids.values())[start : start + LIMIT_MAX]
-            briefs += cast("list[Any]", self._session.ask("seizure_briefs", records=part))
+            part_briefs = send(self._session, SeizureBriefsRequest(records=part))
+            briefs += part_briefs
         return {at: brief for at, brief in zip(ids, briefs, strict=True) if brief}
 
     @cached_property
@@ -145,29 +146,30 @@ class TwinCheck:
         return SeizureFacts(b"", self._owner.agency, self._owner.unit, at_ms, region, plates, amounts)
 
     def _fetch(self, days: set[int]) -> None:
-        new: list[Value] = [*sorted(days - self._days)]
+        new = sorted(days - self._days)
         if not new:
             return
         self._days |= days
         with self._session.node() as node:
             for start in range(0, len(new), _DAYS_AT_ONCE):
                 if self._held >= _HELD_MAX:
-                    self._warn(_("there are too many"))
+                    self._warn(Notice(_("there are too many")))
                     return
                 part, owner = new[start : start + _DAYS_AT_ONCE], self._owner
-                answer = answer_map(node.ask("seizure_facts", days=part, agency=owner.agency, unit=owner.unit))
-                for record, agency, unit, at_ms, region, plates, texts in cast("list[Any]", answer["rows"]):
+                answer = send(node, SeizureFactsRequest(days=part, agency=owner.agency, unit=owner.unit))
+                for record, agency, unit, at_ms, region, plates, texts in answer["rows"]:
                     amounts = [(drug, measure, float(amount)) for drug, measure, amount in texts]
                     self._pool.add(SeizureFacts(record, agency, unit, at_ms, region, plates, amounts))
                     self._held += 1
                 if answer["more"]:
-                    self._warn(_("there are too many"))
+                    self._warn(Notice(_("there are too many")))
 
-    def _warn(self, why: str) -> None:
+    def _warn(self, reason: Notice) -> None:
         if not self._warned:
-            note(_("not compared with all seizures of other units: {why}").format(why=why))
+            text = _("not compared with all seizures of other units: {why}").format(why=reason.text)
+            notify(Notice(text, reason.advice))
         self._warned = True
 
 
-def _links(fields: Mapping[str, Value]) -> list[Any]:
-    return cast("list[Any]", fields.get("links", []))
+def _links(fields: Mapping[str, Value]) -> list[FieldValue]:
+    return cast("list[FieldValue]", fields.get("links", []))

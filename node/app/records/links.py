@@ -1,18 +1,17 @@
 """Link records, and declare two seizures to be one event."""
 
-from typing import Any, cast
+from collections.abc import Sequence
 
 from keys.errors import UsageError
+from keys.translatable import told
 from ledger.records.document import LINK
 from ledger.search.likeness import OTHER_EVENT, SAME_EVENT
-from node.app.core.interaction import can_ask
+from node.api.calls.seizures import SeizureBrief, SeizureQuestionsAnswer, SeizureQuestionsRequest
+from node.api.request import send
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.reading.reader import answer_map
-from node.app.records.duplicates import ask_same, report_text, show_pair
+from node.app.records.duplicates import ask_same, report_text
 from node.app.records.write import target_of, write_step
-from node.cli.terminal.output import note, print_json
-from node.text.i18n import _
 from protocol.body import encode_step
 from protocol.codec import Value
 from protocol.entry import EntryId
@@ -22,8 +21,8 @@ from protocol.frame import Draft
 def write_link(session: Session, prefix: str, other: str, relation: str, *, remove: bool) -> WriteResult:
     """Write the step that links two records, or takes the link away."""
     source = target_of(session, prefix, content=remove)
-    named = _("{id} is sealed, and this link would reveal it in plain").format(id=other)
-    target = target_of(session, other, sealed="" if source.mine is not None else named)
+    refusal = told("{id} is sealed, and this link would reveal it in plain", id=other)
+    target = target_of(session, other, sealed="" if source.mine is not None else refusal)
     if source.record == target.record:
         raise UsageError("a record cannot be linked to itself")
     if relation == "same_event" and {source.type, target.type} != {"seizure"}:
@@ -35,34 +34,22 @@ def write_link(session: Session, prefix: str, other: str, relation: str, *, remo
     return write_step(session, source, "link", fields, source.refs([slot] if remove else []))
 
 
-def same(session: Session, *, id_: str | None, other: str | None, remove: bool, no: bool = False) -> int | WriteResult:
-    """`same`: two seizures are one event; sure once officers of both records' agencies have said so."""
-    if id_ and other:
-        return write_link(session, id_, other, OTHER_EVENT if no else SAME_EVENT, remove=remove)
-    if id_ or remove or no:
-        raise UsageError("name both seizures: hamkor same ID ID")
-    return _answer_open_pairs(session)
+def same(session: Session, *, id_: str, other: str, remove: bool, no: bool = False) -> WriteResult:
+    """Declare two seizures to be one event, or with `no` two. They count once when both agencies have said so."""
+    return write_link(session, id_, other, OTHER_EVENT if no else SAME_EVENT, remove=remove)
 
 
-def _answer_open_pairs(session: Session) -> int | WriteResult:
-    """Go through what others ask of this agency, and what looks alike. Exit 1 if there is nothing."""
-    answer = answer_map(session.ask("seizure_questions", agency=session.key[1].agency, alike=True))
-    pairs = cast("list[list[dict[str, Any]]]", answer["pairs"])
-    if session.json:
-        print_json(answer)
-        return 0 if pairs else 1
-    if answer["more"]:
-        note(_("not compared with all seizures of other units: {why}").format(why=_("there are too many")))
-    note(_("Perhaps reported by another unit already: {count}").format(count=len(pairs)))
-    texts = [(report_text(ours), report_text(theirs)) for ours, theirs in pairs]
-    if not can_ask() or not pairs:
-        for (ours, theirs), text in zip(pairs, texts, strict=True):
-            show_pair(text)
-            note(f"    hamkor same {ours['short']} {theirs['short']} [--no]")
-        return 0 if pairs else 1
+def find_open_pairs(session: Session) -> SeizureQuestionsAnswer:
+    """Return this agency's seizures that another agency calls the same as its own, or that look the same."""
+    return send(session, SeizureQuestionsRequest(agency=session.key[1].agency, alike=True))
+
+
+def answer_open_pairs(session: Session, pairs: Sequence[Sequence[SeizureBrief]]) -> WriteResult:
+    """Ask whether each pair (our report, their report) is one seizure, and write the answers as links."""
+    relations = ask_same([(report_text(own_report), report_text(twin)) for own_report, twin in pairs])
     drafts: list[Draft] = []
-    for (ours, theirs), relation in zip(pairs, ask_same(texts), strict=True):
+    for (own_report, twin), relation in zip(pairs, relations, strict=True):
         if relation:
-            record = EntryId(bytes.fromhex(ours["id"]))
-            drafts.append(("step", encode_step(record, "link", {"to": theirs["id"], "relation": relation}), (record,)))
+            record = EntryId(bytes.fromhex(own_report["id"]))
+            drafts.append(("step", encode_step(record, "link", {"to": twin["id"], "relation": relation}), (record,)))
     return WriteResult(tuple(session.write("step", drafts) if drafts else ()))

@@ -1,8 +1,7 @@
 """Accept or decline other agencies' proposals, and settle conflicts."""
 
-from typing import cast
-
 from keys.errors import UsageError
+from keys.translatable import told
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.records.write import target_of, write_changes, write_step
@@ -24,9 +23,11 @@ def accept(session: Session, *, id_: str, decline: str | None) -> WriteResult:
     if decline is not None:
         fields: dict[str, Value] = {"proposal": proposal, **({"reason": decline} if decline else {})}
         return write_step(session, target, "decline", fields, target.refs([], proposal))
-    changed = cast("dict[str, Value]", target.proposals[proposal]["set"])
+    changed = target.proposals[proposal]["set"]
     if not changed:  # to retract it
-        raise UsageError("this proposes to take the record back: do so with hamkor retract, or use --decline")
+        raise UsageError(
+            "this proposes to take the record back", hint=told("do so with hamkor retract, or use --decline")
+        )
     return write_changes(session, target, "accept", changed, proposal)
 
 

@@ -1,39 +1,48 @@
 """Comment on a record, retract it or restore it."""
 
+from typing import Literal
+
 from keys.errors import UsageError
+from keys.translatable import told, with_advice
 from ledger.records.document import RETRACTED
 from node.app.core.interaction import can_ask
-from node.app.core.plain_text_rules import refuse_editor
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.core.typed_text import text_to_sign
-from node.app.forms.fields import edited_fields
 from node.app.records.write import Target, target_of, write_sealed_step, write_step
-from node.cli.terminal.editor import typed
-from node.cli.terminal.output import note
 from node.text.i18n import _
+from node.text.notices import Notice
 from protocol.codec import Value
 
 
 def comment(
-    session: Session, *, id_: str, text: list[str], edit: bool, readers: list[str] | None = None
+    session: Session,
+    *,
+    id_: str,
+    text: list[str],
+    readers: list[str] | None = None,
+    edit: Literal[False] = False,
 ) -> WriteResult:
-    """`comment`."""
-    refusal = _("a comment on a sealed record is for all its readers: leave out --to, or add readers with hamkor tell")
-    target = target_of(session, id_, sealed=refusal if readers else "")
-    if edit:
-        refuse_editor(sealed=target.mine is not None or bool(readers))
-        with typed(session, f"{target.record.hex()[:10]}-comment") as kept:
-            return _comment(session, target, edited_fields({"text": " ".join(text)}, [], kept).get("text"))
-    with text_to_sign(
-        session, text, _("Comment?"), target.record.hex(), secret=target.is_secret or bool(readers)
-    ) as words:
-        if readers and words:
-            return write_sealed_step(session, target, "comment", {"text": words}, readers)
-        return _comment(session, target, words)
+    """Add a comment to a record, asking for the text if there is none. With `readers`, it is sealed for them."""
+    target = comment_target(session, id_, readers)
+    is_secret = target.is_secret or bool(readers)
+    with text_to_sign(session, text, _("Comment?"), target.record.hex(), secret=is_secret) as comment_text:
+        if readers and comment_text:
+            return write_sealed_step(session, target, "comment", {"text": comment_text}, readers)
+        return write_comment(session, target, comment_text)
 
 
-def _comment(session: Session, target: Target, text: Value) -> WriteResult:
+def comment_target(session: Session, id_: str, readers: list[str] | None) -> Target:
+    """Return the record to comment on. Raises UsageError if readers are named for a comment on a sealed record."""
+    refusal = with_advice(
+        told("a comment on a sealed record is for all its readers"),
+        told("leave out --to, or add readers with hamkor tell"),
+    )
+    return target_of(session, id_, sealed=refusal if readers else "")
+
+
+def write_comment(session: Session, target: Target, text: Value) -> WriteResult:
+    """Write a comment that all readers of the record can read. Raises UsageError if the text is empty."""
     if not text:
         raise UsageError("a comment needs words, or --edit")
     return write_step(session, target, "comment", {"text": text})
@@ -59,7 +68,8 @@ def retract(
         if target.mine is None or keep_text or not can_hide or not (hide or can_ask()):
             written = write_step(session, target, "retract", {"reason": text}, refs)
             if can_hide and not keep_text:
-                note(_("Its readers still see its text. To hide it at other agencies, repeat this with --hide."))
+                advice = _("To hide it at other agencies, repeat this with --hide.")
+                return written.with_notices(Notice(_("Its readers still see its text."), advice))
             return written
         written = write_step(session, target, "retract", {"reason": text, "hide": True}, refs)
     from node.app.sealing.withdrawal import report_withdrawal  # imported late: most records are plain

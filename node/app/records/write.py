@@ -1,31 +1,31 @@
 """Writes records and steps. Each is checked against its type's schema before it is signed."""
 
 import re
-import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
-from functools import partial
 from typing import TYPE_CHECKING, Final, cast
 
 from keys.errors import LocalError, UsageError
+from keys.translatable import told
 from ledger.records.document import FIELD
 from ledger.records.field_values import names
+from node.api.calls.records import OpenProposal, RecordAnswer, RecordRequest
+from node.api.request import as_value, send
 from node.app.core.input_errors import digits, misuse
-from node.app.core.interaction import agreed, can_ask
+from node.app.core.interaction import agreed, can_ask, notify
 from node.app.core.officer_files import own_file, read_own, write_own
 from node.app.core.plain_text_rules import Readers, is_sealed, refuse_mark
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.normalize import derive, fill_record, fill_step, fit, keep_words
 from node.app.reading.purpose import ask_to_write, asked
-from node.app.reading.reader import answer_map
 from node.app.reading.record_ids import whole_ids
 from node.app.records.addressees import ADDRESSED, check_units
-from node.cli.terminal.output import note
 from node.client import Node
 from node.system.clock import wall_ms
-from node.text.i18n import _, spoken
-from node.text.notices import Notice
+from node.text.i18n import _
+from node.text.notices import Notice, notice_of
 from node.text.record_state import state_word
 from protocol.body import encode_record, encode_step, parse_step
 from protocol.codec import Value
@@ -33,7 +33,7 @@ from protocol.compartment import Definition
 from protocol.entry import EntryId
 from protocol.frame import Draft
 from protocol.limits import REFS_MAX
-from protocol.schema import Problem, record_problems, resolve, step_problems, type_names, type_schema
+from protocol.schema import Problem, record_problems, step_problems, type_names, type_schema
 
 if TYPE_CHECKING:
     from node.client.sealed_access import Mine
@@ -54,7 +54,7 @@ class Target:
     live: Mapping[str, Sequence[str]]
     values: dict[str, Value]
     conflicting: Mapping[str, Sequence[Sequence[Value]]]
-    proposals: Mapping[str, Mapping[str, Value]]
+    proposals: Mapping[str, OpenProposal]
     mine: "Mine | None" = None  # of a sealed record: what the officer's key opens
     readers: Definition | None = None  # its readers, for whom steps on it are sealed too
     unit: str = ""  # of its author
@@ -76,13 +76,13 @@ class Target:
 def check(problems: Sequence[Problem], what: str) -> None:
     """Tell every problem, then raise UsageError where there is any."""
     for problem in problems:
-        note(spoken(problem.told))
+        notify(notice_of(problem.told))
     if problems:
         raise UsageError(
-            "nothing was written: {count} fields of {what} are not right; see: hamkor types {type}",
+            "nothing was written: {count} fields of {what} are not right",
             count=len(problems),
             what=what,
-            type=what.split(maxsplit=1)[0],
+            hint=told("see: hamkor types {type}", type=what.split(maxsplit=1)[0]),
         )
 
 
@@ -116,7 +116,7 @@ def tell_readers(session: Session, target: Target) -> None:
     """Say at a terminal, before the officer decides to sign, that every agency reads a step on a plain record."""
     if target.mine is None and can_ask() and not session.json:
         session.memory.readers_shown = _("Every agency will read it.")
-        note(session.memory.readers_shown)
+        notify(Notice(session.memory.readers_shown))
 
 
 def write_steps(session: Session, target: Target, drafts: list[Draft]) -> WriteResult:
@@ -126,25 +126,28 @@ def write_steps(session: Session, target: Target, drafts: list[Draft]) -> WriteR
         units = target.to if session.key[1].unit == target.unit else [target.unit]
         addressees = frozenset(filter(None, units))
     if target.mine is None or target.readers is None:
-        _warn_of_erasure(session, target, drafts)
-        return WriteResult(tuple(session.write("step", drafts)), addressees)
+        with _erasure_warning(session, target, drafts):
+            return WriteResult(tuple(session.write("step", drafts)), addressees)
     from node.app.reading.sealed import seal
 
     with session.node() as node:
         return WriteResult(tuple(seal(session, node, target.mine, target.readers, drafts)), addressees)
 
 
-def _warn_of_erasure(session: Session, target: Target, drafts: list[Draft]) -> None:
-    """Tell an officer at a terminal, once, that what they add to another agency's record is erased with it."""
-    if session.json or session.key[1].agency == target.agency or not sys.stderr.isatty():
-        return
-    path = own_file(session, "seen")
-    seen = read_own(path)
-    if _WARNED not in seen and any(parse_step(body).step in _FINDINGS for _kind, body, _refs in drafts):
-        text = _("If {agency} erases this record, your comments, replies and files on it go too.")
-        advice = _("Keep your findings in a record of your own, and link the two (hamkor link).")
-        note(f"{text.format(agency=target.agency)} {advice}")
-        write_own(path, seen | {_WARNED: True})
+@contextmanager
+def _erasure_warning(session: Session, target: Target, drafts: list[Draft]) -> Iterator[None]:
+    """Warn that what an officer adds to another agency's record is erased with it, until one such step is written."""
+    is_due = can_ask() and not session.json and session.key[1].agency != target.agency
+    is_due = is_due and any(parse_step(body).step in _FINDINGS for _kind, body, _refs in drafts)
+    is_due = is_due and _WARNED not in read_own(own_file(session, "seen"))
+    if is_due:
+        risk = _("If {agency} erases this record, your comments, replies and files on it go too.")
+        remedy = _("Keep your findings in a record of your own, and link the two.")
+        notify(Notice(f"{risk.format(agency=target.agency)} {remedy}", command="hamkor link"))
+    yield
+    if is_due:
+        path = own_file(session, "seen")
+        write_own(path, read_own(path) | {_WARNED: True})
 
 
 def write_sealed_step(
@@ -161,6 +164,13 @@ def write_record(
 ) -> WriteResult:
     """Write one record of a type. to_units: it is refused where a unit that it is for does not exist."""
     filled = whole_ids(session, type_name, fill_record(type_name, fields, session.key[1], wall_ms()))
+    return write_filled_record(session, type_name, filled, to_units=to_units, readers=readers)
+
+
+def write_filled_record(
+    session: Session, type_name: str, filled: Mapping[str, Value], *, to_units: bool = False, readers: Readers = None
+) -> WriteResult:
+    """Check and write one record whose fields come from `fill_record`. The options are those of `write_record`."""
     check(record_problems(type_name, filled), type_name)
     if type_name in ADDRESSED:
         with session.node() as node:
@@ -209,22 +219,25 @@ def target_of(session: Session, prefix: str, *types: str, sealed: str = "", cont
     sealed: the reason to refuse a sealed record; if empty, steps on one are sealed for the same readers.
     content: the record's content is needed. For a marked record, that is logged as a reading.
     """
+    request = RecordRequest(prefix=digits(prefix))
     with session.node() as node:
-        asks = partial(ask_to_write, session, node) if content else node.ask
-        found = asks("record", prefix=digits(prefix))
-        if not isinstance(found, dict):
+        if content:
+            answer = request.answer_from(ask_to_write(session, node, request.op, **request.fields()))
+        else:
+            answer = send(node, request)
+        if answer is None:
             from node.app.reading.suggestions import no_such
 
-            raise no_such(node, digits(prefix))
-        if "sealed" in found:
-            if sealed:
-                raise UsageError(sealed)
+            raise no_such(node, request.prefix)
+        if "record" in answer:
+            target = _to_target(answer)
+        elif sealed:
+            raise UsageError(sealed)
+        else:
             from node.app.reading.sealed import sealed_target
 
-            found, mine, readers = sealed_target(session, node, str(found["sealed"]))
-            target = replace(_target(found, prefix), mine=mine, readers=readers)
-        else:
-            target = _target(found, prefix)
+            decrypted, decrypted_view, readers = sealed_target(session, node, answer["sealed"])
+            target = replace(_to_target(cast("RecordAnswer", decrypted)), mine=decrypted_view, readers=readers)
     if types and target.type not in types:
         raise UsageError(
             "{id} is of type {type}; this is for {types}", id=prefix, type=target.type, types=", ".join(types)
@@ -244,39 +257,29 @@ def shown_target(session: Session, *, id_: str) -> Target:
 
 def find_target(node: Node, prefix: str) -> Target:
     """Like `target_of`, with a node at hand; for programs that were written against 0.1."""
-    found = node.ask("record", prefix=digits(prefix))
-    if isinstance(found, dict) and "sealed" in found:
+    answer = send(node, RecordRequest(prefix=digits(prefix)))
+    if answer is None:
+        raise LocalError("no entry here begins with {id}", id=prefix, hint=told("look for it with: hamkor find WORDS"))
+    if "record" not in answer:
         raise UsageError("{id} is sealed, and this link would reveal it in plain", id=prefix)
-    return _target(found, prefix)
+    return _to_target(answer)
 
 
-def _target(found: Value, prefix: str) -> Target:
-    if not isinstance(found, dict):
-        raise LocalError("no entry here begins with {id}; look for it with: hamkor find WORDS", id=prefix)
+def _to_target(answer: RecordAnswer) -> Target:
     return Target(
-        EntryId(cast("bytes", found["record"])),
-        str(found["type"]),
-        str(found["agency"]),
-        str(found["marked"]),
-        str(found["named"]),
-        cast("dict[str, list[str]]", found["live"]),
-        cast("dict[str, Value]", found["values"]),
-        cast("dict[str, list[list[Value]]]", found["conflicting"]),
-        cast("dict[str, dict[str, Value]]", found["proposals"]),
-        unit=str(answer_map(found.get("author") or {}).get("unit", "")),
-        to=names(found.get("to")),
-        state=state_word(found),
+        EntryId(answer["record"]),
+        answer["type"],
+        answer["agency"],
+        answer["marked"],
+        answer["named"],
+        answer["live"],
+        answer["values"],
+        answer["conflicting"],
+        answer["proposals"],
+        unit=answer.get("author", {}).get("unit", ""),  # a node of an older release leaves it out
+        to=names(as_value(answer.get("to"))),
+        state=state_word(answer),
     )
-
-
-def editor_hints(type_name: str) -> list[str]:
-    """The comment lines that an editor shows above the fields of a type."""
-    schema = type_schema(type_name)
-    lines = [_("Lines that begin with # are ignored. Save and quit to write; quit unchanged to cancel.")]
-    for name, field in schema["properties"].items():
-        mark = "*" if name in schema["required"] else " "
-        lines.append(f"{mark} {name}: {resolve(field).get('description', '')}")
-    return lines
 
 
 def write_changes(

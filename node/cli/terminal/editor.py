@@ -1,18 +1,25 @@
 """Keeps an editor's text in a file beside the officer's key until it is in the ledger, whatever fails."""
 
+import json
 import os
 import shlex
 import subprocess
-from collections.abc import Iterator
+import sys
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
-from keys.errors import LocalError
+from keys.errors import LocalError, UsageError
 from keys.files import replace_file
+from keys.translatable import told
 from node.app.core.officer_files import own_file
 from node.app.core.session import Session
+from node.app.forms.fields import parse_json
 from node.cli.terminal.output import note
-from node.text.i18n import _
+from node.text.i18n import _, spoken
+from protocol.codec import Value
+from protocol.schema import resolve, type_schema
 
 _BYTES_MAX = 1 << 24
 
@@ -36,8 +43,7 @@ class Typed:
         except UnicodeDecodeError:
             raise LocalError("{path} is not UTF-8 text", path=self.path) from None
         except OSError as error:
-            why = _("the editor {editor} cannot be run: {why}").format(editor=editor, why=error.strerror)
-            raise LocalError(why) from None
+            raise LocalError("the editor {editor} cannot be run: {why}", editor=editor, why=error) from None
         if found == text and not self.before:
             self.forget()
         if status != 0:
@@ -61,3 +67,48 @@ def typed(session: Session, about: str) -> Iterator[Typed]:
             note(_("what you typed is kept, in {path}: to continue, run the same command again").format(path=text.path))
         raise
     text.forget()
+
+
+def edited_fields(fields: Mapping[str, Value], about: list[str], typed: Typed | None = None) -> dict[str, Value]:
+    """The fields as a person leaves them in $VISUAL or $EDITOR, as JSON. Raises LocalError where they gave up.
+
+    about: lines of explanation; lines that begin with '#' are dropped.
+    typed: keeps the text, so that an unsent draft is offered again; None: keep nothing.
+    Invalid JSON reopens the editor with the mistake named, until it is valid or left unchanged.
+    """
+    if typed is None:
+        with TemporaryDirectory(prefix="hamkor-") as folder:
+            return edited_fields(fields, about, Typed(Path(folder) / "fields.json"))
+    lines = [json.dumps(fields, ensure_ascii=False, indent=2), "", *(f"# {line}" for line in about)]
+    before = "\n".join(lines) + "\n"
+    if again := typed.before:
+        message = _("you typed this before and did not send it: save and quit to send it, or empty the file")
+        before = f"# {message}\n" + "\n".join(line for line in again.split("\n") if not line.startswith(f"# {message}"))
+    while True:
+        after = typed.edit(before)
+        text = "\n".join(line for line in after.split("\n") if not line.lstrip().startswith("#"))
+        if (after == before and not again) or not text.strip():
+            typed.forget()
+            raise LocalError("nothing was changed; nothing was written")
+        try:
+            value = parse_json(text)
+        except json.JSONDecodeError as error:
+            why = told("line {line} is not JSON: {why}; nothing was written", line=error.lineno, why=error.msg)
+        else:
+            if isinstance(value, dict):
+                return value
+            why = told("the fields are one JSON object; nothing was written")
+        if not sys.stdin.isatty():
+            raise UsageError(why)
+        again = ""
+        before = f"# {spoken(why)}\n{text.strip()}\n\n" + "".join(f"# {line}\n" for line in about)
+
+
+def editor_hints(type_name: str) -> list[str]:
+    """The comment lines that an editor shows above the fields of a type."""
+    schema = type_schema(type_name)
+    lines = [_("Lines that begin with # are ignored. Save and quit to write; quit unchanged to cancel.")]
+    for name, field in schema["properties"].items():
+        mark = "*" if name in schema["required"] else " "
+        lines.append(f"{mark} {name}: {resolve(field).get('description', '')}")
+    return lines

@@ -11,25 +11,27 @@ from dataclasses import replace
 from typing import Final
 
 from keys.errors import HamkorError
-from node.app.core.interaction import choose
 from node.app.core.plain_text_rules import Readers
 from node.app.core.session import Session
 from node.app.forms.defaults import implied, menu, offered
-from node.app.forms.parse_values import checked_item
 from node.app.forms.prompts import code_explained
 from node.app.forms.questions import Answers, Question, asked_first
-from node.app.forms.split_answers import plate_and_words
 from node.app.reading.prior_records import known
-from node.app.reading.record_ids import whole_ids
-from node.app.records.drafts import check_answer, keep, parts_of
+from node.app.records.drafts import keep
+from node.app.submission.answers import (
+    add_implied_answers,
+    describe_plate_words,
+    move_plate_words,
+    read_answer,
+    split_line,
+)
 from node.cli.terminal.output import alarm, note, room
 from node.cli.terminal.prompt import line, yes_or_no
 from node.cli.views.form_summary import show_summary
-from node.text.formatting import short_ids
+from node.text.formatting import fit, short_ids
 from node.text.i18n import _, noted, spoken
 from node.text.labels import code_label
 from protocol.codec import Value
-from protocol.schema import type_schema
 
 BACK: Final = "<"
 _TAKE: Final = "="
@@ -69,38 +71,8 @@ def fill_in(session: Session, questions: Sequence[Question], answers: Answers, *
     first = [question for question in asked_first(answers.type, questions) if question.name not in known_already]
     left_open = [question for question in questions if question.name == answers.unfinished and question not in first]
     ask_all(session, [*first, *left_open], answers, readers=readers)
-    _take_implied(session, questions, answers)
-    _move_plate_words(questions, answers)
-
-
-def _plate_and_words(question: Question, answers: Answers, text: str) -> tuple[str, str]:
-    """(the answer, the words beside a plate). There are such words only where the record has a text to keep them."""
-    has_room = question.about == "plate" and "narrative" in type_schema(answers.type)["properties"]
-    return plate_and_words(text) if has_room else (text, "")
-
-
-def _move_plate_words(questions: Sequence[Question], answers: Answers) -> None:
-    """Add the words beside each plate to the record's text; with the plate, if there are several."""
-    for question in questions:
-        lines = answers.lines.get(question.name, [])
-        for at, typed in enumerate(lines):
-            lines[at], words = _plate_and_words(question, answers, typed)
-            if not words:
-                continue
-            words = f"{lines[at]}: {words}" if len(lines) > 1 else words
-            if "narrative" in answers.given:
-                answers.given["narrative"] = f"{answers.given['narrative']}; {words}"
-            else:
-                text = "; ".join([*map(str, answers.values.get("narrative", ())), words])
-                answers.lines["narrative"], answers.values["narrative"] = [text], [text]
-
-
-def _take_implied(session: Session, questions: Sequence[Question], answers: Answers) -> None:
-    found = implied(session, answers)
-    for question in questions:
-        if question.name in found and question.name not in answers.values and not answers.is_given(question):
-            value = question.read(found[question.name])
-            answers.lines[question.name], answers.values[question.name] = [question.show(value)], [value]
+    add_implied_answers(session, questions, answers)
+    move_plate_words(questions, answers)
 
 
 def review(
@@ -132,10 +104,10 @@ def review(
         if region and answers.values.get("region") == [region] and implied(session, answers).get("region") != region:
             answers.values.pop("region")  # it followed from a place that is changed
             answers.lines.pop("region")
-            _take_implied(session, [one for one in questions if one.name == "region"], answers)
+            add_implied_answers(session, [one for one in questions if one.name == "region"], answers)
         if is_new:
-            _take_implied(session, questions, answers)
-        _move_plate_words(questions, answers)
+            add_implied_answers(session, questions, answers)
+        move_plate_words(questions, answers)
         keep(session, answers, readers=readers)
 
 
@@ -185,13 +157,14 @@ def _ask(
             alarm("  " + _("this is needed"))
             continue
         answers.unfinished, answers.typed = question.name, said  # to take it apart may take a question
-        parts = [_picked(part, picks) for part in ([said] if said in before else parts_of(question, said)) if part]
+        parts = [_picked(part, picks) for part in ([said] if said in before else split_line(question, said)) if part]
         for at, part in enumerate(parts):
             answers.unfinished, answers.typed = question.name, "; ".join(parts[at:])  # to read it may take a question
             try:
                 stood = part in before
-                value = values[before.index(part)] if stood else _read(session, question, answers, part, values)
-                check_answer(question, answers.type, value)
+                value = (
+                    values[before.index(part)] if stood else read_answer(session, answers.type, question, part, values)
+                )
             except HamkorError as error:
                 alarm("  " + spoken(error.told))
                 note("  " + _("Edit the line, then Enter. Ctrl-U empties it."))
@@ -234,6 +207,8 @@ def _prompt(start: str, typed: str) -> str:
 def _show_menu(question: Question, picks: Sequence[tuple[str, str]]) -> bool:
     """Print a question with its numbered answers; False where it has none."""
     texts = [code_explained(question.name, code) for code in question.allowed.split()] or [text for _one, text in picks]
+    if question.name == "record":
+        texts = [fit(text, room() - 8) for text in texts]
     if texts:
         note(_title(question) + (" " + _("(a number, or type it)") if picks else ""))
     for number, text in enumerate(texts, 1):
@@ -244,13 +219,6 @@ def _show_menu(question: Question, picks: Sequence[tuple[str, str]]) -> bool:
 
 def _picked(text: str, picks: Sequence[tuple[str, str]]) -> str:
     return next((one for number, (one, _shown) in enumerate(picks, 1) if text == str(number)), text)
-
-
-def _read(session: Session, question: Question, answers: Answers, text: str, earlier: Sequence[Value]) -> Value:
-    """The value of an answer. The first digits of an id, as screens show them, become the whole id."""
-    text = _plate_and_words(question, answers, text)[0]
-    value = checked_item(text, choose, earlier) if question.name == "items" else question.read(text)
-    return value if question.many else whole_ids(session, answers.type, {question.name: value})[question.name]
 
 
 def _hint(question: Question, offer: str) -> str:
@@ -269,5 +237,5 @@ def _say_known(
         note("    " + known(session, question.about, text))
     elif text != typed and question.name != "photos":
         note("    = " + text)
-    if words := _plate_and_words(question, answers, typed)[1]:
-        note("    " + _("«{words}» is added to the text of the record").format(words=words))
+    if remark := describe_plate_words(answers.type, question, typed):
+        note("    " + remark)

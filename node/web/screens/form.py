@@ -8,30 +8,29 @@ from typing import Final
 from starlette.responses import JSONResponse, Response
 
 from keys.errors import UsageError
-from ledger.records.field_values import names
+from keys.translatable import Told
+from node.api.calls.members import UnitsRequest
+from node.api.request import send
 from node.app.core.input_errors import digits
-from node.app.core.interaction import confirmed
 from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.results import WriteResult
-from node.app.forms.amounts import leaps_are_meant
-from node.app.forms.normalize import fill_record
+from node.app.forms.defaults import implied, menu
 from node.app.forms.questions import Answers, Question, questions_of, told
 from node.app.reading.prior_records import known_as
 from node.app.records.addressees import ADDRESSED
-from node.app.records.correct import current_answers, differences
+from node.app.records.correct import correct_record, current_answers, differences
 from node.app.records.drafts import drafts_of, drop, keep
-from node.app.records.write import target_of, write_changes, write_record
-from node.app.sealing.seal import readers_sentence
-from node.app.teamwork.operations import check_window, verdict_sentence
-from node.cli.terminal.output import note
+from node.app.records.write import target_of
+from node.app.submission.answers import add_implied_answers, describe_plate_words, move_plate_words
+from node.app.submission.readers import EVERY_AGENCY, must_choose_readers, reader_choices
+from node.app.submission.submit import submit_form
 from node.system.clock import wall_ms
-from node.text.i18n import _
-from node.text.notices import Notice
+from node.text.formatting import short_ids
+from node.text.i18n import _, noted
 from node.web.core.lines import FormLine, answers_from, read, texts_of
 from node.web.core.rendering import render
 from node.web.core.request import PageCall
-from node.web.screens.files import attach_uploads
-from protocol.codec import Value
+from node.web.screens.files import open_uploads
 from protocol.schema import resolve, type_schema
 
 _FIRST: Final = {  # of long forms, what is asked at once; the rest is folded
@@ -50,10 +49,13 @@ def new(call: PageCall) -> Response:
     draft = drafts.pop(call.part("draft"), None)
     if draft is None:
         began_ms = call.shift.last_draft_ms = max(wall_ms(), call.shift.last_draft_ms + 1)  # exercise clocks may stand
-        draft, texts = Answers(type_name, began_ms=began_ms), _usual(call, type_name)
+        draft = Answers(type_name, began_ms=began_ms)
+        texts = _usual(call, draft)
     else:
         given = current_answers(type_name, draft.given, questions).lines  # on a command line
-        texts = {question.name: texts_of(draft, question) or given[question.name] for question in questions}
+        texts = {
+            question.name: texts_of(call.session, draft, question) or given[question.name] for question in questions
+        }
     return _form(
         call,
         type_name,
@@ -61,6 +63,11 @@ def new(call: PageCall) -> Response:
         draft=draft,
         drafts=[(other.began_ms, told(other, questions) or other.typed) for other in drafts.values()],
         marks=resolve(type_schema(type_name)["properties"]["handling"])["properties"]["tlp"]["enum"],
+        reader_choices=reader_choices(call.session) if must_choose_readers(Answers(type_name), None) else {},
+        chosen_readers=EVERY_AGENCY if draft.is_for_everybody else "",
+        menus={
+            question.name: menu(call.session, question, draft) for question in questions if question.name == "record"
+        },
     )
 
 
@@ -70,19 +77,22 @@ def read_line(call: PageCall) -> Response:
     question = next((one for one in _questions(type_name) if one.name == call.field("name")), None)
     if question is None:
         return call.not_found()
-    line = read(Answers(type_name), question, call.field("text"), call.field("chosen"))
+    line = read(call.session, Answers(type_name), question, call.field("text"), call.field("chosen"))
     if line.is_open and not call.field("finished"):
         return JSONResponse({"html": ""})
-    meanings = [question.understood(value) for _text, value in line.parts]
+    meanings = [short_ids(question.understood(value)) for _text, value in line.parts]
     known = {text: known_as(call.session, question.about, text) for text in meanings if question.about}
-    return JSONResponse({"html": render("reading", line=line, meaning="; ".join(meanings), known=known)})
+    remarks = [remark for text, _value in line.parts if (remark := describe_plate_words(type_name, question, text))]
+    html = render("reading", line=line, meaning="; ".join(meanings), known=known)
+    return JSONResponse({"html": html, "remarks": remarks})
 
 
 def keep_draft(call: PageCall) -> Response:
     """Keep what was typed beside the officer's key. What is to be sealed leaves no draft."""
     answers, _lines = _typed(call)
-    is_secret = call.field(":sealed") or is_sealed(answers.given, readers=_readers(call, {}))
-    if is_secret or call.shift.sent_forms.get(str(answers.began_ms)):
+    readers = _named_readers(call)
+    is_secret = call.field(":sealed") or is_sealed(answers.given, readers=readers)
+    if is_secret or must_choose_readers(answers, readers) or call.shift.sent_forms.get(str(answers.began_ms)):
         drop(call.session, answers)
     else:
         keep(call.session, answers)
@@ -98,21 +108,15 @@ def drop_draft(call: PageCall) -> Response:
 def write(call: PageCall) -> Response:
     """Sign a new record with its files, and lead to it."""
     session, (answers, lines) = call.session, _typed(call)
-    fields, record = answers.fields(_questions(answers.type)), ""
+    questions, record = _questions(answers.type), ""
+    add_implied_answers(session, questions, answers)  # so that a question which they answer is not reported as open
 
     def sign() -> WriteResult:
         nonlocal record
-        readers = _readers(call, fields)
-        if answers.type == "operation":
-            check_window(*(str(answers.values[f"window.{end}"][0]) for end in ("from", "to")))
-        _confirm_readers(call, fields, readers)
-        written = write_record(session, answers.type, fields, to_units=True, readers=readers)
-        record, session.has_written = written.ids[0].hex(), True
+        with open_uploads(call) as files:
+            written = submit_form(session, questions, answers, readers=_readers(call, answers), files=files).written
+        record = written.ids[0].hex()
         call.shift.sent_forms.add(record, str(answers.began_ms))  # a draft that is still under way is not kept
-        drop(session, answers)
-        written += attach_uploads(call, record)
-        if answers.type == "operation":
-            return written.with_notices(Notice(verdict_sentence(session, call.ask("operations"))))
         return written
 
     return _first_open(answers, lines) or call.run(sign, lambda: f"/r/{record}")
@@ -144,11 +148,10 @@ def correct(call: PageCall) -> Response:
     after = answers_from(before, lines)
 
     def sign() -> WriteResult:
+        move_plate_words(questions, after)
         changed = differences(before.fields(questions), after.fields(questions))
-        if not changed or not leaps_are_meant(seen.values, changed):
-            raise UsageError("nothing was changed; nothing was written")
         target = replace(target_of(call.session, seen.record.hex()), live=seen.live, values=seen.values)
-        return write_changes(call.session, target, "amend", changed)
+        return correct_record(call.session, target, changed)
 
     return _first_open(after, lines) or call.run(sign, lambda: f"/r/{digits(call.part('id'))}")
 
@@ -156,7 +159,7 @@ def correct(call: PageCall) -> Response:
 def _form(call: PageCall, type_name: str, texts: Mapping[str, Sequence[str]], **values: object) -> Response:
     questions = {question.name: question for question in _questions(type_name)}
     first = [questions.pop(name) for name in _FIRST.get(type_name, [*questions])]
-    rows = call.ask("units") if type_name in ADDRESSED else []
+    rows = send(call.session, UnitsRequest()) if type_name in ADDRESSED else []
     units = {row["unit"]: row["title"] for row in sorted(rows, key=lambda row: row["unit"] == call.shift.owner.unit)}
     return call.screen(
         "form",
@@ -174,14 +177,14 @@ def _questions(type_name: str) -> list[Question]:
     return [question for question in questions_of(type_name, wall_ms()) if question.name != "photos"]
 
 
-def _usual(call: PageCall, type_name: str) -> dict[str, list[str]]:
+def _usual(call: PageCall, empty: Answers) -> dict[str, list[str]]:
     """The answers that an empty form begins with."""
     usual = {
         "seizure": {"seized_at": _("now")},
         "rfi": {"urgency": "normal"},
         "alert": {"kind": "alert", "status": "exercise" if call.workplace.home.exercise else "actual"},
-    }.get(type_name, {})
-    return {name: [str(text)] for name, text in {**fill_record(type_name, {}, call.shift.owner, 0), **usual}.items()}
+    }.get(empty.type, {})
+    return {name: [text] for name, text in (implied(call.session, empty) | usual).items()}
 
 
 def _typed(call: PageCall) -> tuple[Answers, _Lines]:
@@ -193,7 +196,7 @@ def _typed(call: PageCall) -> tuple[Answers, _Lines]:
     handling = {**(stated if isinstance(stated, dict) else {}), "tlp": call.field(":tlp")}
     if handling := {name: value for name, value in handling.items() if value}:
         given["handling"] = {**handling}
-    empty = Answers(type_name, given=given, began_ms=began_ms)
+    empty = Answers(type_name, given=given, began_ms=began_ms, is_for_everybody=call.field(":choice") == EVERY_AGENCY)
     lines = _read_all(call, empty)
     return answers_from(empty, lines), lines
 
@@ -201,30 +204,27 @@ def _typed(call: PageCall) -> tuple[Answers, _Lines]:
 def _read_all(call: PageCall, before: Answers) -> _Lines:
     return {
         question.name: [
-            read(before, question, text, chosen)
+            read(call.session, before, question, text, chosen)
             for text, chosen in zip_longest(call.fields(question.name), call.fields(f":{question.name}"), fillvalue="")
         ]
         for question in _questions(before.type)
     }
 
 
-def _readers(call: PageCall, fields: Mapping[str, Value]) -> Readers:
-    """Whom the record is sealed for. Those to whom it is addressed are among them."""
-    named = [call.field(":readers")] if call.field(":readers") else []
-    addressed = names(fields.get("to")) if call.part("type") in ADDRESSED else []
-    if call.field(":sealed") and not named and not addressed:
-        raise UsageError("{field}: this is needed", field=_("Only for"))
-    return [*addressed, *named] if named or call.field(":sealed") else None
+def _named_readers(call: PageCall) -> list[str]:
+    """Return the agency that was picked as a reader, and the readers that were typed."""
+    agency = "" if call.field(":choice") == EVERY_AGENCY else call.field(":choice")
+    return [*filter(None, (agency, call.field(":readers")))]
 
 
-def _confirm_readers(call: PageCall, fields: Mapping[str, Value], readers: Readers) -> None:
-    """Before every sealed record, name the people who will read it. Of a plain one the form itself says so."""
-    sentence = _("Every agency, unless you name the readers.")
-    if is_sealed(fields, readers=readers):
-        note(sentence := readers_sentence(call.session, call.part("type"), fields, readers))
-        if not confirmed(yes=False):
-            raise UsageError("nothing was signed")
-    call.session.memory.readers_shown = sentence
+def _readers(call: PageCall, answers: Answers) -> Readers:
+    """Return the readers that the form asks to seal the record for, or None. Raises UsageError if they are missing."""
+    readers = _named_readers(call)
+    if call.field(":sealed") and not readers and answers.type in ADDRESSED:
+        readers = [*map(str, answers.values.get("to", ()))]
+    if call.field(":sealed") and not readers:
+        raise UsageError("{field}: this is needed", field=Told(noted("Only for")))
+    return readers or None
 
 
 def _first_open(answers: Answers, lines: _Lines) -> Response | None:

@@ -6,6 +6,7 @@ const KEEP_AFTER_MS = 1000;
 const TEXTS = ".line > :is(input[type=text], textarea)";
 const form = document.querySelector("#writing");
 const choicesOf = field => field.parentElement.querySelector("[type=hidden]");
+const paragraph = textContent => Object.assign(document.createElement("p"), { textContent }).outerHTML;
 let readTimer, keepTimer;
 
 function show(field, html) {
@@ -20,8 +21,9 @@ async function read(field, finished) {
   const text = field.value;
   const chosen = choicesOf(field).value;
   const fields = { name: field.name, text, chosen, finished: finished ? "1" : "" };
-  const html = text.trim() ? (await post(`/new/${form.dataset.type}/line`, new URLSearchParams(fields))).html : "";
-  return field.value === text && choicesOf(field).value === chosen ? show(field, html ?? "") : null;
+  const reply = text.trim() ? await post(`/new/${form.dataset.type}/line`, new URLSearchParams(fields)) : {};
+  const html = (reply.html ?? "") + (reply.remarks ?? []).map(paragraph).join("");
+  return field.value === text && choicesOf(field).value === chosen ? show(field, html) : null;
 }
 
 // Moves on at once, so that no letter of a fast typist is lost, and returns if the line leaves something open.

@@ -48,8 +48,8 @@ class Desk:
         monkeypatch.setattr(TerminalPrompter, "is_present", lambda _self: True)
         monkeypatch.setattr(questions, "known", lambda *_: "")
         monkeypatch.setattr(questions, "offered", lambda *_: {})
-        monkeypatch.setattr(new, "whole_ids", lambda _args, _type, fields: fields)
-        monkeypatch.setattr(new, "write_records", self.write)
+        monkeypatch.setattr("node.app.submission.submit._overlap_notices", lambda *_: [])
+        monkeypatch.setattr("node.app.records.write.write_records", self.write)
 
     def line(self, prompt: str, typed: str = "") -> str:
         self.prompts.append((prompt, typed))
@@ -183,6 +183,13 @@ def test_parts_of_a_field_are_asked_for_one_by_one(desk):
     assert sent["window"] == {"from": "2026-03-14T22:00:00+05:00", "to": "2026-03-15T06:00:00+05:00"}
     assert sent["area"] == {"point": {"latitude": "38.41", "longitude": "67.96"}, "radius_m": 2000}
     assert sent["lead_unit"] == "imt-4"
+
+
+def test_operation_that_ends_before_it_begins_goes_back_to_the_summary(desk, capsys):
+    typed = ["search", "2026-03-15 22:00", "2026-03-15 06:00", "38.41", "67.96", "2000"]
+    assert desk.run(*typed, "", "", kind="operation") == 130
+    assert (desk.prompts[-1][0].startswith("Sign and send?"), desk.sent) == (True, [])
+    assert "ends before it begins" in capsys.readouterr().err
 
 
 def test_one_enter_goes_on_after_a_refused_line(desk):

@@ -275,7 +275,7 @@ def test_every_type_can_be_written_and_opened(window: Window, name: str) -> None
         one.name: one.allowed.partition(" ")[0] or texts.get(one.name) or texts.get(one.name.split(".")[-1], "oct")
         for one in questions_of(name, 0) if one.needed
     }  # fmt: skip
-    address = window.send(f"/new/{name}", form)
+    address = window.send(f"/new/{name}", form, press=["every agency"] if name == "intel" else [])
     assert 'id="history"' in window.get(address)
     assert inputs(window.get(f"{address}/correct"))[":seen"]
 

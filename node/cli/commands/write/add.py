@@ -12,13 +12,14 @@ from node.app.core.interaction import can_ask
 from node.app.core.plain_text_rules import Readers, is_sealed, refuse_editor
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.forms.fields import edited_fields, given_fields, parse_fields
+from node.app.forms.fields import parse_fields
 from node.app.forms.normalize import fill_record
 from node.app.reading.record_ids import whole_ids
-from node.app.records.write import check, editor_hints, write_record, write_records
+from node.app.records.write import check, write_record, write_records
 from node.cli.parsing.arguments import Parser, add_fields_from, list_of, runs
+from node.cli.parsing.field_input import given_fields
 from node.cli.parsing.options import add_hit, add_readers
-from node.cli.terminal.editor import Typed, typed
+from node.cli.terminal.editor import Typed, edited_fields, editor_hints, typed
 from node.cli.terminal.output import note
 from node.system.clock import wall_ms
 from node.text.i18n import _

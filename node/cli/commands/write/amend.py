@@ -7,10 +7,10 @@ from keys.errors import UsageError
 from node.app.core.plain_text_rules import refuse_editor
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.forms.fields import amended_fields, edited_fields
-from node.app.records.write import editor_hints, shown_target, target_of, write_changes
+from node.app.forms.fields import amended_fields
+from node.app.records.write import shown_target, target_of, write_changes
 from node.cli.parsing.arguments import Parser, add_id, add_key, add_why, list_of, runs
-from node.cli.terminal.editor import typed
+from node.cli.terminal.editor import edited_fields, editor_hints, typed
 from node.cli.terminal.output import note
 from node.text.changes import dropped
 from node.text.i18n import _

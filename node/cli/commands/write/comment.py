@@ -1,8 +1,12 @@
 """`hamkor comment`: add a remark to a record."""
 
-from node.app.records.steps import comment
+from node.app.core.plain_text_rules import refuse_editor
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
+from node.app.records import steps
 from node.cli.parsing.arguments import Parser, add_id, add_key, list_of, runs
 from node.cli.parsing.options import add_readers
+from node.cli.terminal.editor import edited_fields, typed
 from node.text.i18n import _
 
 
@@ -15,3 +19,16 @@ def declare(parser: Parser) -> None:
     add_readers(parser)
     parser.add_argument("--yes", action="store_true", help=_("do not ask whether these are the right readers"))
     add_key(parser)
+
+
+def comment(
+    session: Session, *, id_: str, text: list[str], edit: bool, readers: list[str] | None = None
+) -> WriteResult:
+    """Add a comment from the command line, a prompt or an editor."""
+    if not edit:
+        return steps.comment(session, id_=id_, text=text, readers=readers)
+    target = steps.comment_target(session, id_, readers)
+    refuse_editor(sealed=target.mine is not None or bool(readers))
+    with typed(session, f"{target.record.hex()[:10]}-comment") as editor_text:
+        fields = edited_fields({"text": " ".join(text)}, [], editor_text)
+        return steps.write_comment(session, target, fields.get("text"))

@@ -2,10 +2,13 @@
 
 from keys.errors import UsageError
 from node.api.arguments import LIMIT_MAX
+from node.api.calls.status import StatusRequest
+from node.api.calls.upkeep import ConflictsRequest
+from node.api.request import send
 from node.app.core.input_errors import digits
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.reading.reader import answer_map, answer_rows, open_reading
+from node.app.reading.reader import open_reading
 from node.app.records.proposals import settle
 from node.cli.parsing.arguments import Parser, add_key, add_why, runs
 from node.cli.terminal.output import field_shown, note, print_json, say, say_row, type_shown, value_shown
@@ -33,11 +36,11 @@ def conflicts(session: Session, *, id_: str | None, take: list[str] | None) -> i
 
         return settle(session, id_=id_, take=take)
     with open_reading(session) as node:
-        rows = answer_rows(node.ask("conflicts", prefix=id_ and digits(id_), **session.purpose()))
+        rows = send(node, ConflictsRequest(prefix=id_ and digits(id_), **session.purpose()))
         if len(rows) >= LIMIT_MAX:
-            tell_cut(len(rows), answer_map(node.ask("status"))["conflicts"], more="")
+            tell_cut(len(rows), send(node, StatusRequest())["conflicts"], more="")
     if id_ is not None:
-        rows = [row for row in rows if str(row["id"]).startswith(digits(id_))]
+        rows = [row for row in rows if row["id"].startswith(digits(id_))]
     if session.json:
         print_json(rows)
         return 0 if rows else 1

@@ -15,16 +15,15 @@ from node.app.forms.amounts import leaps_are_meant
 from node.app.forms.fields import amended_fields
 from node.app.forms.normalize import fit
 from node.app.forms.questions import questions_of
-from node.app.records.correct import current_answers, differences
-from node.app.records.write import Target, shown_target, tell_readers, write_changes
+from node.app.records.correct import correct_record, current_answers, differences, show_changes
+from node.app.records.write import Target, shown_target, tell_readers
 from node.cli.commands.write.amend import amend
 from node.cli.parsing.arguments import Parser, add_key, add_why, list_of, runs
 from node.cli.terminal.output import note
 from node.cli.views.questionnaire import review
 from node.system.clock import wall_ms
-from node.text.changes import change_lines
 from node.text.i18n import _
-from node.text.labels import is_bookkeeping, value_text
+from node.text.labels import value_text
 from protocol.codec import Value
 from protocol.schema import resolve, type_names, type_schema
 
@@ -52,12 +51,11 @@ def fix(session: Session, *, id_: str, fields: list[str], unset: list[str] | Non
         if can_ask() and target.type in type_names():
             weighed = {name: changed[name] for name in ("items", "net_mass_g") if changed.get(name) is not None}
             changed |= fit(type_schema(target.type), weighed, wall_ms())
-            changed = changed if leaps_are_meant(target.values, changed) else {}
     elif can_ask() and target.type in type_names():
         return _fix_by_questions(session, target)
     else:
         raise UsageError("no fields; give FIELD=VALUE, --unset FIELD, or --edit")
-    return _write(session, target, changed)
+    return correct_record(session, target, changed)
 
 
 def _fix_by_questions(session: Session, target: Target) -> WriteResult:
@@ -65,7 +63,7 @@ def _fix_by_questions(session: Session, target: Target) -> WriteResult:
     about = target.record.hex()
     changed = unsigned(session, about)
     if isinstance(changed, dict):
-        _tell(target, changed)
+        show_changes(target, changed)
         tell_readers(session, target)
     if not (
         isinstance(changed, dict)
@@ -75,22 +73,7 @@ def _fix_by_questions(session: Session, target: Target) -> WriteResult:
         keep_unsigned(session, about, None)
         changed = _ask_changes(session, target)
     with kept_until_signed(session, about, changed, secret=target.is_secret or not changed):
-        return _write(session, target, changed, is_told=True)
-
-
-def _tell(target: Target, changed: Mapping[str, Value]) -> None:
-    shown = {name: value for name, value in changed.items() if not is_bookkeeping(name)} or changed
-    for text in change_lines({name: target.values.get(name) for name in shown}, shown):
-        note(text)
-
-
-def _write(session: Session, target: Target, changed: Mapping[str, Value], *, is_told: bool = False) -> WriteResult:
-    if not changed:
-        raise UsageError("nothing was changed; nothing was written")
-    if not is_told:
-        _tell(target, changed)
-        tell_readers(session, target)
-    return write_changes(session, target, "amend", changed)
+        return correct_record(session, target, changed, is_reviewed=True)
 
 
 def changes(type_name: str, words: Sequence[str], now: Mapping[str, Value]) -> dict[str, Value]:
@@ -159,7 +142,7 @@ def _ask_changes(session: Session, target: Target) -> dict[str, Value]:
 
     def tell() -> None:
         if so_far := differences(now, answers.fields(questions)):
-            _tell(target, so_far)
+            show_changes(target, so_far)
         else:
             note(_("Type the number of the line that you want to correct. The earlier text stays in the history."))
         note(_("Attached files stay."))

@@ -1,7 +1,13 @@
 """`hamkor same`: say that two seizures are one event; it counts once when both agencies agree."""
 
-from node.app.records.links import same
+from keys.errors import UsageError
+from node.app.core.interaction import can_ask
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
+from node.app.records import links
+from node.app.records.duplicates import report_text, show_pair
 from node.cli.parsing.arguments import Parser, add_key, runs
+from node.cli.terminal.output import note, print_json
 from node.text.i18n import _
 
 
@@ -13,3 +19,25 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--no", action="store_true", help=_("they are two seizures: do not ask again"))
     parser.add_argument("--remove", action="store_true", help=_("take it back"))
     add_key(parser)
+
+
+def same(session: Session, *, id_: str | None, other: str | None, remove: bool, no: bool = False) -> int | WriteResult:
+    """Answer for the two seizures that are named, or go through all open pairs. Exits with 1 if there are none."""
+    if id_ and other:
+        return links.same(session, id_=id_, other=other, remove=remove, no=no)
+    if id_ or remove or no:
+        raise UsageError("name both seizures: hamkor same ID ID")
+    answer = links.find_open_pairs(session)
+    pairs = answer["pairs"]
+    if session.json:
+        print_json(answer)
+        return 0 if pairs else 1
+    if answer["more"]:
+        note(_("not compared with all seizures of other units: {why}").format(why=_("there are too many")))
+    note(_("Perhaps reported by another unit already: {count}").format(count=len(pairs)))
+    if pairs and can_ask():
+        return links.answer_open_pairs(session, pairs)
+    for own_report, twin in pairs:
+        show_pair((report_text(own_report), report_text(twin)))
+        note(f"    hamkor same {own_report['short']} {twin['short']} [--no]")
+    return 0 if pairs else 1

@@ -3,11 +3,11 @@
 from keys.errors import UsageError
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.forms.fields import given_fields
 from node.app.forms.normalize import fill_step
 from node.app.records.custody import check_holder
 from node.app.records.write import check, target_of, write_step, write_steps
 from node.cli.parsing.arguments import Parser, add_fields_from, add_id, list_of, runs
+from node.cli.parsing.field_input import given_fields
 from node.cli.terminal.output import note
 from node.system.clock import wall_ms
 from node.text.i18n import _

@@ -12,8 +12,9 @@ from hypothesis import strategies as st
 from keys.errors import FormatError, HamkorError, UsageError
 from keys.keyfile import KdfCost, KeyOwner, create_key_file
 from keys.signing import SigningKey
-from node.app.forms.fields import given_fields, parse_fields
+from node.app.forms.fields import parse_fields
 from node.cli import main
+from node.cli.parsing.field_input import given_fields
 from node.cli.toplevel.parser import build_parser
 from protocol.body import encode_record, parse_record
 from protocol.codec import Value

@@ -1,0 +1,103 @@
+"""Reads the lines of a form, and adds the answers that follow from them."""
+
+import re
+from collections.abc import Sequence
+from typing import Final
+
+from keys.errors import UsageError
+from node.app.core.interaction import choose
+from node.app.core.session import Session
+from node.app.forms.defaults import implied
+from node.app.forms.fields import put_field
+from node.app.forms.normalize import derive
+from node.app.forms.parse_values import checked_item
+from node.app.forms.questions import MAY_BE_A_DAY, Answers, Question
+from node.app.forms.split_answers import items_in, people_in, plate_and_words, plates_in
+from node.app.reading.record_ids import whole_ids
+from node.app.records.addressees import ADDRESSED, check_units
+from node.text.i18n import _
+from protocol.codec import Value
+from protocol.schema import record_problems, type_schema
+
+_DAY: Final = re.compile(r"\d{4}-\d{2}-\d{2}")
+
+
+def split_line(question: Question, text: str) -> list[str]:
+    """Split a line into its answers. If the question takes several, a semicolon separates them, and a comma may."""
+    if not question.many:
+        return [text]
+    parts = [part.strip() for part in text.replace("\n", ";").split(";")]
+    if question.name in ("suspects", "persons"):
+        return [person for part in parts for person in people_in(part, choose)]
+    if question.name == "items":
+        return [drug for part in parts for drug in items_in(part)]
+    return [vehicle for part in parts for vehicle in plates_in(part)] if question.about == "plate" else parts
+
+
+def read_answer(
+    session: Session, type_name: str, question: Question, text: str, earlier: Sequence[Value] = ()
+) -> Value:
+    """Parse and check one answer. The first digits of an id become the whole id. Raises HamkorError.
+
+    `earlier` holds the values that this answer corrects. Words beside a plate are left to `move_plate_words`.
+    """
+    text, _words = _split_plate(type_name, question, text)
+    value = checked_item(text, choose, earlier) if question.name == "items" else question.read(text)
+    if not question.many:
+        value = whole_ids(session, type_name, {question.name: value})[question.name]
+    _check_against_schema(type_name, question, value)
+    if question.name == "to" and type_name in ADDRESSED:
+        with session.node() as node:
+            check_units(node, {"to": [value]})
+    return value
+
+
+def _check_against_schema(type_name: str, question: Question, value: Value) -> None:
+    is_day = question.name in MAY_BE_A_DAY and bool(_DAY.fullmatch(str(value)))  # it gets its hour later
+    if is_day or question.name in ("photos", "seized_at"):  # their parsers have checked them
+        return
+    fields: dict[str, Value] = {}
+    if question.name == "place" and isinstance(value, dict):
+        fields |= value
+    else:
+        put_field(fields, question.name, [value] if question.many else value)
+    for problem in record_problems(type_name, derive(type_name, fields)):
+        if problem.field.startswith(question.name) or problem.field in fields:
+            raise UsageError(problem.told)
+
+
+def _split_plate(type_name: str, question: Question, text: str) -> tuple[str, str]:
+    """Return (the answer, the words beside a plate). Words are split off only if the record has a text for them."""
+    can_keep_words = question.about == "plate" and "narrative" in type_schema(type_name)["properties"]
+    return plate_and_words(text) if can_keep_words else (text, "")
+
+
+def describe_plate_words(type_name: str, question: Question, text: str) -> str:
+    """Return a sentence on what becomes of the words beside a plate, or "" if the answer has none."""
+    _plate, words = _split_plate(type_name, question, text)
+    return _("«{words}» is added to the text of the record").format(words=words) if words else ""
+
+
+def move_plate_words(questions: Sequence[Question], answers: Answers) -> None:
+    """Move the words beside each plate to the record's text. If there are several plates, name the plate too."""
+    for question in questions:
+        lines = answers.lines.get(question.name, [])
+        for index, typed_line in enumerate(lines):
+            lines[index], words = _split_plate(answers.type, question, typed_line)
+            if not words:
+                continue
+            words = f"{lines[index]}: {words}" if len(lines) > 1 else words
+            if "narrative" in answers.given:
+                answers.given["narrative"] = f"{answers.given['narrative']}; {words}"
+            else:
+                text = "; ".join([*map(str, answers.values.get("narrative", ())), words])
+                answers.lines["narrative"], answers.values["narrative"] = [text], [text]
+
+
+def add_implied_answers(session: Session, questions: Sequence[Question], answers: Answers) -> None:
+    """Answer each open question whose answer follows from the officer's key or from the other answers."""
+    implied_texts = implied(session, answers)
+    for question in questions:
+        if question.name in implied_texts and question.name not in answers.values and not answers.is_given(question):
+            value = question.read(implied_texts[question.name])
+            answers.lines[question.name], answers.values[question.name] = [question.show(value)], [value]

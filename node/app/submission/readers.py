@@ -1,0 +1,99 @@
+"""Decides who may read the record of a form, and makes sure that the officer has seen that before they sign."""
+
+from collections.abc import Mapping
+from typing import Final
+
+from keys.errors import UsageError
+from ledger.records.field_values import names
+from node.api.calls.records import RecordRequest
+from node.api.request import send
+from node.app.core.interaction import Unranked, ask_text, choose, confirmed, notify
+from node.app.core.plain_text_rules import Readers, is_sealed
+from node.app.core.session import Session
+from node.app.forms.questions import Answers
+from node.app.reading.reader import agency_titles
+from node.app.records.addressees import ADDRESSED
+from node.app.records.write import target_of
+from node.text.i18n import _
+from node.text.notices import Notice, notice_of
+from protocol.codec import Value
+
+EVERY_AGENCY: Final = "*"  # stands among the agencies' codes in `reader_choices`
+
+
+def must_choose_readers(answers: Answers, readers: Readers) -> bool:
+    """Return whether the officer has yet to say who reads it. Intelligence never goes to every agency by default.
+
+    Until they have chosen, the record may turn out to be sealed, so no draft of it may be saved.
+    """
+    return answers.type == "intel" and not answers.is_for_everybody and not is_sealed(answers.given, readers=readers)
+
+
+def reader_choices(session: Session) -> dict[str, str]:
+    """Return the labels of the usual choices of readers: `EVERY_AGENCY` first, then each agency by its code."""
+    with session.node() as node:
+        titles = agency_titles(node)
+    choices = {EVERY_AGENCY: _("every agency")}
+    for code, title in titles.items():
+        choices[code] = _("only {who}").format(who=code if title == code else f"{code} ({title})")
+    return choices
+
+
+def choose_readers(session: Session, answers: Answers, readers: Readers) -> Readers:
+    """Return `readers`, or ask for them if the officer must choose. "Every agency" is recorded in `answers`."""
+    if session.yes or not must_choose_readers(answers, readers):
+        return readers
+    choices = reader_choices(session)
+    options = Unranked([*choices.values(), _("only units or people that I name")])
+    while (index := choose(_("Who may read it, besides your unit?"), options)) == len(choices):
+        typed_names = ""
+        while not typed_names:
+            typed_names = ask_text("  " + _("Their names, with commas between?"))
+        try:
+            describe_readers(session, answers.type, answers.given, [typed_names])
+        except UsageError as error:
+            notice = notice_of(error)
+            notify(Notice("  " + notice.text, notice.advice, is_alarm=True))
+        else:
+            return [typed_names]
+    code = [*choices][index]
+    answers.is_for_everybody = code == EVERY_AGENCY
+    return None if answers.is_for_everybody else [code]
+
+
+def complete_readers(session: Session, type_name: str, fields: Mapping[str, Value], readers: Readers) -> Readers:
+    """Return the readers that follow from a record's fields together with those that were named.
+
+    The addressees of a sealed record can read it, unless --yes leaves nobody to confirm that. An exhibit of a sealed
+    seizure is sealed for the seizure's readers, since in plain it would reveal the seizure.
+    """
+    if readers and isinstance(readers, list) and type_name in ADDRESSED and not session.yes:
+        return [*dict.fromkeys([*names(fields.get("to")), *readers])]
+    seizure_id = fields.get("record") if type_name == "evidence" else None
+    if isinstance(seizure_id, str) and not is_sealed(fields, readers=readers):
+        seizure = send(session, RecordRequest(prefix=seizure_id))
+        if seizure is not None and "sealed" in seizure:
+            return target_of(session, seizure_id).readers
+    return readers
+
+
+def describe_readers(session: Session, type_name: str, fields: Mapping[str, Value], readers: Readers) -> str:
+    """Return a sentence on who will read a record. Raises UsageError if a name matches nobody."""
+    if not is_sealed(fields, readers=readers):
+        return _("Every agency will read it.")
+    from node.app.sealing.seal import readers_sentence  # imported late: few forms are sealed
+
+    return readers_sentence(session, type_name, fields, readers)
+
+
+def confirm_readers(session: Session, type_name: str, fields: Mapping[str, Value], readers: Readers) -> None:
+    """Have the officer confirm the readers of a sealed record, unless the form has shown exactly these.
+
+    Every form says by itself that a plain record is for all. Raises UsageError if the officer declines.
+    """
+    sentence = describe_readers(session, type_name, fields, readers)
+    if is_sealed(fields, readers=readers) and sentence != session.memory.readers_shown:
+        notify(Notice(sentence))
+        if not confirmed(yes=session.yes):
+            raise UsageError("nothing was signed")
+    session.memory.readers_shown = sentence
