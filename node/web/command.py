@@ -29,5 +29,5 @@ def page(session: Session, *, icon: bool, no_window: bool) -> int:
         return 0
     from node.web.server import open_page
 
-    open_page(session, with_window=not no_window)
+    open_page(session, show_address=say if no_window else None)
     return 0

@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 
 from keys.errors import FormatError, LocalError, UsageError
 from node.app.core import file_input as handed
+from node.cli.terminal.prompter import _read_paste
 from protocol.card import encode_card_file
 from protocol.limits import CARD_BYTES_MAX
 from protocol.spoken_words import WORDS_BYTES, from_words, to_words
@@ -89,7 +90,7 @@ def test_a_paste_ends_with_its_text_and_a_signature_below_is_dropped() -> None:
     try:
         mail = f"Salom,\n{TEXT}-- \nreboot\n"
         os.write(ours, mail.encode())
-        raw = handed._pasted(terminal, 1 << 20)
+        raw = _read_paste(terminal, 1 << 20)
         assert from_text(raw, "card") == [FILE]
         assert b"reboot" not in raw
         os.set_blocking(terminal, False)

@@ -1,27 +1,22 @@
 """Reads a file that people hand over, or its text form (SPEC.md 19.1): from a path or, as `-`, a paste or a pipe."""
 
-import os
-import sys
-import termios
 from collections.abc import Sequence
 from pathlib import Path
-from select import select
 from typing import Final
 
 from keys.errors import FormatError, HomeError, LocalError, UsageError
 from keys.translatable import told
-from node.cli.terminal.output import note
+from node.app.core.interaction import current_prompter
 from node.home.layout import read_bounded
 from node.text.i18n import _
 from protocol.limits import CARD_BYTES_MAX, CHARTER_BYTES_MAX, INVITATION_BYTES_MAX
-from protocol.text_form import from_text, is_over
+from protocol.text_form import from_text
 
 _SIZES: Final = {"card": CARD_BYTES_MAX, "charter": CHARTER_BYTES_MAX, "invitation": INVITATION_BYTES_MAX}
 _WHAT: Final = {"card": "a card", "charter": "a charter", "invitation": "an invitation"}
 _LINE_BYTES: Final = 64  # the first line of a file
 _MAIL_BYTES: Final = 1024 * 1024  # allowed for the mail around a text form
 _TEXT_COSTS: Final = 4  # bytes of text for one of the file: base32 with quoting, twice that in UTF-16
-_PASTED_S: Final = 0.2  # without a further line: the paste is over
 
 
 def handed(path: Path, kind: str) -> bytes:
@@ -85,23 +80,8 @@ def _too_large(path: Path, size_max: int, kind: str) -> LocalError:
 def _read(path: Path, size_max: int, kind: str) -> bytes:
     if path != Path("-"):
         return read_file(path, size_max, _WHAT[kind])
-    if sys.stdin.isatty():
-        note(_("Paste the text here, from BEGIN HAMKOR {name} to its end:").format(name=kind.upper()))
-        return _pasted(sys.stdin.fileno(), size_max)
-    raw = sys.stdin.buffer.read(size_max + 1)
+    prompt = _("Paste the text here, from BEGIN HAMKOR {name} to its end:").format(name=kind.upper())
+    raw = current_prompter().ask_paste(prompt, size_max)
     if len(raw) > size_max:
         raise _too_large(path, size_max, kind)
     return raw
-
-
-def _pasted(terminal: int, size_max: int) -> bytes:
-    """Read a paste up to the end of its text form. The rest is discarded, or the shell would run it."""
-    raw = bytearray()
-    line = b"-"
-    while line and len(raw) <= size_max and not (b"END" in line.upper() and is_over(bytes(raw))):
-        line = os.read(terminal, 1 << 16)
-        raw += line
-    while line and select([terminal], [], [], _PASTED_S)[0]:
-        line = os.read(terminal, 1 << 16)
-    termios.tcflush(terminal, termios.TCIFLUSH)
-    return bytes(raw)

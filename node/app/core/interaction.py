@@ -75,6 +75,10 @@ class Prompter:
         """Return the text that the person types, starting from `initial`. It may be empty."""
         raise _cannot_ask(question)
 
+    def ask_paste(self, prompt: str, size_max: int) -> bytes:
+        """Return the text form of a file (SPEC.md 19.1) as it is pasted or piped in. Stop soon after `size_max`."""
+        raise _cannot_ask(prompt)
+
     def confirm_signing(self) -> bool:
         """Return whether the person agrees to sign what was just shown. If nobody is there, the call is the consent."""
         return not self.is_present() or self.agree(_("Sign this?"), default=False)

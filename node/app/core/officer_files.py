@@ -11,10 +11,11 @@ from pathlib import Path
 from keys.errors import HamkorError, LocalError
 from keys.files import replace_file
 from keys.keyfile import KeyOwner, read_owner
+from node.app.core.interaction import notify
 from node.app.core.session import Session
-from node.cli.terminal.output import note
 from node.home import Home
 from node.text.i18n import _
+from node.text.notices import Notice
 from protocol.codec import Value
 
 
@@ -49,7 +50,7 @@ def write_own(path: Path, content: Mapping[str, Value]) -> None:
     try:
         replace_file(path, (json.dumps(content, ensure_ascii=False, indent=1) + "\n").encode())
     except OSError as error:
-        note(_("{path} cannot be written: {why}").format(path=path, why=error.strerror))
+        notify(Notice(_("{path} cannot be written: {why}").format(path=path, why=error.strerror)))
 
 
 def last_look(session: Session, node: str) -> tuple[int, int | None]:

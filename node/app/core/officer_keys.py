@@ -2,18 +2,17 @@
 
 from collections.abc import Iterator
 from contextlib import suppress
-from itertools import islice
 from pathlib import Path
 from typing import Final
 
 from keys.errors import HamkorError
-from keys.keyfile import KeyOwner, read_owner
+from keys.keyfile import KeyOwner
 from keys.unlocked_key import opened
+from node.app.core.key_files import officer_keys_in
 from node.app.core.session import Session
 from node.system.accounts import account_folder
 
 SHIFT_S: Final = 8 * 3600
-_FILES_MAX: Final = 256  # key files in a folder that are looked at
 
 
 def other_officer(session: Session, path: Path, owner: KeyOwner) -> tuple[Path, KeyOwner] | None:
@@ -30,8 +29,5 @@ def officer_keys(session: Session, path: Path | None) -> Iterator[tuple[Path, Ke
         folders.add(account_folder())
     with suppress(HamkorError):  # a laptop may have no node
         folders.add(session.home.own_path)
-    for file in (file for folder in sorted(folders) for file in islice(folder.glob("*.key"), _FILES_MAX)):
-        with suppress(HamkorError):  # no key file, or not ours to read
-            owner = read_owner(file)
-            if owner.rank == "officer":
-                yield file, owner
+    for folder in sorted(folders):
+        yield from officer_keys_in(folder).items()

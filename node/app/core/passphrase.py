@@ -10,9 +10,8 @@ from keys.errors import KeyFileError, PassphraseError, UsageError
 from keys.files import replace_file
 from keys.keyfile import COSTS, KeyOwner, load_key_file, read_cost, read_owner
 from keys.signing import SigningKey
-from keys.translatable import Told, told
+from keys.translatable import told
 from node.app.core.interaction import agreed, current_prompter, notify
-from node.cli.terminal.output import note
 from node.system.clock import wall_ms
 from node.text.i18n import _, spoken
 from node.text.notices import Notice
@@ -61,26 +60,24 @@ def _count_prompt(path: Path) -> int:
     return count + 1
 
 
-def choose_passphrase(what: str) -> bytes:
-    """Ask for a new passphrase until it is typed the same twice, so that a typo loses no earlier input."""
+def choose_passphrase(what: str, *, is_optional: bool = False) -> bytes:
+    """Ask for a new passphrase until it is typed the same twice, so that a typo loses no earlier input.
+
+    `is_optional` says that the command has --no-passphrase, which is then named if the person types nothing.
+    """
     while True:
         given = ask_passphrase(_("Choose a passphrase for {what}: ").format(what=spoken(what)))
-        if not given:
-            note(_empty_passphrase_advice(what))
+        if not given and is_optional:
+            advice = _(
+                "If this node must start unattended, press Ctrl-C and run the command again with --no-passphrase."
+            )
+            notify(Notice(_("An empty passphrase protects nothing."), advice))
+        elif not given:
+            notify(Notice(_("an empty passphrase protects nothing")))
         elif given == ask_passphrase(_("Once more: ")):
             return given
         else:
             notify(Notice(_("the two passphrases differ")))
-
-
-def _empty_passphrase_advice(what: str) -> str:
-    """Return why an empty passphrase is refused. Only the key of a new node may go without one."""
-    if isinstance(what, Told) and what.template == "node {name}":
-        return _(
-            "An empty passphrase protects nothing. If this node must start unattended, press Ctrl-C and run the "
-            "command again with --no-passphrase."
-        )
-    return _("an empty passphrase protects nothing")
 
 
 def ask_passphrase(prompt: str) -> bytes:

@@ -4,9 +4,10 @@ from contextlib import suppress
 
 from keys.files import owned_file
 from keys.signing import PublicKey
-from node.cli.terminal.output import note
+from node.app.core.interaction import notify
 from node.home import Home
 from node.text.i18n import _
+from node.text.notices import Notice
 
 
 def tell_plain(home: Home, officer: PublicKey, *, already_said: bool = False) -> None:
@@ -16,12 +17,8 @@ def tell_plain(home: Home, officer: PublicKey, *, already_said: bool = False) ->
         known = home.told_path.read_text(encoding="ascii", errors="replace")
     if already_said or officer.hex() in known.split():
         return
-    note(
-        _(
-            "what you write is in plain: every agency of this network can read it, and keeps it. For some only:"
-            " hamkor seizure --to WHO, hamkor new TYPE --to WHO"
-        )
-    )
+    text = _("what you write is in plain: every agency of this network can read it, and keeps it.")
+    notify(Notice(text, _("For some only: hamkor seizure --to WHO, hamkor new TYPE --to WHO")))
     with suppress(OSError):  # then it is told again
         owned_file(home.told_path)
         with home.told_path.open("a", encoding="ascii") as file:

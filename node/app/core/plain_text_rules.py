@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final, TypeAlias
 
 from keys.errors import UsageError
+from keys.translatable import told
 from protocol.codec import Value
 
 if TYPE_CHECKING:
@@ -31,7 +32,8 @@ def refuse_mark(before: Mapping[str, Value], changed: Mapping[str, Value]) -> No
     if tlp and not never_plain(before):
         raise UsageError(
             "this record was written in plain, and every agency has it: TLP {tlp} cannot take that back. Write a "
-            "new one with: hamkor add --to; or mark this AMBER, so that every reading is logged",
+            "new, sealed one; or mark this AMBER, so that every reading is logged",
+            hint=told("to seal a record: hamkor add TYPE --to WHO"),
             tlp=tlp,
         )
 
@@ -40,7 +42,8 @@ def refuse_editor(*, sealed: bool) -> None:
     """Raise UsageError if a sealed text would be handed to an editor."""
     if sealed:
         raise UsageError(
-            "an editor would leave sealed text on the disk. Leave out --edit and the text, and you are "
-            "asked for it;"
-            " for a new record: hamkor new TYPE --to WHO"
+            "an editor would leave sealed text on the disk.",
+            hint=told(
+                "Leave out --edit and the text, and you are asked for it; for a new record: hamkor new TYPE --to WHO"
+            ),
         )

@@ -21,6 +21,7 @@ from keys.translatable import either, told
 from keys.unlocked_key import opened
 from node.api.incomplete import Coverage
 from node.app.core.interaction import Unranked, can_ask, choose, current_prompter, notify, progress
+from node.app.core.key_files import no_key_error, officer_keys_in
 from node.app.core.passphrase import (
     ask_passphrase,
     choose_passphrase,
@@ -45,8 +46,6 @@ if TYPE_CHECKING:
     from node.api.request import Purpose
     from node.client.sealed_access import Mine
     from protocol.frame import Draft
-
-_FILES_MAX = 16  # key files in a folder that are looked at
 
 
 @dataclass
@@ -163,7 +162,7 @@ class Session:
             names = Unranked(f"{owner.name} ({file.name})" for file, owner in found.items())
             path = self.key_option = [*found][choose(_("Whose key?"), names) if len(found) > 1 else 0]
         if path is None:
-            raise UsageError("whose key? give it with --key or in HAMKOR_KEY; to make one: hamkor help writing")
+            raise no_key_error()
         return path, read_owner(path)
 
     def own_key(self) -> Path | None:
@@ -183,20 +182,20 @@ class Session:
 
     def found_keys(self) -> dict[Path, KeyOwner]:
         """The officers' key files in the home; if it has none, and at a terminal, those in the account's folder."""
-        found = _officer_keys(self.home.own_path)
+        found = officer_keys_in(self.home.own_path)
         if not found and can_ask() and not self.home.exercise:
             with suppress(HamkorError):  # some accounts have no folder
-                return _officer_keys(account_folder())
+                return officer_keys_in(account_folder())
         return found
 
-    def passphrase(self, what: str, *, new: bool = False) -> bytes:
+    def passphrase(self, what: str, *, new: bool = False, is_optional: bool = False) -> bytes:
         """The passphrase, from --passphrase-fd or by prompt; a new one is asked for twice."""
         if self.passphrase_fd is not None:
             given = read_passphrase(self.passphrase_fd)
         elif not current_prompter().can_ask_passphrase():
-            raise UsageError("no terminal to ask for the passphrase on; give it with --passphrase-fd N")
+            raise UsageError("no terminal to ask for the passphrase on", hint=told("give it with --passphrase-fd N"))
         elif new:
-            given = choose_passphrase(what)
+            given = choose_passphrase(what, is_optional=is_optional)
         else:
             given = ask_passphrase(_("Passphrase for {what}: ").format(what=spoken(what)))
         if new and not canonical(given):
@@ -250,12 +249,3 @@ class Session:
         """The "why" and "command" arguments of a request; {} if no purpose was given."""
         said = (why or self.why or os.environ.get("HAMKOR_WHY") or "").strip()
         return {"why": said, "command": self.command} if said else {}
-
-
-def _officer_keys(folder: Path) -> dict[Path, KeyOwner]:
-    found = {}
-    for path in sorted(folder.glob("*.key"))[:_FILES_MAX]:
-        with suppress(HamkorError):  # no key file, or not ours to read
-            if (owner := read_owner(path)).rank == "officer":
-                found[path] = owner
-    return found

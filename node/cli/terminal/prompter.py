@@ -1,5 +1,6 @@
 """The terminal's `Prompter`. Notices and questions go to standard error, so that standard output stays the result."""
 
+import os
 import select
 import sys
 from collections.abc import Iterable, Sequence
@@ -16,6 +17,7 @@ from node.text.i18n import _
 from node.text.notices import Notice
 
 _PASTE_S: Final = 0.05  # lines that follow faster than this were pasted
+_PASTE_END_S: Final = 0.2  # a pasted file is over when no further line comes for this long
 
 
 def use_terminal() -> None:
@@ -74,6 +76,12 @@ class TerminalPrompter(Prompter):
             lines.append(line("> "))
         return "\n".join(lines).strip()
 
+    def ask_paste(self, prompt: str, size_max: int) -> bytes:
+        if not sys.stdin.isatty():
+            return sys.stdin.buffer.read(size_max + 1)
+        note(prompt)
+        return _read_paste(sys.stdin.fileno(), size_max)
+
     def confirm_signing(self) -> bool:
         """Ask at a terminal. A script has agreed by running the command, unless it pipes in a "no"."""
         if not (sys.stdin.isatty() or self.is_present()):
@@ -96,6 +104,23 @@ class TerminalPrompter(Prompter):
 
     def progress(self, unit: str) -> AbstractContextManager[ProgressDisplay]:
         return ProgressBar(unit)
+
+
+def _read_paste(terminal: int, size_max: int) -> bytes:
+    """Read a paste up to the end of its text form. The rest is discarded, because the shell would run it."""
+    import termios  # imported late, like the next: few commands take a paste
+
+    from protocol.text_form import is_over
+
+    pasted = bytearray()
+    chunk = b"-"
+    while chunk and len(pasted) <= size_max and not (b"END" in chunk.upper() and is_over(bytes(pasted))):
+        chunk = os.read(terminal, 1 << 16)
+        pasted += chunk
+    while chunk and select.select([terminal], [], [], _PASTE_END_S)[0]:
+        chunk = os.read(terminal, 1 << 16)
+    termios.tcflush(terminal, termios.TCIFLUSH)
+    return bytes(pasted)
 
 
 def _number_options(options: Sequence[str]) -> list[str]:

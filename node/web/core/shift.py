@@ -15,10 +15,11 @@ from pathlib import Path
 from typing import Any, Final, Generic, TypeVar
 
 from keys.entropy import system_entropy
-from keys.errors import KeyFileError, UsageError
+from keys.errors import KeyFileError
 from keys.keyfile import COSTS, KeyOwner, read_cost, read_owner
 from keys.locked_memory import awake_or_not_s
 from keys.unlocked_key import OpenedKey, opened
+from node.app.core.key_files import no_key_error
 from node.app.core.officer_keys import SHIFT_S, officer_keys, other_officer
 from node.app.core.session import Session
 from node.app.records.write import Target
@@ -101,7 +102,7 @@ class Workplace:
             keys = {file.resolve(): owner for file, owner in officer_keys(self._session, self._session.own_key())}
         officers = [(file, owner) for file, owner in sorted(keys.items()) if owner.rank == "officer"]
         if not officers:
-            raise UsageError("whose key? give it with --key or in HAMKOR_KEY; to make one: hamkor help writing")
+            raise no_key_error()
         return officers
 
     def welcome(self) -> None:

@@ -142,7 +142,11 @@ def new_home(
     )
     with misuse():
         encode_card_file(card, signer)  # refuses bad names before a passphrase is asked for
-    secret = b"" if plan.no_passphrase else session.passphrase(told("node {name}", name=plan.name), new=True)
+    secret = (
+        b""
+        if plan.no_passphrase
+        else session.passphrase(told("node {name}", name=plan.name), new=True, is_optional=True)
+    )
     cost = NO_PASSPHRASE_COST if plan.no_passphrase else COSTS[plan.kdf]
     refuse_home(session, plan=plan)  # another command may have made it while this one asked
     new_parts = [part for part in _parts(Home(path)) if not os.path.lexists(part)]

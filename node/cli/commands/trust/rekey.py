@@ -73,7 +73,7 @@ def _of_node(session: Session, *, no_passphrase: bool, kdf: str) -> int:
     if old.rank != "node":
         raise KeyFileError("{file} does not belong to a node", file=home.card_path)
     free = not home.key_path.exists() or read_cost(home.key_path) == NO_PASSPHRASE_COST
-    secret = b"" if free or no_passphrase else session.passphrase(old.name, new=True)
+    secret = b"" if free or no_passphrase else session.passphrase(old.name, new=True, is_optional=True)
     before = _for_readings(session, home, old.name)
     signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
     last = _last_signed(home, old.key, mark_path(home.key_path))

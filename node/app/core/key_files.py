@@ -1,0 +1,26 @@
+"""Finds officers' key files in a folder."""
+
+from contextlib import suppress
+from pathlib import Path
+from typing import Final
+
+from keys.errors import HamkorError, UsageError
+from keys.keyfile import KeyOwner, read_owner
+from keys.translatable import told
+
+_FILES_MAX: Final = 256  # key files in one folder that are looked at
+
+
+def officer_keys_in(folder: Path) -> dict[Path, KeyOwner]:
+    """Return the officers' key files in a folder with their owners, sorted by name. Unreadable files are skipped."""
+    owners = {}
+    for path in sorted(folder.glob("*.key"))[:_FILES_MAX]:
+        with suppress(HamkorError):  # not a key file, or not ours to read
+            if (owner := read_owner(path)).rank == "officer":
+                owners[path] = owner
+    return owners
+
+
+def no_key_error() -> UsageError:
+    """Return the error for an action that needs an officer's key when none was named or found."""
+    return UsageError("whose key?", hint=told("give it with --key or in HAMKOR_KEY; to make one: hamkor help writing"))
