@@ -1,14 +1,4 @@
-"""The `hamkor` command: this file is its process, from the words to the exit status.
-
-    node/cli/parsing/table.py      every command, and its file in `node/commands`      node/cli/parsing/arguments.py
-    what those files declare with
-    node/cli/toplevel/parser.py     words become arguments                              node/cli/parsing/adapter.py
-    arguments become a typed call
-    node/cli/toplevel/dispatch.py   runs the command                                    node/cli/toplevel/short_help.py
-    the first page of help
-
-Begin with `node/cli/parsing/table.py`.
-"""
+"""The process of the `hamkor` command: from the words of its command line to its exit status."""
 
 import atexit
 import codecs
@@ -27,30 +17,30 @@ from node.cli.toplevel.parser import command_in, parse
 from node.text.i18n import spoken, use
 
 _ENDS_WITH_DAY: Final = re.compile(r"(?:^|[:=])\d{4}-\d\d-\d\d$")
-_GC_OBJECTS: Final = 50_000  # new ones before garbage is looked for, as in a node
+_GC_OBJECTS: Final = 50_000  # new objects between two garbage collections, as in the daemon
 _HOUR: Final = re.compile(r"\d\d:\d\d(?::\d\d)?")
 
 
 def main(argv: Sequence[str] | None = None) -> int:
-    """Run one command; returns its exit status."""
+    """Run one command and return its exit status."""
     if argv is None:
-        _read_utf8()
+        _restart_in_utf8_mode()
     _prepare_output()
     if argv is None and (word := command_in(sys.argv[1:])) not in (None, "run", "demo", "sim"):
         from node.cli.toplevel.hide_arguments import hide_words
 
         hide_words(f"hamkor {word}")
-        _spare_collections()
+        _reduce_garbage_collection()
     status = 0
     try:
-        status = _call(list(sys.argv[1:] if argv is None else argv))
+        status = _run_command(list(sys.argv[1:] if argv is None else argv))
         sys.stdout.flush()  # here, where a failure can still be reported
     except KeyboardInterrupt:
         if sys.stderr.isatty():
             sys.stderr.write("\n")  # end the prompt's line
         return 130
     except BrokenPipeError:
-        _drop_output()  # whoever read has had enough
+        _drop_output()  # the reader of our output has closed the pipe
         return 0
     except OSError as error:
         _drop_output()
@@ -58,13 +48,13 @@ def main(argv: Sequence[str] | None = None) -> int:
     return status
 
 
-def _spare_collections() -> None:
-    """Look for garbage less often, and not at the end: a command's objects are mostly the code that it has loaded."""
+def _reduce_garbage_collection() -> None:
+    """Collect garbage less often, and not at exit, since a command's objects are mostly the code that it has loaded."""
     gc.set_threshold(_GC_OBJECTS)
     atexit.register(gc.freeze)
 
 
-def _read_utf8() -> None:
+def _restart_in_utf8_mode() -> None:
     """Restart in UTF-8 mode if the command line is UTF-8 and the locale is not.
 
     This happens with LANG=uz_UZ, which is Latin-1, in a terminal that only knows UTF-8.
@@ -102,12 +92,12 @@ def _drop_output() -> None:
         os.close(nowhere)
 
 
-def _call(words: Sequence[str]) -> int:
-    """Carry out the command; errors become one sentence. Raises BrokenPipeError and KeyboardInterrupt."""
+def _run_command(words: Sequence[str]) -> int:
+    """Run the command, and print any error as one sentence. Raises BrokenPipeError and KeyboardInterrupt."""
     from keys.errors import HamkorError
 
     try:
-        use(_after("--lang", words))
+        use(_find_option_value("--lang", words))
         args = parse(_with_hours(words))
         from node.cli.toplevel.dispatch import dispatch  # not above: --help needs none of it
 
@@ -129,8 +119,8 @@ def _call(words: Sequence[str]) -> int:
         return fail(f"this should not happen ({what}); HAMKOR_DEBUG=1 shows where", HamkorError.exit_code)
 
 
-def _after(option: str, words: Sequence[str]) -> str | None:
-    """The value of an option that is needed before the parser is built."""
+def _find_option_value(option: str, words: Sequence[str]) -> str | None:
+    """Return the word after `option`, or None. This serves options that are needed before the parser is built."""
     for word, value in pairwise(words):
         if word == option:
             return value
@@ -138,7 +128,7 @@ def _after(option: str, words: Sequence[str]) -> str | None:
 
 
 def _with_hours(words: Sequence[str]) -> list[str]:
-    """The command line, in which a day and the hour after it are one word, as they are shown: 2026-03-14 22:40."""
+    """Join each date and the time after it into one word, so that "2026-03-14 22:40" can be typed as it is shown."""
     joined: list[str] = []
     for word in words:
         if joined and _HOUR.fullmatch(word) and _ENDS_WITH_DAY.search(joined[-1]):

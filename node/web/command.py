@@ -21,7 +21,7 @@ def add(commands: Commands) -> None:
 
 
 def page(session: Session, *, icon: bool, no_window: bool) -> int:
-    """`page`: open a window, and serve it unless another `hamkor page` does so already."""
+    """Run `hamkor page`: open a window, and serve it unless another `hamkor page` already does."""
     from node.web.window import install_icon  # not above: help needs none of this
 
     if icon:

@@ -26,20 +26,23 @@ _SNAPS: Final = Path("/snap/bin")
 
 @dataclass(frozen=True, slots=True)
 class Browser:
-    """A browser of this machine. folder: holds its profile and the ticket."""
+    """A browser that is installed on this machine. `folder` holds its profile and the ticket."""
 
     program: Path
     folder: Path
 
     def open(self, address: str) -> None:
-        """Open a window. The address goes by a file, because all accounts see the arguments of a process."""
+        """Open a window at `address`.
+
+        It is passed in a file, because all accounts can see the arguments of a process.
+        """
         profile, ticket = self.folder / "profile", self.folder / "open.html"
         try:
             self.folder.mkdir(mode=0o700, parents=True, exist_ok=True)
             profile.mkdir(exist_ok=True)
             replace_file(ticket, f'<!doctype html><meta http-equiv="refresh" content="0;url={address}">'.encode())
             subprocess.Popen(
-                [self.program, *self._options(profile, ticket.as_uri())],
+                [self.program, *self._build_arguments(profile, ticket.as_uri())],
                 start_new_session=True,
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.DEVNULL,
@@ -48,7 +51,8 @@ class Browser:
         except OSError as error:
             raise LocalError("{program} cannot be started: {why}", program=self.program, why=error) from None
 
-    def _options(self, profile: Path, start: str) -> list[str]:
+    def _build_arguments(self, profile: Path, start: str) -> list[str]:
+        """Return the browser's arguments for a private window with this profile that opens the address `start`."""
         if self.program.name.startswith("firefox"):
             return ["--profile", str(profile), "--private-window", start]
         return [
@@ -69,7 +73,7 @@ class Browser:
 
 
 def find_browser(folder: Path) -> Browser:
-    """The browser for the page that keeps its files in `folder`. Raises LocalError."""
+    """Return the first installed browser, set up for the page that keeps its files in `folder`. Raises LocalError."""
     if not (os.environ.get("DISPLAY") or os.environ.get("WAYLAND_DISPLAY")):
         raise LocalError("this terminal has no screen to open a window on; --no-window prints the address")
     for name in _BROWSERS:
@@ -106,6 +110,6 @@ def install_icon(session: Session) -> Path:
 
 
 def _quote(word: str) -> str:
-    """One argument of a desktop entry's Exec: quoted first, then escaped like every string of such a file."""
+    """Quote one argument for the Exec line of a desktop entry, and escape it like every string in such a file."""
     inner = re.sub(r'(["`$\\])', r"\\\1", word)
     return '"' + inner.replace("\\", "\\\\").replace("\n", "\\n").replace("%", "%%") + '"'

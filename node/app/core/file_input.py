@@ -16,11 +16,11 @@ _SIZES: Final = {"card": CARD_BYTES_MAX, "charter": CHARTER_BYTES_MAX, "invitati
 _WHAT: Final = {"card": "a card", "charter": "a charter", "invitation": "an invitation"}
 _LINE_BYTES: Final = 64  # the first line of a file
 _MAIL_BYTES: Final = 1024 * 1024  # allowed for the mail around a text form
-_TEXT_COSTS: Final = 4  # bytes of text for one of the file: base32 with quoting, twice that in UTF-16
+_TEXT_COSTS: Final = 4  # bytes of text for each byte of the file: base32 with quoting, and twice that in UTF-16
 
 
 def handed(path: Path, kind: str) -> bytes:
-    """The file of that kind which a person named or pastes. Raises LocalError, FormatError."""
+    """Return the one file of this kind that a person names or pastes. Raises LocalError and FormatError."""
     files = all_handed(path, kind)
     if len(files) > 1:
         raise UsageError(
@@ -32,23 +32,23 @@ def handed(path: Path, kind: str) -> bytes:
 
 
 def all_handed(path: Path, kind: str) -> Sequence[bytes]:
-    """One file, or every text of that kind in a mail."""
+    """Return the file at `path` or, if that is a mail, every file of this kind whose text form it contains."""
     size_max = _SIZES[kind] + _LINE_BYTES
-    raw = _read(path, size_max * _TEXT_COSTS + _MAIL_BYTES, kind)
+    raw = _read_file_or_paste(path, size_max * _TEXT_COSTS + _MAIL_BYTES, kind)
     if not raw.startswith(b"hamkor "):
-        if found := from_text(raw, kind):
-            return found
+        if texts := from_text(raw, kind):
+            return texts
         if others := [other for other in _SIZES if other != kind and from_text(raw, other)]:
             raise FormatError(
                 "this is a hamkor {found}; a hamkor {kind} is expected here", found=told(others[0]), kind=told(kind)
             )
     if len(raw) > size_max:
-        raise _too_large(path, size_max, kind)
+        raise _make_size_error(path, size_max, kind)
     return [raw]
 
 
 def begins(path: Path, start: bytes) -> bool:
-    """Whether a file starts with these bytes; False for a paste or an unreadable file."""
+    """Return whether a file starts with these bytes; False for a paste or an unreadable file."""
     try:
         with path.open("rb") as file:
             return path != Path("-") and file.read(len(start)) == start
@@ -57,7 +57,7 @@ def begins(path: Path, start: bytes) -> bool:
 
 
 def read_file(path: Path, size_max: int, what: str) -> bytes:
-    """A file that a person named. Raises LocalError."""
+    """Return the content of a file that a person named. `what` names its kind in the error. Raises LocalError."""
     try:
         return read_bounded(path, size_max)
     except HomeError:
@@ -68,7 +68,7 @@ def read_file(path: Path, size_max: int, what: str) -> bytes:
         raise LocalError("{path} cannot be read: {strerror}", path=path, strerror=error) from None
 
 
-def _too_large(path: Path, size_max: int, kind: str) -> LocalError:
+def _make_size_error(path: Path, size_max: int, kind: str) -> LocalError:
     return LocalError(
         "{path} is too large to be {what} (over {size_max} bytes)",
         path=path,
@@ -77,11 +77,11 @@ def _too_large(path: Path, size_max: int, kind: str) -> LocalError:
     )
 
 
-def _read(path: Path, size_max: int, kind: str) -> bytes:
+def _read_file_or_paste(path: Path, size_max: int, kind: str) -> bytes:
     if path != Path("-"):
         return read_file(path, size_max, _WHAT[kind])
     prompt = _("Paste the text here, from BEGIN HAMKOR {name} to its end:").format(name=kind.upper())
     raw = current_prompter().ask_paste(prompt, size_max)
     if len(raw) > size_max:
-        raise _too_large(path, size_max, kind)
+        raise _make_size_error(path, size_max, kind)
     return raw

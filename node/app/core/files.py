@@ -1,4 +1,4 @@
-"""Files that commands write and read: never over a key, and whole or not at all."""
+"""Reads and writes the files that people name. A write is complete or does not happen, and never replaces a key."""
 
 from collections.abc import Iterator, Sequence
 from itertools import count
@@ -28,12 +28,12 @@ def check_own(home: Home) -> None:
 
 
 def numbered_paths(stem: Path, suffix: str = "") -> Iterator[Path]:
-    """STEM, STEM-2, STEM-3 and so on, with that suffix: the names among which a new file takes the first free one."""
+    """Yield STEM, STEM-2, STEM-3 and so on, each with `suffix`. A new file takes the first that is free."""
     return (Path(f"{stem}-{number}{suffix}" if number > 1 else f"{stem}{suffix}") for number in count(1))
 
 
 def write_new(path: Path, content: bytes) -> None:
-    """Write a file that is not there yet. Raises LocalError."""
+    """Write a file that must not exist yet. Raises LocalError."""
     try:
         create_file(path, content)
     except FileExistsError:
@@ -51,8 +51,8 @@ def write_key(path: Path, key: SigningKey, secret: bytes, card: Card, card_file:
     try:
         write_new(card_file, content)
     except BaseException:
-        for made in (path, mark_path(path)):  # it has signed nothing but its card
-            made.unlink(missing_ok=True)
+        for created in (path, mark_path(path)):  # it has signed nothing but its card
+            created.unlink(missing_ok=True)
         raise
 
 
@@ -89,17 +89,17 @@ def rewrite(path: Path, content: bytes) -> None:
 
 
 def read_card(path: Path) -> Card:
-    """A card, its signature checked."""
+    """Return the card in a file or paste, after checking its signature."""
     return decode_card_file(handed(path, "card"))
 
 
 def read_cards(paths: Sequence[Path]) -> list[Card]:
-    """The cards in files and mails, of which each may hold several."""
+    """Return the cards in files and mails, each of which may hold several."""
     return [decode_card_file(raw) for path in paths for raw in all_handed(path, "card")]
 
 
 def card_path(key_path: Path) -> Path:
-    """Where the card of a key file is: NAME.card beside NAME.key, else .card after the whole name."""
+    """Return the path of a key file's card: NAME.card beside NAME.key, or else the whole name with .card added."""
     if key_path.suffix == ".key":
         return key_path.with_suffix(".card")
     return key_path.with_name(key_path.name + ".card")

@@ -1,4 +1,4 @@
-"""What a person typed wrongly becomes a UsageError."""
+"""Reports what a person typed wrongly as a UsageError."""
 
 import re
 from collections.abc import Iterator
@@ -20,8 +20,8 @@ def misuse() -> Iterator[None]:
 
 
 def digits(prefix: str) -> str:
-    """The first digits of an id, as a person may have copied them. Raises UsageError."""
-    found = prefix.strip().lower()
-    if _ID.fullmatch(found) is None:
+    """Return an id prefix in lower case and without surrounding spaces. Raises UsageError if it is not one."""
+    normalized = prefix.strip().lower()
+    if _ID.fullmatch(normalized) is None:
         raise UsageError("{id} is not an id: an id is up to 64 of 0-9 and a-f", id=repr(prefix))
-    return found
+    return normalized

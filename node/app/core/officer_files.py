@@ -20,7 +20,7 @@ from protocol.codec import Value
 
 
 def officer_of(session: Session) -> tuple[Path, KeyOwner] | None:
-    """The officer's key file and its owner: the one named, or the only one in the home; None if there is none."""
+    """Return the session's officer key file and its owner, or None if no officer's key is known. Asks nothing."""
     path = session.own_key()
     if path is None:
         return None
@@ -31,22 +31,22 @@ def officer_of(session: Session) -> tuple[Path, KeyOwner] | None:
 
 
 def own_file(session: Session, what: str) -> Path:
-    """The officer's file of that kind; the home's, where no officer is known."""
+    """Return the path of the officer's file with the suffix `what`, or of the account's if no officer is known."""
     officer = officer_of(session)
     return officer[0].with_name(f"{officer[0].name}.{what}") if officer else session.home.of_account(f"nobody.{what}")
 
 
 def read_own(path: Path) -> dict[str, Value]:
-    """The content of such a file; {} if it is missing or unreadable."""
+    """Return the JSON object in such a file, or {} if it is missing or unreadable."""
     try:
-        found = json.loads(path.read_text(encoding="utf-8"))
+        content = json.loads(path.read_text(encoding="utf-8"))
     except (OSError, ValueError):
         return {}
-    return found if isinstance(found, dict) else {}
+    return content if isinstance(content, dict) else {}
 
 
 def write_own(path: Path, content: Mapping[str, Value]) -> None:
-    """Save the file. If that fails, warn and continue."""
+    """Save such a file. If that fails, warn and continue."""
     try:
         replace_file(path, (json.dumps(content, ensure_ascii=False, indent=1) + "\n").encode())
     except OSError as error:
@@ -54,7 +54,7 @@ def write_own(path: Path, content: Mapping[str, Value]) -> None:
 
 
 def last_look(session: Session, node: str) -> tuple[int, int | None]:
-    """(arrival, ms) up to which the officer has seen the news of a node, named by its key; (-1, None): never."""
+    """Return (arrival number, time in ms) up to which the officer has seen a node's news, or (-1, None) if never."""
     match read_own(own_file(session, "seen")).get(node):
         case [int() as arrival, int() as time_ms]:
             return arrival, time_ms
@@ -63,30 +63,30 @@ def last_look(session: Session, node: str) -> tuple[int, int | None]:
 
 
 def looked(session: Session, node: str, arrival: int, time_ms: int) -> None:
-    """Remember up to where the news were shown."""
+    """Remember up to which arrival and time the officer has seen the news of the node with the key `node`."""
     path = own_file(session, "seen")
     write_own(path, read_own(path) | {node: [arrival, time_ms]})
 
 
 def unopened_at_last_look(session: Session, node: str) -> set[int]:
-    """The arrivals of the sealed entries that the news could not show yet."""
+    """Return the arrival numbers of the sealed entries that the news could not decrypt last time."""
     arrivals = read_own(own_file(session, "seen")).get(f"{node} unopened")
-    return {one for one in arrivals if type(one) is int} if isinstance(arrivals, list) else set()
+    return {arrival for arrival in arrivals if type(arrival) is int} if isinstance(arrivals, list) else set()
 
 
 def keep_unopened(session: Session, node: str, arrivals: set[int]) -> None:
-    """Remember them for the next look."""
+    """Remember the arrival numbers of sealed entries that the news could not decrypt, for the next time."""
     if arrivals != unopened_at_last_look(session, node):
         path = own_file(session, "seen")
         write_own(path, read_own(path) | {f"{node} unopened": [*sorted(arrivals)]})
 
 
 def saved_searches(home: Home) -> dict[str, str]:
-    """Name -> query. Raises LocalError."""
+    """Return the home's saved searches, as name -> query. Raises LocalError."""
     try:
-        found = json.loads(home.searches_path.read_text(encoding="utf-8"))
+        content = json.loads(home.searches_path.read_text(encoding="utf-8"))
     except FileNotFoundError:
         return {}
     except (OSError, ValueError) as error:
         raise LocalError("{searches_path}: {error}", searches_path=home.searches_path, error=error) from None
-    return {str(name): str(words) for name, words in found.items()} if isinstance(found, dict) else {}
+    return {str(name): str(words) for name, words in content.items()} if isinstance(content, dict) else {}

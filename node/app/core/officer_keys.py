@@ -16,14 +16,16 @@ SHIFT_S: Final = 8 * 3600
 
 
 def other_officer(session: Session, path: Path, owner: KeyOwner) -> tuple[Path, KeyOwner] | None:
-    """The key file of another officer who uses this account, and whose it is."""
-    held = opened()
-    keys = [*([(held.path, held.owner)] if held is not None else []), *officer_keys(session, path)]
-    return next(((file, one) for file, one in keys if (one.agency, one.name) != (owner.agency, owner.name)), None)
+    """Return the key file and owner of an officer other than `owner` who uses this account, or None."""
+    unlocked = opened()
+    keys = [*([(unlocked.path, unlocked.owner)] if unlocked is not None else []), *officer_keys(session, path)]
+    return next(
+        ((file, other) for file, other in keys if (other.agency, other.name) != (owner.agency, owner.name)), None
+    )
 
 
 def officer_keys(session: Session, path: Path | None) -> Iterator[tuple[Path, KeyOwner]]:
-    """Key files of officers that this account has: beside `path`, in the node's home and in the account's own."""
+    """Yield each officer's key file and owner: beside `path`, in the node's home and in the account's folder."""
     folders = {path.parent} if path is not None else set()
     with suppress(HamkorError):  # some accounts have none
         folders.add(account_folder())

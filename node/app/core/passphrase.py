@@ -1,4 +1,4 @@
-"""Reading passphrases, from the terminal or from a file descriptor."""
+"""Reads passphrases, from the person or from a file descriptor."""
 
 import os
 from collections.abc import Callable
@@ -22,32 +22,32 @@ _SHIFT_MS: Final = 8 * 3_600_000
 
 
 def try_passphrases(path: Path, ask: Callable[[], bytes], *, offer_unlock: bool = True) -> tuple[SigningKey, KeyOwner]:
-    """The key in a file, in up to three tries. Raises PassphraseError after the last.
+    """Decrypt a key file with up to three passphrases from `ask`. Raises PassphraseError after the last.
 
-    offer_unlock: tell an officer of `hamkor unlock` at the second prompt of a shift.
+    With `offer_unlock`, an officer is told of `hamkor unlock` at the second prompt of a shift.
     """
     offer_unlock = offer_unlock and read_owner(path).rank == "officer"
-    for left in reversed(range(_TRIES)):
+    for tries_left in reversed(range(_TRIES)):
         if offer_unlock and _count_prompt(path) == 2:
             notify(Notice("", _("To type it only once in a shift: hamkor unlock")))
         try:
             return load_key_file(path, ask())
         except PassphraseError:
-            if not left:
+            if not tries_left:
                 raise
             notify(Notice(_("Wrong passphrase. Check the keyboard's language and Caps Lock."), is_alarm=True))
     raise AssertionError("the last try returns or raises")
 
 
 def goes_on() -> bool:
-    """Whether the person wants three more tries."""
+    """Ask whether the person wants three more tries at the passphrase."""
     with suppress(EOFError):
         return agreed(_("Wrong three times. Try again?"))
     return False
 
 
 def _count_prompt(path: Path) -> int:
-    """Which prompt of this shift for a key's passphrase this is; counted in a file beside the key."""
+    """Count one more prompt for a key's passphrase, in a file beside the key, and return the count for this shift."""
     counter, now_ms = path.with_name(f"{path.name}.asked"), wall_ms()
     try:
         began_ms, count = map(int, counter.read_text("ascii").split())
@@ -55,7 +55,7 @@ def _count_prompt(path: Path) -> int:
         began_ms, count = now_ms, 0
     if not 0 <= now_ms - began_ms < _SHIFT_MS:
         began_ms, count = now_ms, 0
-    with suppress(OSError):  # a key on a medium that takes no files: then nothing is offered
+    with suppress(OSError):  # the key is on a read-only medium; the hint is then never shown
         replace_file(counter, f"{began_ms} {count + 1}\n".encode())
     return count + 1
 
@@ -66,27 +66,27 @@ def choose_passphrase(what: str, *, is_optional: bool = False) -> bytes:
     `is_optional` says that the command has --no-passphrase, which is then named if the person types nothing.
     """
     while True:
-        given = ask_passphrase(_("Choose a passphrase for {what}: ").format(what=spoken(what)))
-        if not given and is_optional:
+        passphrase = ask_passphrase(_("Choose a passphrase for {what}: ").format(what=spoken(what)))
+        if not passphrase and is_optional:
             advice = _(
                 "If this node must start unattended, press Ctrl-C and run the command again with --no-passphrase."
             )
             notify(Notice(_("An empty passphrase protects nothing."), advice))
-        elif not given:
+        elif not passphrase:
             notify(Notice(_("an empty passphrase protects nothing")))
-        elif given == ask_passphrase(_("Once more: ")):
-            return given
+        elif passphrase == ask_passphrase(_("Once more: ")):
+            return passphrase
         else:
             notify(Notice(_("the two passphrases differ")))
 
 
 def ask_passphrase(prompt: str) -> bytes:
-    """A passphrase typed at the terminal, unseen."""
+    """Return a passphrase that the person types without its being shown."""
     return current_prompter().ask_passphrase(prompt)
 
 
 def read_passphrase(descriptor: int) -> bytes:
-    """The next line of a file descriptor."""
+    """Return the next line of a file descriptor, without its line break. Raises UsageError."""
     raw = bytearray()
     try:
         while len(raw) <= _PASSPHRASE_BYTES_MAX and (part := os.read(descriptor, 1)) not in (b"", b"\n"):
@@ -104,8 +104,8 @@ def read_passphrase(descriptor: int) -> bytes:
 
 
 def unprotected_key(path: Path) -> tuple[SigningKey, KeyOwner] | None:
-    """The key in a file that was made without a passphrase, as those of an exercise are; None: it has one."""
+    """Return the key in a file that has no passphrase, like those of an exercise, or None if it has one."""
     if read_cost(path) == COSTS["none"]:
-        with suppress(KeyFileError):  # no: with one that is cheap to guess
+        with suppress(KeyFileError):  # it has a passphrase after all, with the cheapest key derivation
             return load_key_file(path, b"")
     return None

@@ -1,4 +1,4 @@
-"""The notice that an officer gets before their first plain record."""
+"""The warning that an officer gets before their first unencrypted record."""
 
 from contextlib import suppress
 
@@ -11,11 +11,11 @@ from node.text.notices import Notice
 
 
 def tell_plain(home: Home, officer: PublicKey, *, already_said: bool = False) -> None:
-    """Warn an officer, once per machine and before signing, that every agency reads plain records."""
-    known = ""
+    """Warn an officer, once per machine and before signing, that every agency can read unencrypted records."""
+    warned_keys = ""
     with suppress(OSError):
-        known = home.told_path.read_text(encoding="ascii", errors="replace")
-    if already_said or officer.hex() in known.split():
+        warned_keys = home.told_path.read_text(encoding="ascii", errors="replace")
+    if already_said or officer.hex() in warned_keys.split():
         return
     text = _("what you write is in plain: every agency of this network can read it, and keeps it.")
     notify(Notice(text, _("For some only: hamkor seizure --to WHO, hamkor new TYPE --to WHO")))

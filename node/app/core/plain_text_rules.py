@@ -1,4 +1,4 @@
-"""Decides which records may be written in plain, and which are sealed (`node/app/sealing/seal.py`) or refused."""
+"""Decides which records may be written unencrypted, and which are sealed (`node/app/sealing/seal.py`) or refused."""
 
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final, TypeAlias
@@ -15,19 +15,19 @@ _NEVER_PLAIN: Final = ("RED", "AMBER+STRICT")
 
 
 def never_plain(fields: Mapping[str, Value]) -> str:
-    """The record's TLP level if that forbids writing it in plain; else ""."""
+    """Return the record's TLP level if that forbids writing it unencrypted, and otherwise ""."""
     handling = fields.get("handling")
     tlp = handling.get("tlp") if isinstance(handling, dict) else None
     return tlp if isinstance(tlp, str) and tlp in _NEVER_PLAIN else ""
 
 
 def is_sealed(fields: Mapping[str, Value], *, readers: Readers = None) -> bool:
-    """Whether a new record with these fields is to be sealed."""
+    """Return whether a new record must be sealed, because readers are named or its TLP level requires it."""
     return bool(readers or never_plain(fields))
 
 
 def refuse_mark(before: Mapping[str, Value], changed: Mapping[str, Value]) -> None:
-    """Raise UsageError if a change gives a plain record a TLP level that requires sealing."""
+    """Raise UsageError if a change gives an unencrypted record a TLP level that requires sealing."""
     tlp = never_plain(changed)
     if tlp and not never_plain(before):
         raise UsageError(

@@ -1,10 +1,4 @@
-"""What every command has: the home, its node, the officer's key and the purpose. Begin with `Session`, here.
-
-node/cli/terminal/prompt.py, passphrase.py, node/cli/terminal/editor.py        asking the person
-node/app/reading/purpose.py, node/app/reading/reader.py   reading
-files.py, file_input.py, officer_files.py  files in and out        node/app/reading/store.py                 the ledger
-itself
-"""
+"""The session that every action gets: the home, its node, the officer's key and the purpose for reading."""
 
 import os
 from collections.abc import Callable, Iterable, Sequence
@@ -50,16 +44,17 @@ if TYPE_CHECKING:
 
 @dataclass
 class SessionMemory:
-    """What a command has opened or asked, so that it does neither twice."""
+    """What a session has already unlocked, decrypted or asked, so that it does none of that twice."""
 
     unlocked: dict[Path, tuple[SigningKey, KeyOwner]] = field(default_factory=dict)
-    opened: "dict[EntryId | None, Mine | None]" = field(default_factory=dict)  # by the entry wanted; None: all
+    # decrypted views, by the entry that was wanted; None: all entries
+    opened: "dict[EntryId | None, Mine | None]" = field(default_factory=dict)
     own_rows: set[bytes] | None = None  # the entries in answers that only the officer's key opened; None: it read none
     choices: dict[tuple[str, tuple[str, ...]], int] = field(default_factory=dict)  # (question, options) -> answer
     exercise_named: bool = False
-    readers_shown: str = ""  # the sentence on who will read, to which the person has agreed in a form
+    readers_shown: str = ""  # the sentence on who will read, if the person has seen it already
     has_answers: bool = False  # the person has typed something that a failure would lose
-    asks_to_open: bool = True  # whether a passphrase is asked for to read what is sealed
+    asks_to_open: bool = True  # whether to ask for a passphrase in order to read sealed records
     last_words: list[str] = field(default_factory=list)  # notes for when the command has printed its answer
 
     def note_own(self, entries: Iterable[bytes]) -> None:
@@ -69,9 +64,12 @@ class SessionMemory:
 
 @dataclass(slots=True, kw_only=True)
 class Session:
-    """One command of one person at one node. The fields are the options that all commands share."""
+    """One command, or one request to the page, by one person at one node.
 
-    command: str = ""  # as typed, such as "rfi new": readings of marked records name it
+    Most fields are the options that all commands share.
+    """
+
+    command: str = ""  # as typed, such as "rfi new"; the log of readings of marked records names it
     home_option: Path | None = None
     key_option: Path | None = None
     passphrase_fd: int | None = None
@@ -79,18 +77,19 @@ class Session:
     json: bool = False
     yes: bool = False
     clock_is_right: bool = False
-    hit: str = ""  # the mode in which a sealed record's targets are kept; "auto": only at a terminal
+    hit: str = ""  # how a sealed record's targets are kept; "auto" keeps them only if a person is present
     past: Home | None = None  # under `as-of`: the copy that stands in for the home
-    used_home: Path | None = None  # when the command ends, the person hears if nothing can be written there
+    # the home that was opened, so that the person can be told at the end if it is not writable
+    used_home: Path | None = None
     coverage: Coverage = field(default_factory=Coverage)  # what the node's answers did not cover
     memory: SessionMemory = field(default_factory=SessionMemory)
 
     def node(self) -> AbstractContextManager[Node]:
-        """The running node of the home, or its store where none runs."""
+        """Connect to the home's running node, or open its store if none runs."""
         return open_node(self.home, coverage=self.coverage)
 
     def ask(self, op: str, **fields: Value) -> Value:
-        """The node's answer to one request. `answers.open_reading` adds what only the officer's key opens."""
+        """Return the node's answer to one request, without the records that only the officer's own key decrypts."""
         with self.node() as node:
             return node.ask(op, **fields)
 
@@ -105,13 +104,13 @@ class Session:
         *,
         spaces: Sequence[bytes | None] = (),
     ) -> list[EntryId]:
-        """Sign entries with an unlocked key and hand them to the node; returns their ids once they are durable."""
+        """Sign entries with an unlocked key and submit them to the node. Return their ids once they are durable."""
         from node.client.writing import write  # not above: most commands only read
 
         return write(node, signer, key_path, kind, drafts, progress, clock_is_right=self.clock_is_right, spaces=spaces)
 
     def write(self, kind: str, drafts: "Sequence[Draft]", *, show_progress: bool = True) -> list[EntryId]:
-        """Write plain entries in the officer's name; returns their ids once they are durable."""
+        """Sign unencrypted entries with the officer's key and submit them. Return their ids once they are durable."""
         path, owner = self.key
         if owner.rank == "officer":  # any other key is refused below
             tell_plain(self.home, owner.public, already_said=bool(self.memory.readers_shown))
@@ -121,22 +120,22 @@ class Session:
 
     @property
     def home_path(self) -> Path:
-        """--home, else HAMKOR_HOME, else ~/.hamkor; where that does not exist, the machine's home if it has one."""
+        """The home's path: --home, else HAMKOR_HOME, else ~/.hamkor or, if that does not exist, the machine's home."""
         return find_home(self.home_option).path
 
     @property
     def found_machine_home(self) -> bool:
-        """Whether nobody named a home and the machine's was found, as it was by no released command line."""
+        """Whether nobody named a home and the machine's home was found. Released versions never looked for that one."""
         return find_home(self.home_option).of_machine
 
     @property
     def new_home_path(self) -> Path:
-        """Where this command makes a node: `home_path`, unless that is the machine's and closed to this account."""
+        """Where this command creates a node: `home_path`, unless that is the machine's and closed to this account."""
         return find_home(self.home_option, new=True).path
 
     @property
     def home(self) -> Home:
-        """The home that the command is about."""
+        """The opened home. In an exercise, the first use also tells the person the exercise's name and time."""
         if self.past is not None:
             return self.past
         self.used_home = self.home_path
@@ -147,63 +146,66 @@ class Session:
         return home
 
     def use_exercise_clock(self) -> None:
-        """In an exercise, switch to its clock now: a command may read the time before it opens the home."""
+        """Switch to the exercise's clock now, if there is one, because a command may read the time before the home."""
         with suppress(HamkorError):  # reported when the command opens the home
             if (self.home_path.resolve().parent / CLOCK_FILE).exists():
                 open_home(self.home_path)
 
     @property
     def key(self) -> tuple[Path, KeyOwner]:
-        """The key file to sign with, and whose it is. Raises UsageError where none is given."""
+        """The key file to sign with and its owner. Asks if several are found; raises UsageError if none is."""
         path = self.key_option or (Path(os.environ["HAMKOR_KEY"]) if os.environ.get("HAMKOR_KEY") else None)
-        if path is None and (held := opened()) is not None:
-            path = held.path
-        if path is None and can_ask() and (found := self.found_keys()):
-            names = Unranked(f"{owner.name} ({file.name})" for file, owner in found.items())
-            path = self.key_option = [*found][choose(_("Whose key?"), names) if len(found) > 1 else 0]
+        if path is None and (unlocked := opened()) is not None:
+            path = unlocked.path
+        if path is None and can_ask() and (key_files := self.found_keys()):
+            names = Unranked(f"{owner.name} ({file.name})" for file, owner in key_files.items())
+            path = self.key_option = [*key_files][choose(_("Whose key?"), names) if len(key_files) > 1 else 0]
         if path is None:
             raise no_key_error()
         return path, read_owner(path)
 
     def own_key(self) -> Path | None:
-        """The officer's key file: of --key or HAMKOR_KEY, else of the open key, else the only one that is found.
+        """Return the officer's key file without asking, or None if it is not clear whose key is meant.
 
-        None: nobody says whose.
+        That is the file of --key or HAMKOR_KEY, else the unlocked key, else the only key file that is found.
         """
         if self.key_option is not None:
             return self.key_option
         if os.environ.get("HAMKOR_KEY"):
             return Path(os.environ["HAMKOR_KEY"])
-        held = opened()
-        if held is not None:
-            return held.path
-        found = self.found_keys()
-        return next(iter(found)) if len(found) == 1 else None
+        unlocked = opened()
+        if unlocked is not None:
+            return unlocked.path
+        key_files = self.found_keys()
+        return next(iter(key_files)) if len(key_files) == 1 else None
 
     def found_keys(self) -> dict[Path, KeyOwner]:
-        """The officers' key files in the home; if it has none, and at a terminal, those in the account's folder."""
-        found = officer_keys_in(self.home.own_path)
-        if not found and can_ask() and not self.home.exercise:
+        """Return the officers' key files in the home. If it has none, a person gets those in the account's folder."""
+        key_files = officer_keys_in(self.home.own_path)
+        if not key_files and can_ask() and not self.home.exercise:
             with suppress(HamkorError):  # some accounts have no folder
                 return officer_keys_in(account_folder())
-        return found
+        return key_files
 
     def passphrase(self, what: str, *, new: bool = False, is_optional: bool = False) -> bytes:
-        """The passphrase, from --passphrase-fd or by prompt; a new one is asked for twice."""
+        """Return the passphrase for `what`, from --passphrase-fd or a prompt. A new one is asked for twice."""
         if self.passphrase_fd is not None:
-            given = read_passphrase(self.passphrase_fd)
+            passphrase = read_passphrase(self.passphrase_fd)
         elif not current_prompter().can_ask_passphrase():
             raise UsageError("no terminal to ask for the passphrase on", hint=told("give it with --passphrase-fd N"))
         elif new:
-            given = choose_passphrase(what, is_optional=is_optional)
+            passphrase = choose_passphrase(what, is_optional=is_optional)
         else:
-            given = ask_passphrase(_("Passphrase for {what}: ").format(what=spoken(what)))
-        if new and not canonical(given):
+            passphrase = ask_passphrase(_("Passphrase for {what}: ").format(what=spoken(what)))
+        if new and not canonical(passphrase):
             raise KeyFileError("an empty passphrase protects nothing; nothing was made")
-        return given
+        return passphrase
 
     def unlock(self, path: Path, *ranks: str) -> tuple[SigningKey, KeyOwner]:
-        """The key in a file, which must be of one of the ranks."""
+        """Return the key in a file with its owner, asking for the passphrase.
+
+        Raises KeyFileError if its rank is wrong.
+        """
         owner = read_owner(path)
         if owner.rank not in ranks:
             raise KeyFileError(
@@ -213,11 +215,11 @@ class Session:
                 name=owner.name,
                 ranks=either(ranks),
             )
-        bare = unprotected_key(path) if self.passphrase_fd is None else None
-        return bare or self.open_key(path, f"{owner.name} ({path})")
+        unprotected = unprotected_key(path) if self.passphrase_fd is None else None
+        return unprotected or self.open_key(path, f"{owner.name} ({path})")
 
     def open_key(self, path: Path, what: str) -> tuple[SigningKey, KeyOwner]:
-        """The key in a file. A person has three tries for the passphrase, and more if answers would be lost."""
+        """Decrypt a key file. A person has three tries for the passphrase, and more if typed answers would be lost."""
         if self.passphrase_fd is not None or not current_prompter().can_ask_passphrase():
             return load_key_file(path, self.passphrase(what))
         while True:
@@ -228,24 +230,26 @@ class Session:
                     raise
 
     def signer(self, path: Path) -> tuple[SigningKey, KeyOwner]:
-        """The officer's key in a file. The passphrase is asked for at most once in a session."""
-        found = self.open_signer(path)
-        if found is None:
-            found = self.memory.unlocked[path] = self.unlock(path, "officer")
-        return found
+        """Return the officer's key in a file with its owner. The passphrase is asked for at most once in a session."""
+        unlocked = self.open_signer(path)
+        if unlocked is None:
+            unlocked = self.memory.unlocked[path] = self.unlock(path, "officer")
+        return unlocked
 
     def open_signer(self, path: Path) -> tuple[SigningKey, KeyOwner] | None:
-        """The officer's key, if it can be had without a passphrase: it is open, or was unlocked earlier."""
+        """Return the officer's key and its owner if that needs no passphrase now, and otherwise None."""
         unlocked = self.memory.unlocked
         if path not in unlocked and self.passphrase_fd is None:
-            found = opened()
-            if found is not None and (found.path == path.resolve() or found.public == read_owner(path).public):
-                unlocked[path] = found, found.owner
-            elif (bare := unprotected_key(path)) is not None:
-                unlocked[path] = bare
+            shift_key = opened()
+            if shift_key is not None and (
+                shift_key.path == path.resolve() or shift_key.public == read_owner(path).public
+            ):
+                unlocked[path] = shift_key, shift_key.owner
+            elif (unprotected := unprotected_key(path)) is not None:
+                unlocked[path] = unprotected
         return unlocked.get(path)
 
     def purpose(self, why: str | None = None) -> "Purpose":
-        """The "why" and "command" arguments of a request; {} if no purpose was given."""
-        said = (why or self.why or os.environ.get("HAMKOR_WHY") or "").strip()
-        return {"why": said, "command": self.command} if said else {}
+        """Return the "why" and "command" arguments of a request, or {} if no purpose was given."""
+        purpose = (why or self.why or os.environ.get("HAMKOR_WHY") or "").strip()
+        return {"why": purpose, "command": self.command} if purpose else {}

@@ -16,12 +16,13 @@ from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.codec import Value
 
-_KEPT_MAX: Final = 20
-_OPTIONS: Final = ("sealed", "urgent")  # that somebody may type after the text, as on the command line
+_SAVED_MAX: Final = 20
+# options that somebody may type after the text by mistake, as on the command line
+_OPTIONS: Final = ("sealed", "urgent")
 
 
 def text_of(words: Sequence[str], question: str, typed: str = "") -> str:
-    """The words of the command line, else the answer to a question. Raises UsageError where there is neither."""
+    """Return `words` joined or, if there are none, ask `question`. Raises UsageError if that gives no text either."""
     if words:
         return " ".join(words)
     if not can_ask():
@@ -46,9 +47,10 @@ def text_of(words: Sequence[str], question: str, typed: str = "") -> str:
 def text_to_sign(
     session: Session, words: Sequence[str], question: str, about: str, *, secret: bool = False
 ) -> Iterator[str]:
-    """`text_of`. What was typed is offered again by the same command `about` the same thing, until the block succeeds.
+    """Yield the text as `text_of` does, and save what was typed until the block succeeds.
 
-    secret: it is sealed or marked, and must not lie on the disk.
+    After a failure, the same command with the same `about` offers the text again. A `secret` text, which is sealed or
+    marked, is never written to the disk.
     """
     if words or not can_ask():
         yield text_of(words, question)
@@ -59,13 +61,13 @@ def text_to_sign(
 
 
 def unsigned(session: Session, about: str) -> Value:
-    """What this command kept about something and did not sign; None: nothing."""
+    """Return what this command saved under `about` and did not sign, or None."""
     return read_own(own_file(session, "unsigned")).get(f"{session.command} {about}")
 
 
 @contextmanager
 def kept_until_signed(session: Session, about: str, content: Value, *, secret: bool) -> Iterator[None]:
-    """Keep answers beside the officer's key while the block runs, and afterwards if it fails."""
+    """Save answers beside the officer's key while the block runs, and leave them there if it fails."""
     session.memory.has_answers = True
     keep_unsigned(session, about, None if secret else content)
     try:
@@ -78,11 +80,11 @@ def kept_until_signed(session: Session, about: str, content: Value, *, secret: b
 
 
 def keep_unsigned(session: Session, about: str, content: Value) -> None:
-    """Keep answers for `unsigned`; None forgets them."""
+    """Save answers for `unsigned` to return. None deletes them."""
     path, name = own_file(session, "unsigned"), f"{session.command} {about}"
     before = read_own(path)
-    kept = [(key, value) for key, value in (before | {name: content}).items() if value is not None]
-    if kept:
-        write_own(path, dict(kept[-_KEPT_MAX:]))
+    saved = [(key, value) for key, value in (before | {name: content}).items() if value is not None]
+    if saved:
+        write_own(path, dict(saved[-_SAVED_MAX:]))
     elif before:
         path.unlink(missing_ok=True)

@@ -1,4 +1,4 @@
-"""From parsed arguments to the call of a typed function: the one place that hands an `argparse.Namespace` to commands.
+"""Turns parsed arguments into the call of a typed function, so that no command handles an `argparse.Namespace`.
 
     def find(session: Session, *, words: list[str], limit: int, format_: str) -> int
 
@@ -22,31 +22,38 @@ if TYPE_CHECKING:
 
 
 class Adapter:
-    """A typed function, or a method or property of `Session`, as a function of `args`."""
+    """Wraps a typed function, or a method or property of `Session`, so that it can be called with parsed `args`."""
 
     def __init__(self, function: Any) -> None:
         self.function: Any = getattr(function, "fget", function)
         parameters = list(signature(self.function).parameters.values())
         self.takes_session = bool(parameters) and parameters[0].name in ("session", "self")
         self._parameters = parameters[self.takes_session :]
-        self.options = [one for one in self._parameters if one.kind is one.KEYWORD_ONLY]
+        self.options = [parameter for parameter in self._parameters if parameter.kind is parameter.KEYWORD_ONLY]
 
     @property
     def __signature__(self) -> Signature:
-        rest = (one.replace(default=None) if one in self.options else one for one in self._parameters)
+        rest = (
+            parameter.replace(default=None) if parameter in self.options else parameter
+            for parameter in self._parameters
+        )
         return Signature([Parameter("args", Parameter.POSITIONAL_OR_KEYWORD), *rest])
 
     def __call__(self, args: Namespace, *more: Any, **named: Any) -> Any:
-        """Call it in the session that `args` describe."""
+        """Call the function in the session that `args` describe."""
         return self.call(session_of(args) if self.takes_session else None, args, *more, **named)
 
     def call(self, session: "Session | None", args: Namespace, /, *more: Any, **named: Any) -> Any:
         """Call the function in this session. Its changes to a dataclass of options are copied back to `args`."""
-        options = {one.name: _option(one, vars(args)) for one in self.options if one.name not in named}
+        options = {
+            parameter.name: _get_argument(parameter, vars(args))
+            for parameter in self.options
+            if parameter.name not in named
+        }
         result = self.function(*([session] if self.takes_session else []), *more, **options, **named)
-        for one in self.options:
-            if one.name in options and is_dataclass(one.annotation):
-                vars(args).update(vars(options[one.name]))
+        for parameter in self.options:
+            if parameter.name in options and is_dataclass(parameter.annotation):
+                vars(args).update(vars(options[parameter.name]))
         if session is not None and isinstance(result, WriteResult):
             from node.cli.views.written import print_written  # imported late: help needs none of it
 
@@ -54,31 +61,32 @@ class Adapter:
         return result
 
 
-def _option(parameter: Parameter, given: dict[str, Any]) -> object:
+def _get_argument(parameter: Parameter, options: dict[str, Any]) -> object:
+    """Return the option that a parameter names or, if its type is a dataclass, an instance filled from the options."""
     kind = parameter.annotation
     if isinstance(kind, type) and is_dataclass(kind):
-        return kind(**{field.name: given[field.name] for field in fields(kind) if field.name in given})
+        return kind(**{field.name: options[field.name] for field in fields(kind) if field.name in options})
     default = None if parameter.default is parameter.empty else parameter.default
-    return given.get(parameter.name.removesuffix("_"), default)
+    return options.get(parameter.name.removesuffix("_"), default)
 
 
 def session_of(args: Namespace) -> "Session":
-    """The session that the options describe. All sessions of one `args` share what was opened and answered."""
+    """Return the session that the options describe. All sessions of one `args` share their memory and coverage."""
     from node.app.core.session import Session, SessionMemory  # not above: help needs no keys
 
-    given = vars(args)
-    key = given.get("key")
+    options = vars(args)
+    key = options.get("key")
     return Session(
-        command=given.get("typed", ""),
-        home_option=given.get("home"),
+        command=options.get("typed", ""),
+        home_option=options.get("home"),
         key_option=key if isinstance(key, Path) else None,  # `log --key` names a log
-        passphrase_fd=given.get("passphrase_fd"),
-        why=given.get("why"),
-        json=bool(given.get("json")),
-        yes=bool(given.get("yes")),
-        clock_is_right=bool(given.get("clock_is_right")),
-        hit=given.get("hit") or "",
-        past=given.get("past"),
-        coverage=given.setdefault("coverage", Coverage()),
-        memory=given.setdefault("memory", SessionMemory(unlocked=given.setdefault("unlocked", {}))),
+        passphrase_fd=options.get("passphrase_fd"),
+        why=options.get("why"),
+        json=bool(options.get("json")),
+        yes=bool(options.get("yes")),
+        clock_is_right=bool(options.get("clock_is_right")),
+        hit=options.get("hit") or "",
+        past=options.get("past"),
+        coverage=options.setdefault("coverage", Coverage()),
+        memory=options.setdefault("memory", SessionMemory(unlocked=options.setdefault("unlocked", {}))),
     )

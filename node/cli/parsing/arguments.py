@@ -17,24 +17,23 @@ _COMMAND: Final = "COMMAND"
 
 
 class Each(argparse.Action):
-    """An option that takes several values, with commas between or repeated."""
+    """An argparse action for an option that takes several values, separated by commas or given repeatedly."""
 
-    def __call__(self, _parser: Any, namespace: argparse.Namespace, given: Any, *_rest: Any) -> None:
+    def __call__(self, _parser: Any, namespace: argparse.Namespace, values: Any, *_rest: Any) -> None:
         """Append the comma-separated values to the earlier ones."""
-        more = [part.strip() for part in str(given).split(",") if part.strip()]
+        more = [part.strip() for part in str(values).split(",") if part.strip()]
         setattr(namespace, self.dest, [*(getattr(namespace, self.dest) or []), *more])
 
 
 class Words(argparse.Action):
-    """An option whose value may have blanks without quotes, as in `--seal A 004411`; for nargs="+"."""
+    """An argparse action for nargs="+" that joins the words, so that `--seal A 004411` needs no quotes."""
 
-    def __call__(self, _parser: Any, namespace: argparse.Namespace, given: Any, *_rest: Any) -> None:
-        """Join the words."""
-        setattr(namespace, self.dest, " ".join(given))
+    def __call__(self, _parser: Any, namespace: argparse.Namespace, words: Any, *_rest: Any) -> None:
+        setattr(namespace, self.dest, " ".join(words))
 
 
 class Parser(argparse.ArgumentParser):
-    """Errors are one sentence, and say where help is; options are written in full."""
+    """A parser whose errors are one sentence that points to the help, and which accepts no abbreviated options."""
 
     def __init__(self, **settings: Any) -> None:
         super().__init__(**{"allow_abbrev": False, **settings})
@@ -52,9 +51,9 @@ class Parser(argparse.ArgumentParser):
         stream.write(text)
 
     def error(self, message: str, typed: str = "") -> NoReturn:
-        """Exit 2 with one sentence. typed: the command that was meant, where this parser has commands."""
+        """Print one sentence and exit with 2. `typed` is the subcommand that was meant, if this parser has any."""
         if message.endswith(_COMMAND) and can_ask():
-            self.exit(2, self._subcommand_lines())
+            self.exit(2, self._list_subcommands())
         if message.endswith(_COMMAND):  # then say which there are
             groups = (action.choices for action in self._actions if action.metavar == _COMMAND and action.choices)
             message += "".join(f" ({', '.join(names)})" for names in groups)
@@ -63,12 +62,12 @@ class Parser(argparse.ArgumentParser):
         text = _("{fault}; see: {command} --help").format(fault=message, command=f"{self.prog} {typed}".strip())
         self.exit(2, flowing(f"hamkor: {text}", sys.stderr) + "\n")
 
-    def _subcommand_lines(self) -> str:
-        """Each subcommand as it is typed, and what it does."""
+    def _list_subcommands(self) -> str:
+        """Return a text that lists each subcommand as it is typed, with its summary."""
         from textwrap import fill  # not above: few commands are misused
 
         (group_,) = (action for action in self._actions if isinstance(action, argparse._SubParsersAction))  # noqa: SLF001
-        rows = {f"  {self.prog} {one.dest}": str(one.help) for one in group_._choices_actions}  # noqa: SLF001
+        rows = {f"  {self.prog} {action.dest}": str(action.help) for action in group_._choices_actions}  # noqa: SLF001
         indent, width = max(map(len, rows)) + 2, max(get_terminal_size().columns - 1, 60)
         lines = [
             fill(text, width, initial_indent=typed.ljust(indent), subsequent_indent=" " * indent)
@@ -78,7 +77,7 @@ class Parser(argparse.ArgumentParser):
 
 
 def add_parser(commands: Commands, name: str, summary: str) -> Parser:
-    """The parser of a command that has declared nothing yet."""
+    """Add a command with its summary, and return its parser, which has no arguments yet."""
     return commands.add_parser(name, help=summary, description=summary[0].upper() + summary[1:] + ".")
 
 
@@ -86,7 +85,10 @@ Runner: TypeAlias = Callable[..., int | WriteResult]  # returns an exit status, 
 
 
 def runs(parser: Parser, run: Runner | str, example: str, *, printing: bool = True) -> None:
-    """Say which function does a command's work (see `adapter.py`), or its module:name. printing: it takes --json."""
+    """Set the function that runs a command (see `adapter.py`) and the example for its help, and add the common options.
+
+    `run` may also be "module:name". With `printing`, the command takes --json.
+    """
     from node.cli.parsing.adapter import Adapter  # not above: --help declares no command
 
     example = example if '"' in example else example.replace("'", '"')  # single quotes fail around o' and g'
@@ -102,19 +104,19 @@ def runs(parser: Parser, run: Runner | str, example: str, *, printing: bool = Tr
 def command(
     commands: Commands, name: str, run: Runner | str, summary: str, example: str, *, printing: bool = True
 ) -> argparse.ArgumentParser:
-    """A subcommand."""
+    """Add a subcommand that `run` carries out, and return its parser."""
     parser = add_parser(commands, name, summary)
     runs(parser, run, example, printing=printing)
     return parser
 
 
 def group(commands: Commands, name: str, summary: str) -> Commands:
-    """A subcommand that has subcommands."""
+    """Add a subcommand that has subcommands of its own, and return the object to add those to."""
     return subcommands(add_parser(commands, name, summary))
 
 
 def subcommands(parser: Parser) -> Commands:
-    """Let a command have subcommands, of which one must be given."""
+    """Make a command require a subcommand, and return the object to add the subcommands to."""
     parser.epilog = _("an example of each: {command}").format(command=f"{parser.prog} COMMAND --help")
     return parser.add_subparsers(metavar=_COMMAND, required=True)
 
@@ -122,19 +124,19 @@ def subcommands(parser: Parser) -> Commands:
 def list_of(
     parser: argparse.ArgumentParser, name: str, kind: type, metavar: str, *, nargs: str = "+", text: str | None = None
 ) -> None:
-    """A list of arguments, which options may interrupt; see `node.cli`."""
+    """Add a positional list of values of type `kind`. Options may stand between the values; `parse` collects them."""
     parser.add_argument(name, nargs=nargs, type=kind, metavar=metavar, help=text)
     parser.set_defaults(more=(name, kind))
 
 
 def add_text(parser: argparse.ArgumentParser, name: str, metavar: str = "TEXT", text: str | None = None) -> None:
-    """Words that may be left out at a terminal, where the command asks for them (`node/app/core/typed_text.py`)."""
+    """Add a positional text. At a terminal it may be left out, and the command then asks for it."""
     nargs = "*" if can_ask() else "+"
     list_of(parser, name, str, metavar, nargs=nargs, text=text or _("without it, it is asked for"))
 
 
 def add_passphrase(parser: argparse.ArgumentParser, *, creates: bool = False) -> None:
-    """How the passphrase of a key file comes in."""
+    """Add --passphrase-fd. For a command that `creates` a key file, add --kdf as well."""
     parser.add_argument("--passphrase-fd", metavar="N", type=int, help=_("read the passphrase from this descriptor"))
     if creates:
         parser.add_argument(
@@ -170,13 +172,13 @@ def add_why(parser: argparse.ArgumentParser) -> None:
 
 
 def add_key(parser: argparse.ArgumentParser) -> None:
-    """The key to sign with."""
+    """Add --key, the key to sign with, and the other options of a command that signs."""
     parser.add_argument("--key", metavar="FILE", type=Path, help=_("your key file (default: HAMKOR_KEY)"))
     add_signing(parser)
 
 
 def add_own_key(parser: argparse.ArgumentParser) -> None:
-    """The key to read with."""
+    """Add --key, the key that decrypts sealed records, and --passphrase-fd."""
     parser.add_argument(
         "--key",
         metavar="FILE",
@@ -187,7 +189,7 @@ def add_own_key(parser: argparse.ArgumentParser) -> None:
 
 
 def add_fields_from(parser: argparse.ArgumentParser) -> None:
-    """Fields from a file, and the key to sign with."""
+    """Add --file, from which fields are read, and the options of a command that signs."""
     parser.add_argument(
         "--file", metavar="FILE", help=_("fields from a JSON object, or one a line (JSON lines); - is standard input")
     )
@@ -195,23 +197,23 @@ def add_fields_from(parser: argparse.ArgumentParser) -> None:
 
 
 def add_id(parser: argparse.ArgumentParser, name: str = "id") -> None:
-    """The record that a command is about."""
+    """Add the positional id of the record that a command is about."""
     parser.add_argument(name, help=_("the first digits of its id"))
 
 
 def add_id_or_choice(parser: argparse.ArgumentParser) -> None:
-    """The same, which may be left out at a terminal: the command then offers the records that fit."""
+    """Add a record's id, which may be left out at a terminal: the command then offers the records that fit."""
     parser.add_argument("id", nargs="?" if can_ask() else None, help=_("the first digits of its id"))
 
 
 def add_more_fields(parser: argparse.ArgumentParser) -> None:
-    """Fields beside those that have options, and the key to sign with."""
+    """Add positional FIELD=VALUE pairs for fields that have no option, and the options of a command that signs."""
     list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_("more fields; see: hamkor types"))
     add_key(parser)
 
 
 def add_sealed(parser: argparse.ArgumentParser) -> None:
-    """Whether a question or an alert is sealed for both sides."""
+    """Add --sealed, which encrypts a question or an alert for its sender and addressees, and --yes."""
     parser.add_argument(
         "--sealed",
         action="store_true",
@@ -221,7 +223,7 @@ def add_sealed(parser: argparse.ArgumentParser) -> None:
 
 
 def add_agency_key(parser: argparse.ArgumentParser, text: str) -> None:
-    """The key that signs for an agency, after a question. text: whose key it is."""
+    """Add the required --key of an agency or admin, with `text` as its help, and --yes."""
     parser.add_argument("--key", metavar="FILE", type=Path, required=True, help=text)
     parser.add_argument("--yes", action="store_true", help=_("do not ask whether to sign"))
     add_signing(parser)

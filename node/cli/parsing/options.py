@@ -9,7 +9,7 @@ from node.text.i18n import _
 
 
 def add_readers(parser: ArgumentParser) -> None:
-    """The option that says for whom to seal."""
+    """Add --to, which names the readers for whom a record is sealed."""
     parser.add_argument(
         "--to",
         dest="readers",
@@ -20,7 +20,7 @@ def add_readers(parser: ArgumentParser) -> None:
 
 
 def add_hit(parser: ArgumentParser) -> None:
-    """The options that say whether the other agencies are asked about what a sealed record names."""
+    """Add the options that decide whether other agencies are asked about the plates and people in a sealed record."""
     choice = parser.add_mutually_exclusive_group()
     for flag, mode, text in (
         ("--hit", "keep", _("with --to: keep its plates, phones and persons as targets; at a terminal the default")),
@@ -31,7 +31,7 @@ def add_hit(parser: ArgumentParser) -> None:
 
 
 def add_import_options(parser: argparse.ArgumentParser) -> None:
-    """The options that `import` and `import-csv` share."""
+    """Add the options that `import` and `import-csv` share."""
     parser.add_argument("--dry-run", action="store_true", help=_("check every row, write nothing"))
     parser.add_argument(
         "--refused",

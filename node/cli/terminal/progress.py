@@ -14,7 +14,7 @@ _CLEAR: Final = "\r\x1b[K"
 
 
 class ProgressBar:
-    """How much is done, and how long the rest will take."""
+    """A bar that shows how much is done and how long the rest will take. `what` names the counted units."""
 
     def __init__(self, what: str = "", *, shown: bool = True) -> None:
         self._what = what
@@ -34,7 +34,7 @@ class ProgressBar:
             self.show(done / total, f"{done} / {total} {self._what}".rstrip() + more)
 
     def show(self, part: float, text: str) -> None:
-        """Show a part between 0 and 1, at most ten times a second."""
+        """Draw the bar for a fraction between 0 and 1, at most ten times a second."""
         now = perf_counter()
         if not self._shown or (self._drawn is not None and now - self._drawn < _EVERY_S):
             return
@@ -46,12 +46,12 @@ class ProgressBar:
         sys.stderr.flush()
 
     def say(self, text: str) -> None:
-        """Print a line that stays above the bar, where the bar is shown."""
+        """Print a line that stays above the bar, if the bar is shown."""
         if self._shown:
             sys.stderr.write(f"{_CLEAR}{text}\n")
 
     def clear(self) -> None:
-        """Take the bar away, so that a line can be printed."""
+        """Erase the bar, so that a line can be printed."""
         if self._drawn is not None:
             self._drawn = None
             sys.stderr.write(_CLEAR)

@@ -11,7 +11,7 @@ from node.app.core.interaction import InputEndedError
 from node.text.formatting import safe
 from node.text.i18n import language
 
-_PIPE_WAIT_S: Final = 0.3  # for who writes into a pipe to begin
+_PIPE_WAIT_S: Final = 0.3  # how long to wait for the writer of a pipe to begin
 _LINE_BYTES: Final = 64
 _NONBLOCK: Final = 2  # SPLICE_F_NONBLOCK
 _YES: Final = ("y", "yes", "ha", "h", "да", "д", "ҳа")
@@ -20,24 +20,25 @@ _APOSTROPHES: Final = str.maketrans("", "", "'‘’ʻʼ`")  # every keyboard ha
 
 
 def line(prompt: str, typed: str = "") -> str:
-    """Read a line after a prompt. typed: the initial text, to be edited. Raises InputEndedError."""
+    """Print a prompt and read a line, which starts out as `typed`. Raises InputEndedError."""
     try:
-        return _line(prompt, typed)
+        return _read_line(prompt, typed)
     except EOFError:
         raise InputEndedError from None
 
 
-def _line(prompt: str, typed: str) -> str:
-    if not (sys.stdin.isatty() and sys.stdout.isatty()):  # the answer goes elsewhere: the question does not
+def _read_line(prompt: str, typed: str) -> str:
+    # standard output is redirected, and the prompt must not go there
+    if not (sys.stdin.isatty() and sys.stdout.isatty()):
         sys.stderr.write(safe(prompt))
         sys.stderr.flush()
-        given = sys.stdin.readline()
-        if not given:
+        answer = sys.stdin.readline()
+        if not answer:
             raise EOFError
-        return given.strip()
+        return answer.strip()
     try:
         import readline
-    except ImportError:  # a Python that was built without it: then the terminal's own editing has to do
+    except ImportError:  # this Python was built without it, so the terminal's own editing has to do
         return input(safe(prompt)).strip()
     readline.set_startup_hook(lambda: readline.insert_text(safe(typed)))
     try:
@@ -48,13 +49,13 @@ def _line(prompt: str, typed: str) -> str:
 
 def needed(question: str) -> str:
     """Ask until the answer is not empty."""
-    while not (said := line(f"  {question} > ")):
+    while not (answer := line(f"  {question} > ")):
         pass
-    return said
+    return answer
 
 
 def yes_or_no(answer: str) -> bool | None:
-    """What a typed word means, in any of the languages; None where it is neither, or could be both."""
+    """Return True for a yes and False for a no in any of the languages; None if it is neither or could be both."""
     word = answer.strip().casefold()
     if word == "y" and language() == "uz":  # yes, or yo‘q?
         return None
@@ -62,25 +63,25 @@ def yes_or_no(answer: str) -> bool | None:
 
 
 def is_no(said: str) -> bool:
-    """Whether that is a no, in any of the languages."""
+    """Return whether an answer is a no in any of the languages."""
     return yes_or_no(said) is False
 
 
 def waiting_line() -> str:
-    """The first line that waits in a pipe on standard input, where it stays: it may be for another; "" where none is.
+    """Return the first line that waits in a pipe on standard input, or "" if there is none or it is no pipe.
 
-    Other input is not looked at.
+    The line is not consumed, because it may be meant for another program.
     """
     try:
         source = sys.stdin.fileno()
         if not stat.S_ISFIFO(os.fstat(source).st_mode) or not select.select([source], [], [], _PIPE_WAIT_S)[0]:
             return ""
-        ours, copy = os.pipe()
+        reading_end, writing_end = os.pipe()
     except (OSError, ValueError):
         return ""
     try:
-        count = ctypes.CDLL(None).tee(source, copy, _LINE_BYTES, _NONBLOCK)  # copies without consuming
-        return os.read(ours, count).decode("utf-8", "replace").partition("\n")[0] if count > 0 else ""
+        count = ctypes.CDLL(None).tee(source, writing_end, _LINE_BYTES, _NONBLOCK)  # copies without consuming
+        return os.read(reading_end, count).decode("utf-8", "replace").partition("\n")[0] if count > 0 else ""
     finally:
-        os.close(ours)
-        os.close(copy)
+        os.close(reading_end)
+        os.close(writing_end)

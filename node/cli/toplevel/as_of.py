@@ -38,13 +38,12 @@ from node.system.clock import wall_ms
 from node.text.formatting import when
 from node.text.i18n import _
 
-_KEPT: Final = 4  # copies
+_COPIES_MAX: Final = 4
 _READING: Final = ("find", "show", "history", "stats", "log")
-_DIGITS_MIN: Final = 7  # of a checkpoint's id, where a time might be meant
+_DIGITS_MIN: Final = 7  # a shorter word is read as a time, not as a checkpoint's id
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `as-of`."""
     runs(parser, as_of, "hamkor as-of imt-4 2026-03-14T22:40 find geroin")
     parser.add_argument("node", metavar="NODE_OR_UNIT", help=_("whose checkpoints; a key's first digits will do"))
     parser.add_argument(
@@ -56,27 +55,30 @@ def declare(parser: Parser) -> None:
 
 
 def as_of(session: Session, *, node: str, moment: str, words: list[str]) -> int:
-    """`as-of`: exit 1 where that cannot be shown, else as the command that is run."""
+    """Run a reading command on what a node held at a checkpoint.
+
+    Return that command's exit status; 1 if that state cannot be shown, and 2 if the node's name is ambiguous.
+    """
     inner = parse(words)
     if inner.typed not in _READING or getattr(inner, "follow", False):
         raise UsageError("as-of needs a command and its arguments: find, show, history, stats or log")
     as_json = inner.json or session.json
     home = session.home
     with open_reader(home) as ledger:
-        attester = _node_named(ledger, node, as_json=as_json)
+        attester = _find_node(ledger, node, as_json=as_json)
         if attester is None:
             return 2
-        stated = _find_checkpoint(ledger, attester, moment)
-        if stated is None:
+        checkpoint = _find_checkpoint(ledger, attester, moment)
+        if checkpoint is None:
             note(_("no checkpoint of {name} from that time or earlier is here").format(name=attester.name))
             return 1
-        header = _header(ledger, attester, stated)
+        header = _format_header(ledger, attester, checkpoint)
         with ledger.storage.read() as reader:
-            missing = lacking(reader, stated.state)
+            missing = lacking(reader, checkpoint.state)
         if missing:
-            _say_missing(ledger, header, missing)
+            _print_missing(ledger, header, missing)
             return 1
-        path = _copy(home, ledger, stated)
+        path = _get_or_build_copy(home, ledger, checkpoint)
     if path is None:
         note(header)
         note(
@@ -87,17 +89,17 @@ def as_of(session: Session, *, node: str, moment: str, words: list[str]) -> int:
             ).format(name=attester.name)
         )
         return 1
-    programs = as_json or getattr(inner, "format", "text") != "text"
-    (note if programs else say)(header)
-    past = Home(path, past=Past(home.path, stated.time_ms))
+    is_for_program = as_json or getattr(inner, "format", "text") != "text"
+    (note if is_for_program else say)(header)
+    past = Home(path, past=Past(home.path, checkpoint.time_ms))
     return dispatch(inner, replace(session_of(inner), command=f"as-of {inner.typed}", json=as_json, past=past))
 
 
 # -- whose, and when ------------------------------------------------------------------------------
 
 
-def _node_named(ledger: Ledger, name: str, *, as_json: bool) -> Standing | None:
-    """The node that is meant; where it may be several they are listed, with their last checkpoints, and None."""
+def _find_node(ledger: Ledger, name: str, *, as_json: bool) -> Standing | None:
+    """Return the node with this name, unit or key. If several match, print them and return None."""
     wanted = name.casefold()
     nodes = [
         standing
@@ -115,40 +117,47 @@ def _node_named(ledger: Ledger, name: str, *, as_json: bool) -> Standing | None:
         print_json(
             [
                 author_view(ledger.authority, node.key)
-                | {"checkpoint": known.id.hex() if known else None, "time_ms": known.time_ms if known else None}
-                for node, known in rows
+                | {
+                    "checkpoint": checkpoint.id.hex() if checkpoint else None,
+                    "time_ms": checkpoint.time_ms if checkpoint else None,
+                }
+                for node, checkpoint in rows
             ]
         )
     else:
         table(
             (_("node"), _("key"), _("last checkpoint")),
-            [(node.name, node.key.hex()[:12], when(known.time_ms) if known else _("never")) for node, known in rows],
+            [
+                (node.name, node.key.hex()[:12], when(checkpoint.time_ms) if checkpoint else _("never"))
+                for node, checkpoint in rows
+            ],
         )
     note(_("{name} may be any of these nodes; give one's name or key").format(name=name))
     return None
 
 
 def _find_checkpoint(ledger: Ledger, node: Standing, moment: str) -> Stated | None:
-    """The checkpoint that is meant: by its id, or the node's last by a time."""
+    """Return the checkpoint whose id begins with `moment`, or the node's last one by that time; None if it has none."""
     digits = moment.strip().lower()
     if len(digits) >= _DIGITS_MIN and set(digits) <= set("0123456789abcdef"):
-        return _by_id(ledger, node, digits)
+        return _find_checkpoint_by_id(ledger, node, digits)
     until_ms = span("until", moment, wall_ms())[1]
     with ledger.storage.read() as reader:
         return checkpoint_at(reader, node.key, until_ms - 1)
 
 
-def _by_id(ledger: Ledger, node: Standing, digits: str) -> Stated:
-    found = [entry for known in ledger.ids_with(digits) if (entry := ledger.entry(known)) is not None]
-    if len(found) == 1 and (found[0].kind, found[0].key) == ("checkpoint", node.key):
+def _find_checkpoint_by_id(ledger: Ledger, node: Standing, digits: str) -> Stated:
+    """Return the node's complete checkpoint whose id begins with `digits`. Raises UsageError."""
+    entries = [entry for entry_id in ledger.ids_with(digits) if (entry := ledger.entry(entry_id)) is not None]
+    if len(entries) == 1 and (entries[0].kind, entries[0].key) == ("checkpoint", node.key):
         with ledger.storage.read() as reader:
-            stated = latest(reader, node.key, found[0].seq + 1)
-        if stated is not None and stated.id == found[0].id:
-            return stated
+            checkpoint = latest(reader, node.key, entries[0].seq + 1)
+        if checkpoint is not None and checkpoint.id == entries[0].id:
+            return checkpoint
     raise UsageError("{id} is not a complete checkpoint of {name}", id=digits, name=node.name)
 
 
-def _header(ledger: Ledger, node: Standing, stated: Stated) -> str:
+def _format_header(ledger: Ledger, node: Standing, stated: Stated) -> str:
     return _("as of checkpoint {id} of {name} ({agency}/{unit}), {time} by its clock, {entries} entries").format(
         id=short_id(ledger, stated.id),
         name=node.name,
@@ -159,39 +168,43 @@ def _header(ledger: Ledger, node: Standing, stated: Stated) -> str:
     )
 
 
-def _say_missing(ledger: Ledger, header: str, missing: Sequence[Lacking]) -> None:
+def _print_missing(ledger: Ledger, header: str, missing: Sequence[Lacking]) -> None:
+    """Print which logs lack entries that the checkpoint covers."""
     note(header)
     note(_("not all of it is here, so it cannot be shown:"))
-    for item in missing:
-        view = author_view(ledger.authority, item.key)
-        name = f"{view['name']} ({view['agency']})" if view["name"] else item.key.hex()[:12]
-        if item.other:
+    for gap in missing:
+        view = author_view(ledger.authority, gap.key)
+        name = f"{view['name']} ({view['agency']})" if view["name"] else gap.key.hex()[:12]
+        if gap.other:
             note("  " + _("{name}: that node held another branch of this log").format(name=name))
         else:
-            note("  " + _("{name}: {count} entries are not here").format(name=name, count=item.count))
+            note("  " + _("{name}: {count} entries are not here").format(name=name, count=gap.count))
 
 
 # -- the copy -------------------------------------------------------------------------------------
 
 
-def _copy(home: Home, ledger: Ledger, stated: Stated) -> Path | None:
-    """The home that holds the state, made where it is not there; None where its root is another than attested."""
+def _get_or_build_copy(home: Home, ledger: Ledger, stated: Stated) -> Path | None:
+    """Return the path of a home that holds the checkpoint's state, building it if needed, and delete the oldest copies.
+
+    Return None if the copy's root differs from the one that the checkpoint attests.
+    """
     path = home.pasts_path / stated.id.hex()
     try:
-        with _alone(home.pasts_path):
-            if path.exists() and not _knows_what_went(path, ledger):
+        with _lock_folder(home.pasts_path):
+            if path.exists() and not _has_current_erasures(path, ledger):
                 rmtree(path)
             if not path.exists():
-                for left in home.pasts_path.glob(".*.part"):  # of a run that was interrupted
-                    rmtree(left)
+                for leftover in home.pasts_path.glob(".*.part"):  # of a run that was interrupted
+                    rmtree(leftover)
                 part = path.with_name(f".{path.name}.part")
-                if not _build(part, ledger, stated):
+                if not _build_copy(part, ledger, stated):
                     rmtree(part)
                     return None
                 part.rename(path)
             os.utime(path)
-            copies = [item for item in home.pasts_path.iterdir() if not item.name.startswith(".")]
-            for old in sorted(copies, key=lambda item: item.stat().st_mtime_ns)[:-_KEPT]:
+            copies = [folder for folder in home.pasts_path.iterdir() if not folder.name.startswith(".")]
+            for old in sorted(copies, key=lambda folder: folder.stat().st_mtime_ns)[:-_COPIES_MAX]:
                 rmtree(old)
     except OSError as error:
         raise LocalError(
@@ -200,14 +213,14 @@ def _copy(home: Home, ledger: Ledger, stated: Stated) -> Path | None:
     return path
 
 
-def _knows_what_went(path: Path, ledger: Ledger) -> bool:
-    """Whether no texts were closed, opened again or erased since the copy was made."""
+def _has_current_erasures(path: Path, ledger: Ledger) -> bool:
+    """Return whether no texts were closed, reopened or erased since the copy at `path` was made."""
     with closing(Home(path).open_store(readonly=True)) as storage, storage.read() as reader:
         return emptied(reader) == ledger.emptied()
 
 
-def _build(path: Path, ledger: Ledger, stated: Stated) -> bool:
-    """Fill a home with the state and index it; whether its root is the one attested."""
+def _build_copy(path: Path, ledger: Ledger, stated: Stated) -> bool:
+    """Create a home with the checkpoint's state and index it. Return whether its root is the attested one."""
     copy = create_home(path, ledger.charter_file, Settings())
     with closing(copy.open_store()) as storage:
         target = create(storage, ledger.charter_file)
@@ -225,8 +238,8 @@ def _build(path: Path, ledger: Ledger, stated: Stated) -> bool:
 
 
 @contextmanager
-def _alone(folder: Path) -> Iterator[None]:
-    """One at a time makes or deletes copies. Raises OSError."""
+def _lock_folder(folder: Path) -> Iterator[None]:
+    """Hold the lock that lets one process at a time create or delete copies. Raises OSError."""
     owned_folder(folder)
     descriptor = os.open(folder / ".lock", os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
     try:

@@ -24,6 +24,9 @@ _NAMES: Final = {
 
 
 def commands_called(word: str) -> list[str]:
-    """The commands that a word may name. Searched for instead, it would answer that there are no news."""
+    """Return the commands that `word` names in another language, letter case or keyboard layout.
+
+    Without this the word would start a search, whose empty result would read as "there are no news".
+    """
     typed = (word.lower(), other_keyboard(word).lower())
     return [name for name in COMMANDS if name in typed or fold(word) in fold(_NAMES.get(name, "")).split()]

@@ -20,7 +20,7 @@ from node.client import Node
 from node.text.i18n import _
 from protocol.schema import type_names, type_schema
 
-_IDS: Final = 20
+_IDS_MAX: Final = 20
 SCRIPTS: Final = {
     "bash": """\
 _hamkor() {
@@ -50,58 +50,58 @@ complete -c hamkor -f -k -a '(__hamkor)'
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `completion`."""
     runs(parser, completion, "hamkor completion bash >> ~/.bashrc", printing=False)
     parser.add_argument("shell", choices=("bash", "zsh", "fish", "words"))
     list_of(parser, "words", str, "WORD", nargs="*", text=_("for the script itself: the words typed so far"))
 
 
 def completion(session: Session, *, shell: str, words: list[str]) -> int:
-    """`completion`: print a shell's script, or the candidates that the script asks for."""
+    """Print the completion script for a shell or, if `shell` is "words", the candidates that the script asks for."""
     if shell != "words":
         sys.stdout.write(SCRIPTS[shell])
         return 0
     typed = [*words] or [""]
     typed = typed[1:] if typed[0] == "hamkor" and len(typed) > 1 else typed
-    found = [word for word in _candidates(session, typed[:-1], typed[-1]) if word.startswith(typed[-1])]
-    sys.stdout.write("".join(f"{word}\n" for word in dict.fromkeys(found)))
-    return 0 if found else 1
+    candidates = [word for word in _list_candidates(session, typed[:-1], typed[-1]) if word.startswith(typed[-1])]
+    sys.stdout.write("".join(f"{word}\n" for word in dict.fromkeys(candidates)))
+    return 0 if candidates else 1
 
 
-def _candidates(session: Session, before: Sequence[str], unfinished: str) -> Iterator[str]:
+def _list_candidates(session: Session, before: Sequence[str], unfinished: str) -> Iterator[str]:
+    """Yield the options, commands or values that may follow the words `before`. The caller filters them by prefix."""
     parser: argparse.ArgumentParser = build_parser([*before, ""], whole=False)
-    given = 0
+    positional_count = 0
     for word in ["", *before]:
-        commands: Any = next((one.choices for one in parser._actions if isinstance(one.choices, dict)), {})  # noqa: SLF001
+        commands: Any = next((action.choices for action in parser._actions if isinstance(action.choices, dict)), {})  # noqa: SLF001
         if word in commands:
             command: Any = commands[word]
             if not isinstance(command, argparse.ArgumentParser):
                 return  # only the chosen command's parser is built
-            parser, given = command, 0
+            parser, positional_count = command, 0
         elif word and not word.startswith("-"):
-            given += 1
+            positional_count += 1
     actions = parser._actions  # noqa: SLF001
     if unfinished.startswith("-"):
         for action in actions:
             yield from action.option_strings if action.help != argparse.SUPPRESS else ()
         return
     option = next((action for action in actions if before and before[-1] in action.option_strings), None)
-    places = [action for action in actions if not action.option_strings]
-    place = places[min(given, len(places) - 1)] if places else None
+    positionals = [action for action in actions if not action.option_strings]
+    argument = positionals[min(positional_count, len(positionals) - 1)] if positionals else None
     if option is not None and option.nargs != 0:  # its value
-        place = option
-    if isinstance(place, Chosen):
-        yield from _command_names(unfinished)
-    elif place is not None:
-        yield from _values(session, parser, place, before, unfinished)
+        argument = option
+    if isinstance(argument, Chosen):
+        yield from _match_commands(unfinished)
+    elif argument is not None:
+        yield from _list_values(session, parser, argument, before, unfinished)
 
 
-def _values(
+def _list_values(
     session: Session, parser: argparse.ArgumentParser, place: argparse.Action, before: Sequence[str], unfinished: str
 ) -> Iterator[str]:
     """Yield what the argument `place` of a command accepts."""
     if place.dest == "about":
-        yield from (*group_names(), *_command_names(unfinished))
+        yield from (*group_names(), *_match_commands(unfinished))
     elif place.choices is not None:
         yield from map(str, place.choices)
     elif place.dest == "type":
@@ -112,22 +112,22 @@ def _values(
     elif place.dest in ("id", "other", "unit", "to", "readers"):
         try:
             with session.node() as node:
-                yield from _ids(node) if place.dest in ("id", "other") else _units(node)
+                yield from _list_recent_ids(node) if place.dest in ("id", "other") else _list_units(node)
         except HamkorError:
             return  # no node, so no candidates; the command itself reports why
 
 
-def _command_names(unfinished: str) -> list[str]:
+def _match_commands(unfinished: str) -> list[str]:
     """Return the commands that begin so. A second way to do something is offered only if nothing else fits."""
     names = [name for name in COMMANDS if name.startswith(unfinished)]
     return [name for name in names if not COMMANDS[name].main_way] or names
 
 
-def _ids(node: Node) -> Iterator[str]:
-    answer = answer_map(node.ask("find", words="since:1971", limit=_IDS))
+def _list_recent_ids(node: Node) -> Iterator[str]:
+    answer = answer_map(node.ask("find", words="since:1971", limit=_IDS_MAX))
     yield from (str(hit["short"]) for hit in answer_rows(answer["hits"]))
 
 
-def _units(node: Node) -> Iterator[str]:
+def _list_units(node: Node) -> Iterator[str]:
     attested: Any = answer_map(node.ask("status")).get("checkpoints")
     yield from sorted({str(row["unit"]) for row in attested["nodes"] if row["unit"]} if attested else ())

@@ -1,4 +1,4 @@
-"""Running the command that was parsed, with what all commands do before and after their work."""
+"""Runs the command that was parsed, with what all commands do before and after their work."""
 
 import argparse
 import re
@@ -18,12 +18,12 @@ if TYPE_CHECKING:
     from node.app.core.session import Session
 
 _HEX: Final = frozenset("0123456789abcdef")
-_NO_LETTER: Final = re.compile("[\ud800-\udfff]")  # as which Python keeps bytes that are no text
+_UNDECODED: Final = re.compile("[\ud800-\udfff]")  # how Python keeps bytes that it could not decode
 
 
 def dispatch(args: argparse.Namespace, session: "Session | None" = None) -> int:
-    """Run a command; returns its exit status. session: in place of the one that its options describe."""
-    _check_letters(args)
+    """Run a command and return its exit status. `session` replaces the one that its options describe."""
+    _check_encoding(args)
     run = args.run
     if isinstance(run, str):  # the first screen, which has no parser of its own; or another program's command
         module, _colon, name = run.partition(":")
@@ -32,10 +32,10 @@ def dispatch(args: argparse.Namespace, session: "Session | None" = None) -> int:
     if isinstance(run, Adapter) and run.takes_session:
         session = session or session_of(args)
         session.use_exercise_clock()
-    given = getattr(args, "id", None)
-    if isinstance(given, str) and not set(given) <= _HEX:
+    typed_id = getattr(args, "id", None)
+    if isinstance(typed_id, str) and not set(typed_id) <= _HEX:
         by_selector(args, session)
-    if "node.cli.toplevel.hide_arguments" in sys.modules:  # this process is of this command alone
+    if "node.cli.toplevel.hide_arguments" in sys.modules:  # the process runs only this command
         from node.home.restart import end_where_unreadable
 
         end_where_unreadable(lambda: session.used_home / "store" if session and session.used_home else None)
@@ -57,7 +57,7 @@ def dispatch(args: argparse.Namespace, session: "Session | None" = None) -> int:
 
 
 def _is_routine(command: str) -> bool:
-    """Whether officers type a command all day: the first screen has named the time zone to them."""
+    """Return whether officers type this command all day. The first screen has told them the time zone already."""
     row = COMMANDS.get(command.partition(" ")[0])
     return row is not None and row.group in ("look", "units")
 
@@ -75,13 +75,13 @@ def by_selector(args: argparse.Namespace, session: "Session | None" = None) -> N
     args.id = import_module("node.app.reading.record_ids").record_named(session or session_of(args), str(args.id))
 
 
-def _check_letters(args: argparse.Namespace) -> None:
-    """Refuse text that is in no encoding known here: it would be signed, or looked for, as something else."""
+def _check_encoding(args: argparse.Namespace) -> None:
+    """Refuse arguments that could not be decoded, because they would be signed or searched for as something else."""
     for value in vars(args).values():
         for text in value if isinstance(value, list | tuple) else (value,):
-            if isinstance(text, str) and _NO_LETTER.search(text):
+            if isinstance(text, str) and _UNDECODED.search(text):
                 raise UsageError(
                     "{text} is not UTF-8: this terminal or program sends another encoding; set it to UTF-8, "
                     "or send the text through: iconv -f CP1251 -t UTF-8",
-                    text=_NO_LETTER.sub("\ufffd", text),
+                    text=_UNDECODED.sub("\ufffd", text),
                 )

@@ -8,17 +8,20 @@ from typing import Any, Final
 from node.cli.parsing.arguments import Parser
 from node.cli.toplevel.short_help import first_page
 
-_NEAR_MIN: Final = 3  # letters of a word that may be a mistyped command
+_NEAR_MIN: Final = 3  # a shorter word is never taken for a mistyped command
 
 
 class Unused:
-    """Stands for the parser of a command that was not asked for: to build all costs more than most commands."""
+    """A stand-in for the parser of a command that was not chosen.
+
+    Building all parsers takes longer than most commands.
+    """
 
     def __getattr__(self, _name: str) -> Any:
         return self
 
     def __call__(self, *_words: Any, **_settings: Any) -> "Unused":
-        """Whatever is declared, nothing comes of it."""
+        """Ignore whatever is declared."""
         return self
 
     def __getitem__(self, _at: int) -> "Unused":
@@ -26,12 +29,12 @@ class Unused:
 
 
 class Chosen(argparse._SubParsersAction):  # type: ignore[type-arg]  # noqa: SLF001  # it has no other name
-    """Commands of which only `only` is built; None: all."""
+    """A set of subcommands of which only the one named `only` gets a real parser. If that is None, all do."""
 
     only: str | None = None
 
     def add_parser(self, name: str, **settings: Any) -> Any:
-        """The command's parser, or a stand-in if another command was chosen."""
+        """Return the command's parser, or a stand-in if another command was chosen."""
         if self.only is None or name == self.only:
             return super().add_parser(name, **settings)
         self.choices[name] = Unused()
@@ -39,29 +42,30 @@ class Chosen(argparse._SubParsersAction):  # type: ignore[type-arg]  # noqa: SLF
 
 
 class Front(Parser):
-    """The parser of the whole command line, whose help is the first page."""
+    """The parser of the whole command line. Its help is the short first page."""
 
     def format_help(self) -> str:
-        """The first page."""
         return first_page()
 
 
 def near(word: str, names: Iterable[str]) -> list[str]:
-    """The names that are one letter off: one more, one less, another one, or two that changed places."""
+    """Return the names that differ from `word` by one letter added, dropped or replaced, or by two swapped letters."""
     if len(word) < _NEAR_MIN:
         return []
-    return [name for name in names if _one_off(word.casefold(), name)]
+    return [name for name in names if _is_one_edit_away(word.casefold(), name)]
 
 
-def _one_off(word: str, name: str) -> bool:
+def _is_one_edit_away(word: str, name: str) -> bool:
     at = next((at for at, (a, b) in enumerate(zip(word, name, strict=False)) if a != b), min(len(word), len(name)))
-    one, other = word[at:], name[at:]
-    swapped = one[:2] == other[:2][::-1] and one[2:] == other[2:]
-    return word != name and (one[1:] == other[1:] or one[1:] == other or one == other[1:] or swapped)
+    word_rest, name_rest = word[at:], name[at:]
+    swapped = word_rest[:2] == name_rest[:2][::-1] and word_rest[2:] == name_rest[2:]
+    return word != name and (
+        word_rest[1:] == name_rest[1:] or word_rest[1:] == name_rest or word_rest == name_rest[1:] or swapped
+    )
 
 
 def alone(words: Sequence[str], word: str) -> bool:
-    """Whether `word` is the whole command line, apart from --home and --lang."""
+    """Return whether `word` is the whole command line, apart from --home and --lang."""
     rest = list(words)
     for option in ("--home", "--lang"):
         while option in rest:
@@ -71,7 +75,10 @@ def alone(words: Sequence[str], word: str) -> bool:
 
 
 def fail(message: str, status: int) -> int:
-    """One line on standard error; what a peer or a file name smuggled into it cannot steer the terminal."""
+    """Print an error as one line on standard error, and return `status`.
+
+    Control characters are replaced, so that text from a peer or a file name cannot steer the terminal.
+    """
     line = "".join(letter if letter.isprintable() else "\ufffd" for letter in " ".join(message.split()))
     from node.cli.terminal.output import flowing  # not above: most commands do not fail
 

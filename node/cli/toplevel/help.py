@@ -51,13 +51,12 @@ Then, in any window:
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `help`."""
     runs(parser, tell, "hamkor help admin", printing=False)
     parser.add_argument("about", nargs="*", metavar="GROUP_OR_COMMAND")
 
 
 def tell(*, about: list[str], home: Path | None = None) -> int:
-    """`help`: exit 2 for a word that is neither a command nor a group."""
+    """Print the help on a command, a group or a way to begin. Exit with 2 if the word is none of these."""
     topic, text = about[0] if about else "", first_page()
     if topic in COMMANDS:
         parse([*about, "--help"])
@@ -84,14 +83,16 @@ def group_page(name: str, summaries: Mapping[str, str]) -> str:
         return admin_page()
     footer = _("one command, with an example: {command}").format(command="hamkor help COMMAND")
     if name != "all":
-        return "\n\n".join([_listing(_members(name, summaries)), footer])
-    sections = [f"{_(label)}:\n{_listing(_members(group, summaries))}" for group, label in GROUPS.items()]
+        return "\n\n".join([_format_listing(_summaries_of_group(name, summaries)), footer])
+    sections = [
+        f"{_(label)}:\n{_format_listing(_summaries_of_group(group, summaries))}" for group, label in GROUPS.items()
+    ]
     second_ways = {
         command: _("{summary} (usually: {command})").format(summary=summaries.get(command, ""), command=row.main_way)
         for command, row in COMMANDS.items()
         if row.main_way
     }
-    sections.append(_("second ways to do the same") + f":\n{_listing(second_ways)}")
+    sections.append(_("second ways to do the same") + f":\n{_format_listing(second_ways)}")
     exit_statuses = [
         _("exit status: 0 fine; 1 nothing found, or a fault found; 2 misuse;"),
         _("             9 not all was searched; 3 and up an error"),
@@ -99,7 +100,7 @@ def group_page(name: str, summaries: Mapping[str, str]) -> str:
     return "\n\n".join([*sections, "\n".join(exit_statuses), footer])
 
 
-def _members(group: str, summaries: Mapping[str, str]) -> dict[str, str]:
+def _summaries_of_group(group: str, summaries: Mapping[str, str]) -> dict[str, str]:
     """Return the summaries of a group's commands, without second ways. Unknown commands count as "more"."""
     names = [name for name, row in COMMANDS.items() if row.group == group and not row.main_way]
     if group == "more":
@@ -107,7 +108,7 @@ def _members(group: str, summaries: Mapping[str, str]) -> dict[str, str]:
     return {name: summaries.get(name, "") for name in names}
 
 
-def _listing(summaries: Mapping[str, str]) -> str:
+def _format_listing(summaries: Mapping[str, str]) -> str:
     lines = []
     for name, summary in summaries.items():
         first, *rest = wrap(summary, _WIDTH - 16) or [""]
@@ -116,5 +117,5 @@ def _listing(summaries: Mapping[str, str]) -> str:
 
 
 def group_names() -> tuple[str, ...]:
-    """The words that may follow `hamkor help`, besides commands."""
+    """Return the names of the groups that may follow `hamkor help`."""
     return ("admin", *GROUPS, "all")

@@ -5,7 +5,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
-_ARG_START: Final = 45  # of the fields in /proc/self/stat behind the name, see proc(5); the next one is where they end
+# The index of arg_start among the fields of /proc/self/stat after the name (see proc(5)); arg_end follows it.
+_ARG_START: Final = 45
 
 
 def hide_words(shown: str) -> None:

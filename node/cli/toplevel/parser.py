@@ -1,4 +1,4 @@
-"""From the words of a command line to its arguments."""
+"""Parses the words of a command line into arguments."""
 
 import argparse
 import sys
@@ -22,17 +22,17 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     word = command_in(words)
     parser = build_parser(words, whole=False)
     _refuse_dashes(parser, words)
-    if word is not None and word not in (known := names_of(parser)):
+    if word is not None and word not in (commands := names_of(parser)):
         if not alone(words, word) and not _is_search(words[words.index(word) :]):
             from difflib import get_close_matches  # not above: it is needed for mistakes only
 
-            begun = [name for name in known if name.startswith(word)]
-            nearest = (begun or get_close_matches(word, known, 1, 0.0))[0]
+            begun = [name for name in commands if name.startswith(word)]
+            nearest = (begun or get_close_matches(word, commands, 1, 0.0))[0]
             message = _("there is no command {word}; the nearest is: hamkor {name}")
             parser.error(message.format(word=repr(word), name=nearest))
         at = len(words) - 1 - words[::-1].index(word) if alone(words, word) else words.index(word)
-        args = parse([*words[:at], "find", *words[at:]])  # as if that had been asked
-        if not any(one.startswith("-") for one in words[at + 1 :]) or alone(words, word):
+        args = parse([*words[:at], "find", *words[at:]])  # an unknown first word starts a search
+        if not any(later_word.startswith("-") for later_word in words[at + 1 :]) or alone(words, word):
             args.run = "toplevel.first_screen:stray"
         return args
     args, rest = parser.parse_known_args(words)
@@ -46,16 +46,17 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
 
 
 def _is_search(words: Sequence[str]) -> bool:
-    """Whether a person typed a plate or a name in several words or with options, and no mistyped command."""
+    """Return whether the words, typed at a terminal, look like a plate or a name rather than a mistyped command."""
     like_command = (words[0].isascii() and words[0].isalpha() and words[0].islower()) or words[0].lower() in COMMANDS
     return sys.stdout.isatty() and not like_command
 
 
 def _refuse_dashes(parser: Parser, words: Sequence[str]) -> None:
-    """Stop at an option whose dashes were changed on the way: as text it would be signed, and `—sealed` not obeyed.
+    """Raise UsageError for an option whose dashes a phone or editor has replaced by a long dash.
 
-    Alone it may be an option of any command, as `--name` is never text; within a text, one of this command.
-    After `--` everything is text.
+    Otherwise it would be signed as text, and `—sealed` would not be obeyed. A word that stands alone may be an option
+    of any command, since `--name` is never text. Within a text, only this command's options count. After `--`
+    everything is text.
     """
     for argument in takewhile(lambda word: word != "--", words):
         for word in dashed_words(argument) if not argument.isascii() else ():
@@ -63,7 +64,11 @@ def _refuse_dashes(parser: Parser, words: Sequence[str]) -> None:
                 continue
             option = f"--{word.name}" if len(word.name) > 1 else f"-{word.name}"
             is_alone = argument.strip() == word.typed
-            if option == "--sealed" or option in _options(parser) or (is_alone and option in _options(build_parser())):
+            if (
+                option == "--sealed"
+                or option in _list_options(parser)
+                or (is_alone and option in _list_options(build_parser()))
+            ):
                 raise UsageError(
                     "{typed} has a long dash; nothing was done. Write {option}, outside any quotes. If it is text, "
                     "put "
@@ -73,18 +78,19 @@ def _refuse_dashes(parser: Parser, words: Sequence[str]) -> None:
                 )
 
 
-def _options(parser: argparse.ArgumentParser) -> Iterator[str]:
+def _list_options(parser: argparse.ArgumentParser) -> Iterator[str]:
+    """Yield the option strings of a parser and of all its subcommands."""
     for action in parser._actions:  # noqa: SLF001
         yield from action.option_strings
         for inner in action.choices.values() if isinstance(action.choices, dict) else ():
             if isinstance(inner, argparse.ArgumentParser):
-                yield from _options(inner)
+                yield from _list_options(inner)
 
 
 def build_parser(words: Sequence[str] = (), *, whole: bool = True) -> Parser:
-    """The parser. words: the command line, so that only the extra command it names is loaded.
+    """Return the parser. A command that is found by entry point is loaded only if the command line `words` names it.
 
-    whole: with the parsers of all other commands, too.
+    Unless `whole` is set, only the command that `words` names gets a real parser.
     """
     use_terminal()  # here, because some arguments are optional only if a person can be asked for them
     parser = Front(prog="hamkor")
@@ -109,7 +115,7 @@ def build_parser(words: Sequence[str] = (), *, whole: bool = True) -> Parser:
 
 
 def add_command(commands: Commands, name: str, *, extra: bool = False) -> None:
-    """Have a command's file declare it. extra: also where that must be found by entry point, which is slow."""
+    """Let a command's file declare its arguments. With `extra`, also look up an entry point for it, which is slow."""
     row = COMMANDS[name]
     if row.module:
         parser: object = add_parser(commands, name, _(row.summary))
@@ -128,14 +134,14 @@ def add_command(commands: Commands, name: str, *, extra: bool = False) -> None:
 
 
 def names_of(parser: argparse.ArgumentParser) -> dict[str, str]:
-    """Every command, and what it does."""
+    """Return every command's name with its summary."""
     actions = [action for action in parser._actions if isinstance(action, Chosen)]  # noqa: SLF001
-    told = {item.dest: str(item.help) for action in actions for item in action._choices_actions}  # noqa: SLF001
-    return {name: told.get(name, "") for action in actions for name in action.choices}
+    summaries = {choice.dest: str(choice.help) for action in actions for choice in action._choices_actions}  # noqa: SLF001
+    return {name: summaries.get(name, "") for action in actions for name in action.choices}
 
 
 def command_in(words: Sequence[str]) -> str | None:
-    """The command among `words`: the first that is neither an option nor the folder after --home."""
+    """Return the command's name: the first word that is neither an option nor the value of --home or --lang."""
     rest = iter(words)
     for word in rest:
         if word in ("--home", "--lang"):

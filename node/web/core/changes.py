@@ -1,4 +1,4 @@
-"""Tells the windows that something has changed, never what: each then asks for its screen again."""
+"""Tells the open windows that something has changed, but never what. Each window then requests its screen again."""
 
 import asyncio
 import json
@@ -17,7 +17,7 @@ _RETRY_S: Final = 1.0
 
 
 class ChangeFeed:
-    """Counts changes, and the windows that listen. Only `follow_node` runs outside the server's loop."""
+    """Counts the changes and the windows that listen. Only `follow_node` runs outside the server's event loop."""
 
     def __init__(self, workplace: Workplace) -> None:
         self.count = 0
@@ -28,26 +28,26 @@ class ChangeFeed:
         self._closed = False
 
     def announce(self) -> None:
-        """Wake every window."""
+        """Count one change, and wake the event stream of every window."""
         self.count += 1
         self._changed.set()
         self._changed = asyncio.Event()
 
     def close(self) -> None:
-        """End every stream."""
+        """End the event stream of every window."""
         self._closed = True
         self.announce()
 
     def touch(self) -> None:
-        """A window has just closed, or is about to open."""
+        """Restart the idle timer, because a window has just closed or is about to open."""
         self._used_s = awake_or_not_s()
 
     def unused_s(self) -> float:
-        """For how long no window has been open."""
+        """Return for how many seconds no window has been open."""
         return 0.0 if self._listeners else awake_or_not_s() - self._used_s
 
     async def stream(self) -> AsyncIterator[str]:
-        """Server-sent events for one browser: the state now, and after each change."""
+        """Yield the server-sent events for one browser: the current state, and the state after each change."""
         self._listeners += 1
         try:
             while not self._closed:
@@ -60,7 +60,7 @@ class ChangeFeed:
             self.touch()
 
     def follow_node(self, loop: asyncio.AbstractEventLoop) -> None:
-        """Announce each arrival at the node, and its start and stop. Blocks until the feed is closed."""
+        """Announce each entry that arrives at the node, and each start and stop. Block until the feed is closed."""
         home, was_alive = self._workplace.home, False
         with suppress(RuntimeError):  # the loop has ended
             while not self._closed:

@@ -1,11 +1,11 @@
-"""Who may come in: the browser that `hamkor page` opened. `tests/node/web/test_gate.py` tries each row.
+"""Admits only the browser that `hamkor page` opened. `tests/node/web/test_gate.py` tries each row.
 
 | who | what keeps them out |
 |---|---|
 | another account, even with the cookie (browsers give it to every port) | the kernel names the owner of the socket |
 | another site in the same browser | `Origin` on a POST, `Sec-Fetch-Site` always, a strict cookie, no frames |
-| a name that was made to mean 127.0.0.1 | `Host` must be ours, whole |
-| whoever copies the address, or lists processes | the cookie costs a ticket, which works once, for a minute |
+| a DNS name that points to 127.0.0.1 | `Host` must be exactly ours |
+| whoever copies the address, or lists processes | the cookie needs a ticket, valid once and for a minute |
 | a false page on our old port | a browser profile of our own (`node/web/window.py`) |
 | the next person at this machine | `no-store`; addresses and titles hold no typed word; Lock (`shift.py`) |
 | another officer on this account | every signature asks for the passphrase (`shift.py`) |
@@ -46,7 +46,7 @@ _HEADERS: Final = {
 
 
 class PageGate:
-    """Stands before the application: refuses strangers, and sets the headers of every response."""
+    """ASGI middleware that refuses all but our own browser, and sets the security headers of every response."""
 
     def __init__(self, app: ASGIApp, port: int) -> None:
         self._app = app
@@ -54,16 +54,15 @@ class PageGate:
         self._host = f"{LOOPBACK}:{port}"
         self._cookie_name = f"hamkor-{port}"
         self._cookie = system_entropy(32).hex()
-        self._tickets: dict[str, float] = {}  # path -> when it ends
+        self._tickets: dict[str, float] = {}  # A ticket's path -> when it expires.
 
     def issue_ticket(self) -> str:
-        """An address that lets one browser in."""
+        """Return an address that admits one browser, once, within TICKET_S."""
         now_s, path = awake_or_not_s(), f"/open/{system_entropy(32).hex()}"
         self._tickets = {old: end_s for old, end_s in self._tickets.items() if end_s > now_s} | {path: now_s + TICKET_S}
         return f"http://{self._host}{path}"
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        """Answer one request."""
 
         async def send_with_headers(message: Message) -> None:
             if message["type"] == "http.response.start":
@@ -72,43 +71,46 @@ class PageGate:
                     headers.setdefault(name, value)
             await send(message)
 
-        await self._choose(Request(scope))(scope, receive, send_with_headers)
+        await self._choose_responder(Request(scope))(scope, receive, send_with_headers)
 
-    def _choose(self, request: Request) -> ASGIApp:
-        """Who answers: the application, or a refusal."""
+    def _choose_responder(self, request: Request) -> ASGIApp:
+        """Check a request, and return what answers it: the application, the page that sets the cookie, or a refusal."""
         headers, client = request.headers, request.client
         if headers.get("host") != self._host:
-            return _refusal(421)
+            return _refuse(421)
         if client is None or socket_owner(client, (LOOPBACK, self._port)) != os.getuid():
-            return _refusal(403)
+            return _refuse(403)
         if awake_or_not_s() < self._tickets.pop(request.scope["path"], 0.0):
-            return self._welcome()
+            return self._set_cookie()
         if headers.get("sec-fetch-site", "none") not in ("none", "same-origin"):
-            return _refusal(403)
+            return _refuse(403)
         if request.method != "GET" and headers.get("origin") != f"http://{self._host}":
-            return _refusal(403)
+            return _refuse(403)
         if not compare_digest(request.cookies.get(self._cookie_name, "").encode(), self._cookie.encode()):
-            return _refusal(401)
+            return _refuse(401)
         return self._app
 
-    def _welcome(self) -> Response:
-        """The cookie. After a redirect the browser would withhold it, since the journey began at a file."""
+    def _set_cookie(self) -> Response:
+        """Return a page that sets the cookie and then loads "/".
+
+        A redirect would not do: the browser withholds a strict cookie when the navigation began at a file.
+        """
         response = HTMLResponse('<!doctype html><title>hamkor</title><meta http-equiv="refresh" content="0;url=/">')
         response.set_cookie(self._cookie_name, self._cookie, httponly=True, samesite="strict")
         return response
 
 
 def framed(rights: str) -> dict[str, str]:
-    """The headers of a document that one of our own screens shows inside itself."""
+    """Return the headers for a document that one of our screens shows in a frame. `rights` is its content policy."""
     return {"content-security-policy": rights, "x-frame-options": "SAMEORIGIN"}
 
 
-def _refusal(status: int) -> Response:
+def _refuse(status: int) -> Response:
     return PlainTextResponse(_("Close this window, and open hamkor by its icon."), status)
 
 
 def socket_owner(near: tuple[str, int], far: tuple[str, int]) -> int | None:
-    """The account whose socket at `near` is connected to `far`; None where the kernel lists none."""
+    """Return the user id that owns the TCP socket at `near` that is connected to `far`, or None if there is none."""
     ends = (f"{int.from_bytes(socket.inet_aton(host), sys.byteorder):08X}:{port:04X}" for host, port in (near, far))
     wanted = f": {' '.join(ends)} {_ESTABLISHED} "
     for _attempt in range(2):  # the kernel may skip a line while other sockets close

@@ -1,7 +1,7 @@
 """A process that opens a key file and signs for the page alone, so that the key never enters the page's own memory.
 
-It serves where `hamkor unlock` does not: on a shared account, and for keys without a passphrase. It answers as the
-keeper does (`keys/keeper.py`), over a socket that has no name, and ends when the page closes that socket.
+It is used where `hamkor unlock` is not: on a shared account, and for keys without a passphrase. It answers as the
+keeper does (`keys/keeper.py`), over an unnamed socket, and exits when the page closes that socket.
 """
 
 import socket
@@ -20,37 +20,38 @@ from node.system.subprocesses import python
 from node.text.i18n import language, spoken, use
 
 _READY: Final = b"="
-_WAIT_S: Final = 120.0  # the dearest key derivation, on a slow machine
+_WAIT_S: Final = 120.0  # enough for the most expensive key derivation on a slow machine
 
 
 def open_privately(path: Path, passphrase: bytes) -> OpenedKey:
-    """The key in a file, held by a new process. Raises KeyFileError."""
-    ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+    """Start a process that unlocks the key file, and return a handle that signs through it. Raises KeyFileError."""
+    page_socket, child_socket = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     command, environment = python(__name__, str(path), language())
     try:
-        with theirs:
-            process = subprocess.Popen(command, env=environment, stdin=theirs.fileno(), start_new_session=True)
+        with child_socket:
+            process = subprocess.Popen(command, env=environment, stdin=child_socket.fileno(), start_new_session=True)
         Thread(target=process.wait, daemon=True).start()
-        ours.settimeout(_WAIT_S)
-        ours.send(_READY + passphrase)
-        answer = ours.recv(REQUEST_BYTES_MAX)
+        page_socket.settimeout(_WAIT_S)
+        page_socket.send(_READY + passphrase)
+        answer = page_socket.recv(REQUEST_BYTES_MAX)
     except OSError as error:
-        ours.close()
+        page_socket.close()
         raise KeyFileError("the key cannot be kept open: {why}", why=error) from None
     if answer != _READY:
-        ours.close()
+        page_socket.close()
         raise KeyFileError(answer.decode() or "its process ended at once")
-    return OpenedKey(ours)
+    return OpenedKey(page_socket)
 
 
 def _serve(stream: socket.socket, path: Path) -> None:
+    """Read the passphrase from `stream`, unlock the key, and answer requests until the page closes the socket."""
     close_to_others()
     try:
         key, owner = load_key_file(path, stream.recv(REQUEST_BYTES_MAX).removeprefix(_READY))
     except HamkorError as error:
         stream.send(spoken(error.told).encode())
         return
-    about = {
+    description = {
         "public": key.public.hex(),
         "name": owner.name,
         "agency": owner.agency,
@@ -59,9 +60,9 @@ def _serve(stream: socket.socket, path: Path) -> None:
         "left_s": 0,
         "why": [],
     }
-    kept = KeptKey(lambda place: place.__setitem__(slice(None), key.seed))
+    protected_key = KeptKey(lambda buffer: buffer.__setitem__(slice(None), key.seed))
     stream.send(_READY)
-    while answer_request(kept, about, stream.recv(REQUEST_BYTES_MAX), stream):
+    while answer_request(protected_key, description, stream.recv(REQUEST_BYTES_MAX), stream):
         continue
 
 

@@ -1,4 +1,4 @@
-"""Who has entered, where their key is held, and what the page remembers for them until they lock it.
+"""The officer's login at the page: where their key is held, and what is remembered until they lock the page.
 
 | the key | is held by | a signature |
 |---|---|---|
@@ -34,13 +34,13 @@ _Item = TypeVar("_Item")
 
 
 class Tokens(Generic[_Item]):
-    """The latest items, each under a meaningless token: browsers keep addresses, so no plate may stand in one."""
+    """The most recent items, each under a random token. Browsers store addresses, so no plate may appear in one."""
 
     def __init__(self) -> None:
         self._items: dict[str, _Item] = {}
 
     def add(self, item: _Item, token: str = "") -> str:
-        """Keep an item; returns its token."""
+        """Remember an item under `token` or a new random one, and return the token. The oldest item may be dropped."""
         token = token or str(int.from_bytes(system_entropy(6)))
         self._items[token] = item
         if len(self._items) > _REMEMBERED_MAX:
@@ -48,29 +48,29 @@ class Tokens(Generic[_Item]):
         return token
 
     def get(self, token: str) -> _Item | None:
-        """The item, unless it is forgotten."""
+        """Return the item that has this token, or None if it was dropped or never existed."""
         return self._items.get(token)
 
 
 @dataclass(slots=True)
 class Shift:
-    """One officer's time at the page."""
+    """One officer's login at the page, from entering to locking."""
 
     path: Path
     owner: KeyOwner
-    private_key: OpenedKey | None = None  # None: the keeper has it
+    private_key: OpenedKey | None = None  # None if the process of `hamkor unlock` holds the key
     shared: bool = False
     ends_s: float = field(default_factory=lambda: awake_or_not_s() + SHIFT_S)  # of the private key
     searches: Tokens[str] = field(default_factory=Tokens)
-    charts: Tokens[list[Entity]] = field(default_factory=Tokens)  # what was followed
+    charts: Tokens[list[Entity]] = field(default_factory=Tokens)  # the entities that were expanded in each chart
     uploads: dict[str, tuple[str, bytearray]] = field(default_factory=dict)  # token -> name and content
     file_names: Tokens[str] = field(default_factory=Tokens)
     corrections: Tokens[Target] = field(default_factory=Tokens)  # records as their forms showed them
     last_draft_ms: int = 0
-    sent_forms: Tokens[str] = field(default_factory=Tokens)  # where each led: a form that comes twice is signed once
+    sent_forms: Tokens[str] = field(default_factory=Tokens)  # where each led, so that a repeated form is signed once
     notices: list[tuple[str, bool]] = field(default_factory=list)  # for the next screen: sentence, is it an alarm
     purpose: str = ""
-    purpose_address: str = ""  # the screen for which it was given
+    purpose_address: str = ""  # the screen for which the purpose was given
     waiting: list[str] = field(default_factory=list)  # ids of what needs an answer
     hit_views: dict[str, dict[str, Any]] = field(default_factory=dict)  # see `hit_news`
     status: dict[str, Value] = field(default_factory=dict)  # these three: see `PageCall.status`
@@ -78,15 +78,15 @@ class Shift:
     status_moment: tuple[int, float] | None = None
 
     def key(self) -> OpenedKey | None:
-        """The way to the key; None where its time is over, or `hamkor lock` has closed it."""
+        """Return a handle on the officer's key, or None if the shift is over or `hamkor lock` has locked the key."""
         if self.private_key is not None:
             return self.private_key if awake_or_not_s() < self.ends_s else None
-        held = opened()
-        return held if held is not None and held.public == self.owner.public else None
+        unlocked = opened()
+        return unlocked if unlocked is not None and unlocked.public == self.owner.public else None
 
 
 class Workplace:
-    """The home that a page serves, and the shift of whoever has entered."""
+    """The home that a page serves, and the login of the officer who is using it."""
 
     def __init__(self, session: Session) -> None:
         self.home = session.home
@@ -95,7 +95,7 @@ class Workplace:
         self._started_keeper = False
 
     def officers(self) -> list[tuple[Path, KeyOwner]]:
-        """Who may enter. Raises HamkorError where no officer's key is found."""
+        """Return the key files and owners of the officers who may log in. Raises HamkorError if there are none."""
         if (path := named_key(self._session)) is not None:
             keys = {path: read_owner(path)}
         else:
@@ -106,7 +106,10 @@ class Workplace:
         return officers
 
     def welcome(self) -> None:
-        """Somebody opens a window: let them in if the key is open anyway. On a shared account it may be anybody."""
+        """Prepare for a new window: log the officer in if their key needs no passphrase or is unlocked already.
+
+        On a shared account the page is locked instead, because anybody may have opened the window.
+        """
         if self.shift is not None and self.shift.shared:
             self.lock()
         officers = self.officers()
@@ -117,45 +120,45 @@ class Workplace:
                 self.enter(*officers[0], b"")
 
     def enter(self, path: Path, owner: KeyOwner, passphrase: bytes) -> None:
-        """Begin a shift. Raises KeyFileError."""
+        """Unlock an officer's key and log them in, in place of anybody else. Raises KeyFileError."""
         self.lock()
         if not passphrase or other_officer(self._session, path, owner) is not None:
             self.shift = Shift(path, owner, open_privately(path, passphrase), shared=bool(passphrase))
             return
         words = ("--home", str(self.home.path), "--lang", language(), "unlock", f"--key={path}", "--passphrase-fd=0")
         command, environment = python("node.cli", *words)
-        result = subprocess.run(command, env=environment, input=passphrase + b"\n", capture_output=True, check=False)
-        if result.returncode:
-            raise KeyFileError(result.stderr.decode(errors="replace").strip().removeprefix("hamkor: "))
+        unlock = subprocess.run(command, env=environment, input=passphrase + b"\n", capture_output=True, check=False)
+        if unlock.returncode:
+            raise KeyFileError(unlock.stderr.decode(errors="replace").strip().removeprefix("hamkor: "))
         self.shift, self._started_keeper = Shift(path, owner), True
 
     def key(self) -> OpenedKey | None:
-        """The key of whoever has entered. A shift whose key is closed ends here."""
+        """Return the key of the officer who is logged in, or None. If their key has been locked, log them out."""
         key = self.shift.key() if self.shift is not None else None
         if key is None and self.shift is not None:
             self.lock()
         return key
 
     def lock(self) -> None:
-        """Close the key, and forget all of the shift."""
+        """Lock the key, and forget everything about the login."""
         shift, self.shift, self._started_keeper = self.shift, None, False
         if shift is not None and (key := shift.private_key or shift.key()) is not None:
             with suppress(KeyFileError):  # its process has ended already
                 key.forget()
 
     def close(self) -> None:
-        """The page ends. A key that the officer opened at a terminal stays open."""
+        """Log out because the page is ending. A key that the officer unlocked at a terminal stays unlocked."""
         if self.shift is not None and self.shift.private_key is None and not self._started_keeper:
             self.shift = None
         self.lock()
 
 
 def named_key(session: Session) -> Path | None:
-    """The key file of --key or HAMKOR_KEY."""
+    """Return the key file that --key or HAMKOR_KEY names, or None."""
     path = session.key_option or os.environ.get("HAMKOR_KEY")
     return Path(path).resolve() if path else None
 
 
 def has_passphrase(path: Path) -> bool:
-    """Whether a key file was made with one."""
+    """Return whether a key file was created with a passphrase."""
     return read_cost(path) != COSTS["none"]
