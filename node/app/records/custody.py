@@ -1,54 +1,64 @@
-"""Who holds an exhibit. For `evidence` and `step`."""
+"""Work out from an exhibit's handovers who holds it."""
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
-from typing import Any
+from collections.abc import Sequence
 
 from keys.errors import UsageError
 from keys.keyfile import KeyOwner
+from keys.translatable import told
+from node.api.calls.records import ShowRequest
+from node.api.calls.rows import Author
+from node.api.calls.teamwork import CustodyMove, MoveRow, MovesRequest
+from node.api.errors import not_understood
+from node.api.request import send
 from node.app.core.session import Session
 from node.app.reading.purpose import ask_to_write
-from node.app.reading.reader import answer_map, answer_rows
 from node.app.records.write import Target
-from node.text.i18n import _
 
 
-def moves_of(session: Session, target: Target) -> list[dict[str, Any]]:
-    """The handovers of an exhibit, the oldest first."""
+def moves_of(session: Session, target: Target) -> list[MoveRow]:
+    """Return the handovers of an exhibit, oldest first. For a marked one, this is logged as a reading."""
+    request = MovesRequest(record=target.record)
     if target.mine is not None:
-        return answer_rows(target.mine.desk.look_up({"op": "moves", "record": target.record}))
+        return request.answer_from(target.mine.desk.look_up(request.as_map()))
     with session.node() as node:
-        return answer_rows(ask_to_write(session, node, "moves", record=target.record))
+        return request.answer_from(ask_to_write(session, node, request.op, **request.fields()))
 
 
-def holders(origin: Mapping[str, Any], moves: Sequence[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
-    """The authors whose unit has received the exhibit more often than it has handed it on. origin: who recorded it.
+def holders(registrar: Author, moves: Sequence[CustodyMove]) -> list[Author]:
+    """Return the people whose unit has received an exhibit more often than it has handed it on.
 
-    Counting needs no clocks. A pending handover leaves the exhibit with the giver.
+    `registrar` wrote the exhibit's record. Counting needs no clocks. A pending handover leaves the exhibit with the
+    giver.
     """
-    done = [move for move in moves if move["take"] is not None]
-    receivers = [origin, *(move["take"]["author"] for move in done)]
-    held = Counter(map(_unit_of, receivers))
-    held.subtract(_unit_of(move["give"]["author"]) for move in done)
-    if min(held.values()) < 0:  # an older program let somebody give what they did not hold
+    receivers = [registrar, *(move["take"]["author"] for move in moves if move["take"] is not None)]
+    balances = Counter(map(_unit_or_agency, receivers))
+    balances.subtract(_unit_or_agency(move["give"]["author"]) for move in moves if move["take"] is not None)
+    if min(balances.values()) < 0:  # an older version let somebody give what they did not hold
         return receivers[-1:]
-    return [author for author in receivers if held[_unit_of(author)] > 0]
+    return [author for author in receivers if balances[_unit_or_agency(author)] > 0]
 
 
-def _unit_of(author: Mapping[str, Any]) -> str:
-    return str(author["unit"] or author["agency"])
-
-
-def is_holder(owner: KeyOwner, holding: Sequence[Mapping[str, Any]]) -> bool:
-    """Whether the officer or their unit is among the `holders`."""
-    return any(one["key"] == owner.public.hex() or _unit_of(one) == (owner.unit or owner.agency) for one in holding)
+def is_holder(owner: KeyOwner, current_holders: Sequence[Author]) -> bool:
+    """Return whether an officer or their unit is among an exhibit's `holders`."""
+    key, unit = owner.public.hex(), owner.unit or owner.agency
+    return any(holder["key"] == key or _unit_or_agency(holder) == unit for holder in current_holders)
 
 
 def check_holder(session: Session, target: Target) -> None:
     """Raise UsageError unless the officer's unit holds the exhibit."""
-    origin = answer_map(answer_map(session.ask("show", prefix=target.record.hex()))["author"])
-    holding = holders(origin, moves_of(session, target))
-    if not is_holder(session.key[1], holding):
-        problem = _("{unit} ({name}) holds this exhibit. To pass it on, first take it over: hamkor evidence take {id}")
-        last = holding[-1]
-        raise UsageError(problem.format(unit=_unit_of(last), name=last["name"], id=target.record.hex()[:7]))
+    record = send(session, ShowRequest(prefix=target.record.hex()))
+    if record is None:
+        raise not_understood()
+    current_holders = holders(record["author"], moves_of(session, target))
+    if not is_holder(session.key[1], current_holders):
+        raise UsageError(
+            "{unit} ({name}) holds this exhibit.",
+            unit=_unit_or_agency(current_holders[-1]),
+            name=current_holders[-1]["name"],
+            hint=told("To pass it on, first take it over: hamkor evidence take {id}", id=target.record.hex()[:7]),
+        )
+
+
+def _unit_or_agency(author: Author) -> str:
+    return author["unit"] or author["agency"]

@@ -1,92 +1,106 @@
 """Send, replace and cancel alerts."""
 
+from collections.abc import Mapping, Sequence
+
 from ledger.records.field_values import message_of, names
-from node.app.core.interaction import can_ask
+from node.api.calls.teamwork import AlertRow, AlertsRequest
+from node.api.request import send
+from node.app.core.interaction import can_ask, notify
 from node.app.core.plain_text_rules import Readers
-from node.app.core.results import DECLINED, WriteResult
+from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.core.typed_text import text_to_sign
+from node.app.reading.reader import open_reading
 from node.app.records.write import Target, target_of, write_record
-from node.app.teamwork.boards import check_addressees, given_values, how_to_send, tell_public, units_meant
-from node.cli.terminal.output import note
+from node.app.teamwork.sending import (
+    NO_FIELDS,
+    Audience,
+    check_addressees,
+    declined,
+    message_text,
+    resolve_units,
+    settle_audience,
+    stated_fields,
+)
 from node.text.i18n import _
 from node.text.notices import Notice
+from node.text.record_state import has_ended
+from protocol.codec import Value
 
 
-def alert_send(
+def send_alert(
     session: Session,
+    instruction: str | None,
     *,
-    instruction: list[str],
-    to: list[str],
-    headline: str | None,
-    status: str | None,
-    target: list[str],
-    until: str | None,
-    update: str | None,
-    cancel: str | None,
-    sealed: bool,
-    fields: list[str],
-    has_seen_readers: bool = False,
+    audience: Audience,
+    to: Sequence[str] = (),
+    replaces: str | None = None,
+    cancels: str | None = None,
+    fields: Mapping[str, Value] = NO_FIELDS,
 ) -> WriteResult:
-    """`alert send`: to units; with --update or --cancel, about an earlier one."""
-    status = status or ("exercise" if session.home.exercise else "actual")
-    if to or not (update or cancel):
-        to = units_meant(session, to)
-    values = given_values(
-        fields,
-        to=list(to),
-        headline=headline,
-        status=status,
-        valid_until=until,
-        targets=list(target),
-        kind="alert",
-    )
+    """Send an alert to units. If `instruction` is None, the person is asked for it.
+
+    `replaces` or `cancels` is the id of an earlier alert. The new one then goes to the same units unless `to` names
+    others, and it is sealed if the earlier one is. `fields` are further fields of the alert, such as its headline.
+    """
+    earlier_id = replaces or cancels
+    if to or not earlier_id:
+        to = resolve_units(session, to)
+    status = "exercise" if session.home.exercise else "actual"
+    alert = stated_fields(to=[*to], status=status, kind="alert") | dict(fields)
     readers: Readers = None
-    earlier, secret = update or cancel, sealed
-    if earlier:
-        before = target_of(session, earlier, "alert", content=not to)
-        relation = "updates" if update else "cancels"
-        values |= {"kind": "update" if update else "cancel"}
-        values["links"] = [{"to": before.record.hex(), "relation": relation}]
-        values.setdefault("to", before.values.get("to"))
-        secret = secret or before.is_secret
-        _tell_earlier(session, before, to)
-        if before.mine is not None:  # it names a sealed one: for the same people, if for no others
-            readers = list(to) or before.readers
-    if sealed and readers is None:
-        readers = names(values.get("to"))  # without any, nothing is written
-    if not instruction:
+    is_secret = audience is Audience.ADDRESSEES
+    if earlier_id:
+        earlier = target_of(session, earlier_id, "alert", content=not to)
+        alert["kind"] = "update" if replaces else "cancel"
+        alert["links"] = [{"to": earlier.record.hex(), "relation": "updates" if replaces else "cancels"}]
+        alert.setdefault("to", earlier.values.get("to"))
+        is_secret = is_secret or earlier.is_secret
+        _quote_earlier(session, earlier, to)
+        if earlier.mine is not None:
+            readers = [*to] or earlier.readers
+    if instruction is None:
         check_addressees(session, to)
     if readers is None:
-        again = f"cancel {cancel[:7]}" if cancel else f"send --update {update[:7]}" if update else "send"
-        tell_public(session, names(values.get("to")), f"alert {again}")
-        if (how := how_to_send(session) if instruction and not has_seen_readers else "plain") is None:
-            return DECLINED
-        readers = names(values.get("to")) if how == "sealed" else None
-    question = _("Why is it cancelled?") if cancel else _("What are they to do?")
-    with text_to_sign(session, instruction, question, earlier or ",".join(to), secret=secret) as text:
-        values = given_values([], instruction=text) | values
-        written = write_record(session, "alert", values, to_units=True, readers=readers)
-    if can_ask() and not (session.json or cancel):
-        cancel_command = f"hamkor alert cancel {written.ids[0].hex()[:7]}"
-        return written.with_notices(
-            Notice("", _("who has read it: {command}").format(command="hamkor alert list")),
-            Notice("", _("to cancel it: {command}").format(command=cancel_command)),
-        )
-    return written
+        units = names(alert.get("to"))
+        command = f"cancel {cancels[:7]}" if cancels else f"send --update {replaces[:7]}" if replaces else "send"
+        choice = settle_audience(session, audience, units, f"alert {command}", has_text=instruction is not None)
+        if choice is None:
+            return declined()
+        readers = units if choice is Audience.ADDRESSEES else None
+    question = _("Why is it cancelled?") if cancels else _("What are they to do?")
+    with message_text(session, instruction, question, earlier_id or ",".join(to), is_secret=is_secret) as text:
+        alert = stated_fields(instruction=text) | alert
+        written = write_record(session, "alert", alert, to_units=True, readers=readers)
+    if cancels or session.json or not can_ask():
+        return written
+    return written.with_notices(
+        Notice("", _("who has read it: {command}").format(command="hamkor alert list")),
+        Notice("", _("to cancel it: {command}").format(command=f"hamkor alert cancel {written.ids[0].hex()[:7]}")),
+    )
 
 
-def _tell_earlier(session: Session, before: Target, to: list[str]) -> None:
-    """Say which alert is cancelled or replaced, and for whom it will not end."""
+def cancellable_alerts(session: Session) -> list[AlertRow]:
+    """Return the alerts of the officer's agency that are in force, newest first."""
+    with open_reading(session) as node:
+        alerts = send(node, AlertsRequest(**session.purpose()))["rows"]
+    return [alert for alert in alerts if alert["author"]["agency"] == session.key[1].agency and is_in_force(alert)]
+
+
+def is_in_force(alert: AlertRow) -> bool:
+    """Return whether units must still act on an alert. A cancellation is never in force."""
+    return alert["kind"] != "cancel" and not has_ended(alert)
+
+
+def _quote_earlier(session: Session, earlier: Target, to: Sequence[str]) -> None:
+    """Show the alert that is being cancelled or replaced, and warn if it will stay in force for anybody."""
     if session.json:
         return
-    if not before.marked:
-        note(_("it had said: {text}").format(text=message_of("alert", before.values).replace("\n", " ")))
-    if session.key[1].agency != before.agency:
-        note(
-            _("the alert is {agency}'s, and only they can end it; your word will stand above it").format(
-                agency=before.agency
-            )
-        )
-    if to and (rest := [unit for unit in before.to if unit not in to]):
-        note(_("the alert also went to {units}, who are not in --to").format(units=", ".join(rest)))
+    if not earlier.marked:
+        text = message_of("alert", earlier.values).replace("\n", " ")
+        notify(Notice(_("it had said: {text}").format(text=text)))
+    if session.key[1].agency != earlier.agency:
+        warning = _("the alert is {agency}'s, and only they can end it; your word will stand above it")
+        notify(Notice(warning.format(agency=earlier.agency)))
+    if to and (omitted_units := [unit for unit in earlier.to if unit not in to]):
+        advice = _("the alert also went to {units}, who are not in --to")
+        notify(Notice("", advice.format(units=", ".join(omitted_units))))

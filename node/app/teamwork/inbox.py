@@ -1,7 +1,6 @@
-"""What waits for an officer's unit, and what came since the officer last looked. Nothing here prints.
+"""Sort what waits for an officer's unit, and what came since the officer last looked, into groups.
 
-Alerts and questions wait until the unit has acknowledged or answered them, however often they were listed.
-Everything else is news until `mark_read`.
+What waits stays until the unit has acted (see waiting.py). Everything else is news until `mark_read`.
 """
 
 from collections.abc import Mapping
@@ -10,7 +9,16 @@ from dataclasses import dataclass, field
 from typing import Any, Final, cast
 
 from keys.errors import UsageError
+from ledger.search.language.moments import span
 from node.api.arguments import LIMIT_MAX
+from node.api.calls import news
+from node.api.calls.news import LostStepsRow, NewsAnswer, NewsRequest, NewsStep
+from node.api.calls.rows import FieldValue, SummaryRow
+from node.api.calls.sealed import UnreadForAnswer, UnreadForRequest
+from node.api.calls.search import FindRequest, SearchMatch
+from node.api.calls.seizures import SeizureBrief, SeizureQuestionsRequest
+from node.api.calls.teamwork import AlertRow, AlertUnit, CustodyMove, CustodyStep, RfiRow, RfiUnit, WaitingRequest
+from node.api.request import send
 from node.app.core.officer_files import (
     keep_unopened,
     last_look,
@@ -20,229 +28,297 @@ from node.app.core.officer_files import (
     unopened_at_last_look,
 )
 from node.app.core.session import Session
-from node.app.reading.reader import answer_map, answer_rows
+from node.app.teamwork.waiting import StatusAnswer, is_duty, load_waiting, own_unit, receiver_names, unlisted_count
 from node.client import Node
 from node.requests.handlers.waiting import given_to, units_owing
 from node.text.formatting import time_left
 from node.text.i18n import _
 from node.text.record_state import clock_time, has_ended, sender
-from protocol.codec import Value
 
 _SEARCHES_MAX: Final = 20
-_CLOSED_MAX: Final = 4000  # arrivals in one request
-_OWN: Final = " own"  # after a node's name in the file of last looks: for what only the officer's key opens
-_QUIET: Final = frozenset({"ack", "receipt", "read"})  # steps that need no reading, unless they have words
-_ANSWERS: Final = ("reply", "refuse", "delay")
-NewsRow = dict[str, Any]
+_ARRIVALS_MAX: Final = 4000  # in one request
+_OWN_SUFFIX: Final = " own"  # marks a node's second cursor, for the entries that only the officer's key opens
+_QUIET_STEPS: Final = frozenset({"ack", "receipt", "read"})  # they are news only if they have a text
+_ANSWER_STEPS: Final = ("reply", "refuse", "delay")
+_NO_DEADLINE_MS: Final = 2**53
+NewsRow = Any  # any row of an inbox, for the views that do not tell their types apart
+
+
+class InboxRow(SummaryRow, total=False):
+    """A `NewsRow`, a `WaitingRow`, or both for one record. It declares those of their keys that code reads."""
+
+    # Added here:
+    waits: bool  # the officer's unit must acknowledge this alert or answer this question
+    gives: list[CustodyStep]  # the pending steps that give this exhibit to the officer
+    # Of both:
+    to: list[str]
+    for_us: bool
+    kind: FieldValue
+    message: str
+    # Of a row of the news:
+    new: bool
+    ours: bool
+    mine: bool
+    steps: list[NewsStep]
+    people: list[str]
+    narrative: FieldValue
+    import_file: FieldValue
+    # Of a waiting alert or question:
+    units: list[AlertUnit] | list[RfiUnit]
+    # Of a waiting exhibit:
+    moves: list[CustodyMove]
+    exhibit_no: FieldValue
+    object: FieldValue
+    seal_no: FieldValue
+    net_mass_g: FieldValue
+
+
+def inbox_row(row: Mapping[str, object], **more: object) -> InboxRow:
+    """Return a copy of a row of the news or of a board, with further keys."""
+    return cast("InboxRow", {**row, **more})
 
 
 @dataclass(slots=True)
 class Gathered:
-    """The rows, in the groups in which they are shown."""
+    """An officer's inbox, in the groups in which it is shown."""
 
-    since_ms: int | None
+    since_ms: int | None  # when they last looked
     now_ms: int
-    answer: dict[str, Value]
-    happens: list[NewsRow] = field(default_factory=list)  # in an exercise, what its instructor tells this team
-    alerts: list[NewsRow] = field(default_factory=list)  # to us: new, changed, or with "waits" not acknowledged
-    questions: list[NewsRow] = field(default_factory=list)  # open ones to us, new or not
-    answers: list[NewsRow] = field(default_factory=list)
-    mine: list[NewsRow] = field(default_factory=list)
-    watched: list[tuple[str, NewsRow]] = field(default_factory=list)
-    others: list[NewsRow] = field(default_factory=list)
-    units: list[str] = field(default_factory=list)  # that wrote, the latest first
-    awaited: list[NewsRow] = field(default_factory=list)  # our alerts and questions that some unit owes a word
-    exhibits: list[NewsRow] = field(default_factory=list)  # given to us and not taken, new or not
-    same: list[list[NewsRow]] = field(default_factory=list)  # [ours, theirs]: seizures that another agency calls one
-    lost: list[NewsRow] = field(default_factory=list)  # others' records that went, and the officer's steps with them
-    unlisted: int = 0  # rows beyond what the node lists
-    closed: int = 0  # entries sealed for the officer, whose key is not open
-    unopened: set[int] = field(default_factory=set)  # arrivals of sealed entries that are news once they open
+    answer: NewsAnswer
+    happens: list[SearchMatch] = field(default_factory=list)  # in an exercise, what its instructor tells this team
+    alerts: list[InboxRow] = field(default_factory=list)  # to this unit: new, changed or not acknowledged
+    questions: list[InboxRow] = field(default_factory=list)  # open ones to this unit, the most urgent first
+    answers: list[InboxRow] = field(default_factory=list)  # questions on which the other side has written
+    mine: list[InboxRow] = field(default_factory=list)  # the officer's own records with new steps
+    watched: list[tuple[str, InboxRow]] = field(default_factory=list)  # each with the saved search that it matches
+    others: list[InboxRow] = field(default_factory=list)
+    units: list[str] = field(default_factory=list)  # the other units that wrote, the latest first
+    awaited: list[AlertRow | RfiRow] = field(default_factory=list)  # from this unit, and waiting for other units
+    exhibits: list[InboxRow] = field(default_factory=list)  # given to this unit and not taken
+    same: list[list[SeizureBrief]] = field(default_factory=list)  # [ours, theirs], which they call one seizure
+    lost: list[LostStepsRow] = field(default_factory=list)  # others' erased records that had steps by the officer
+    unlisted: int = 0  # rows beyond those that the node lists
+    closed: int = 0  # entries that are sealed for the officer, whose key is locked
+    unopened: set[int] = field(default_factory=set)  # arrivals of sealed entries that become news once they open
+    own_entries: set[bytes] = field(default_factory=set)  # the entries in it that only the officer's key opened
+    sealed_facts: UnreadForAnswer | None = None  # if the node had to be asked for them
+
+    def duties(self) -> list[InboxRow]:
+        """Return the alerts, questions and exhibits on which the unit must act."""
+        return [*(alert for alert in self.alerts if alert.get("waits")), *self.questions, *self.exhibits]
 
 
 def gathered(
-    session: Session, node: Node, status: Mapping[str, Value], *, since: str | None = None, limit: int | None = None
+    session: Session, node: Node, status: StatusAnswer, *, since: str | None = None, limit: int | None = None
 ) -> Gathered:
-    """Ask the node for all of it: from `since` on, else since the officer's last look."""
+    """Load the inbox, with the news from the time `since` on, or else since the officer last looked.
+
+    `limit` bounds the rows that do not concern the officer.
+    """
     officer, unit = officer_of(session), own_unit(session, status)
-    asker: dict[str, Value] = {"by": officer[1].public if officer else None, **session.purpose()}
-    after, since_ms = last_look(session, _key_of(status))
-    own_after = min(after, last_look(session, _key_of(status) + _OWN)[0])
-    unopened = unopened_at_last_look(session, _key_of(status))
-    closed, keyless = _closed(node, asker["by"], status) if (officer or unopened) and not since else ([], unopened)
-    late, takers = unopened - keyless, own_names(session, unit)
-    personal = [one for one in closed if officer and (one > own_after or one in late)][-_CLOSED_MAX:]
-    answer = answer_map(node.ask("news", after=after, since=since, closed=[*personal], limit=limit, **asker))
-    inbox = Gathered(None if since else since_ms, int(str(answer["now_ms"])), answer)
-    rows = answer_rows(answer["rows"])
-    inbox.lost = answer_rows(answer.get("lost_steps", []))
-    waiting = waiting_for(node, unit, asker | {"given": [*takers]})
-    inbox.unlisted = unlisted(answer) + unlisted(waiting)
-    if session.memory.own_rows is None:
-        inbox.closed = cast("int", answer.get("closed", 0))
-    elif missed := {arrival for arrival in personal if arrival <= after}:  # the key was closed at the last look
-        earlier = answer_rows(answer_map(node.ask("news", after=own_after, **asker))["rows"])
-        rows += [row for row in earlier if row["arrival"] in missed]
-    if late:
-        earlier = answer_rows(answer_map(node.ask("news", after=min(late) - 1, **asker))["rows"])
-        opened = [row for row in earlier if row.get("sealed") and (row["arrival"] in late or row["arrival"] > after)]
-        rows = list({row["id"]: row for row in (*rows, *opened)}.values())
-        answer["rows"] = [*rows]
-    if answer.get("sealed") and answer.get("sealed_unread"):  # some may have come since the first question
-        keyless = keyless | _closed(node, asker["by"], status)[1]
-    incomplete = answer.get("must_run") or answer.get("not_searched")
-    inbox.unopened = keyless.union(personal if inbox.closed else (), late if incomplete else ())
+    officer_key = officer[1].public if officer else None
+    inbox, news_rows = _load_news(session, node, status, since, limit)
+    request = WaitingRequest(unit=unit, by=officer_key, given=receiver_names(session, unit), **session.purpose())
+    cursor = last_look(session, cursor_name(status))[0]
     if session.home.exercise:
-        inbox.happens = _injects(node, after, since)
-        rows = [row for row in rows if row["type"] != "inject"]
-    fresh = {row["id"]: row | {"steps": [step for step in row["steps"] or () if _has_words(step)]} for row in rows}
-    for row in answer_rows(waiting["rows"]):
-        if row["type"] == "evidence":
-            inbox.exhibits += (
-                [fresh.pop(row["id"], {}) | row | {"gives": given_to(row, takers)}] if row["moves"] else []
-            )
-        elif unit in units_owing(row):
-            ours = [one for one in row["units"] if one["unit"] == unit]
-            group = inbox.alerts if row["type"] == "alert" else inbox.questions
-            group.append(fresh.pop(row["id"], {}) | row | {"waits": True, "units": ours})
-        elif units_owing(row) and (row["author"]["unit"] == unit or unit not in row["to"]):
-            inbox.awaited.append(row)
-    inbox.questions.sort(key=lambda row: row["units"][0]["due_ms"] or 2**53)
-    watched = _watched(session, node, cast("int", answer.get("start", after)))
-    for row in fresh.values():
-        _sort_in(inbox, row, watched, unit)
-    me = status.get("node")
-    with suppress(UsageError):  # the node is not certified yet, or still runs the program before an upgrade
-        agency = officer[1].agency if officer else me.get("agency") if isinstance(me, dict) else ""
-        inbox.same = cast("list[Any]", answer_map(node.ask("seizure_questions", agency=agency))["pairs"])
-    writers = [str(row["author"]["unit"]) for row in [*inbox.questions, *rows]]
-    inbox.units = [name for name in dict.fromkeys(writers) if name and name != unit]
+        inbox.happens = _load_injects(node, cursor, since)
+        news_rows = [row for row in news_rows if row["type"] != "inject"]
+    unsorted = {row["id"]: inbox_row(row, steps=[*filter(_is_worth_reading, row["steps"] or ())]) for row in news_rows}
+    _add_waiting(inbox, node, request, unsorted)
+    inbox.own_entries = session.memory.own_rows or set()
+    search_names = _match_saved_searches(session, node, inbox.answer.get("start", cursor))
+    for row in unsorted.values():
+        _add_news(inbox, row, search_names, unit)
+    own_node = status.get("node")
+    agency = officer[1].agency if officer else own_node["agency"] if own_node else ""
+    with suppress(UsageError):  # the node is not certified yet, or still runs an older version
+        inbox.same = send(node, SeizureQuestionsRequest(agency=agency))["pairs"]
+    authors = [row["author"] for row in inbox.questions] + [row["author"] for row in news_rows]
+    inbox.units = [*dict.fromkeys(author["unit"] for author in authors if author["unit"] not in ("", unit))]
     return inbox
 
 
-def waiting_for(node: Node, unit: str, fields: Mapping[str, Value]) -> dict[str, Value]:
-    """The node's answer to "waiting". A node that still runs the program before an upgrade has only its boards."""
-    try:
-        return answer_map(node.ask("waiting", unit=unit, **fields))
-    except UsageError:
-        boards = ("alerts", "requests", *(["custody"] if fields.get("exhibits") else []))
-        rows = [row for op in boards for row in answer_rows(answer_map(node.ask(op, **fields))["rows"])]
-        return {"rows": [row for row in rows if "moves" in row or unit in (*row["to"], row["author"]["unit"])]}
+def mark_read(session: Session, status: StatusAnswer, inbox: Gathered, *, up_to: int | None = None) -> None:
+    """Remember that the inbox was shown, or only its news as far as the cursor `up_to`.
+
+    The entries that only the officer's key opens stay news while that key is locked, or while one of them waits.
+    """
+    if must_wait_for_node(inbox):
+        return
+    name = cursor_name(status)
+    cursor = inbox.answer["cursor"] if up_to is None else min(up_to, inbox.answer["cursor"])
+    keep_unopened(session, name, set(sorted(inbox.unopened)[-_ARRIVALS_MAX:]))
+    looked(session, name, cursor, inbox.now_ms)
+    if not inbox.closed and inbox.own_entries.isdisjoint(bytes.fromhex(row["id"]) for row in inbox.duties()):
+        looked(session, name + _OWN_SUFFIX, cursor, inbox.now_ms)
 
 
-def unlisted(answer: Mapping[str, Value]) -> int:
-    """How many rows an answer leaves out."""
-    return max(0, cast("int", answer.get("total", 0)) - len(answer_rows(answer["rows"])))
+def must_wait_for_node(inbox: Gathered) -> bool:
+    """Return whether sealed entries came that the node can open only when it runs. Until then all news stays new."""
+    return bool(inbox.answer.get("must_run") and inbox.answer["sealed"])
 
 
-def mark_read(session: Session, status: Mapping[str, Value], inbox: Gathered) -> None:
-    """Remember that all of this was shown. What only the officer's key opens stays while it is closed, or waits."""
-    cursor, own = int(str(inbox.answer["cursor"])), session.memory.own_rows or set()
-    keep_unopened(session, _key_of(status), set(sorted(inbox.unopened)[-_CLOSED_MAX:]))
-    looked(session, _key_of(status), cursor, inbox.now_ms)
-    waiting = [bytes.fromhex(row["id"]) for row in (*inbox.alerts, *inbox.questions) if row.get("waits")]
-    waiting += [bytes.fromhex(row["id"]) for row in inbox.exhibits]
-    if not inbox.closed and own.isdisjoint(waiting):
-        looked(session, _key_of(status) + _OWN, cursor, inbox.now_ms)
+def cursor_name(status: StatusAnswer) -> str:
+    """Return the name under which an officer's files remember how far they have read this node's news."""
+    own_node = status.get("node")
+    return own_node["key"][:16] if own_node else ""
 
 
-def own_unit(session: Session, status: Mapping[str, Value]) -> str:
-    """The officer's unit, else the node's."""
-    officer, me = officer_of(session), status.get("node")
-    return (officer[1].unit if officer else "") or (str(me["unit"] or me["name"]) if isinstance(me, dict) else "")
+def start_of(since: str, now_ms: int) -> int:
+    """Return the time in ms at which a period such as "12h" or "yesterday" begins."""
+    return span("since", since, now_ms)[0]
 
 
-def own_names(session: Session, unit: str) -> list[str]:
-    """The names under which an exhibit may be given to this officer: the unit's, the agency's and their own."""
-    officer = officer_of(session)
-    return [unit, *((officer[1].agency, officer[1].name) if officer else ())]
+def clock_of(row: InboxRow | RfiRow, now_ms: int) -> str:
+    """Return how long is left for a question's most urgent missing answer, or "" if all units have answered."""
+    open_units = sorted((unit for unit in row["units"] if unit["unit"] in units_owing(row)), key=_deadline_ms)
+    return time_left(open_units[0], now_ms) if open_units else ""
 
 
-def clock_of(row: NewsRow, now_ms: int) -> str:
-    """How long is left for the first answer that is missing."""
-    open_ones = [one for one in row["units"] if one["state"] not in ("replied", "refused")]
-    return time_left(min(open_ones, key=lambda one: one["due_ms"] or 2**53), now_ms) if open_ones else ""
-
-
-def owed_sentence(row: NewsRow, now_ms: int) -> str:
-    """For the sender of an alert or a question: which units have not acknowledged or answered it, and which have."""
-    owing = [unit for unit in row["units"] if unit["unit"] in units_owing(row)]
-    if row["type"] == "rfi":
-        units = [f"{unit['unit']} ({time_left(unit, now_ms)})" for unit in owing]
-        return _("no answer yet from {units}").format(units=", ".join(units))
-    sentence = _("NOT ACKNOWLEDGED by {units}").format(units=", ".join(_how_far(unit, now_ms) for unit in owing))
-    done = [
+def owed_sentence(row: AlertRow | RfiRow, now_ms: int) -> str:
+    """Return, for the sender of an alert or a question, which units have not acknowledged or answered it."""
+    owing = units_owing(row)
+    if "question" in row:
+        clocks = [f"{unit['unit']} ({time_left(unit, now_ms)})" for unit in row["units"] if unit["unit"] in owing]
+        return _("no answer yet from {units}").format(units=", ".join(clocks))
+    pending = [_describe_delivery(unit, now_ms) for unit in row["units"] if unit["unit"] in owing]
+    sentence = _("NOT ACKNOWLEDGED by {units}").format(units=", ".join(pending))
+    acknowledged = [
         f"{unit['unit']} ({clock_time(unit['acknowledged_ms'], now_ms)})"
         for unit in row["units"]
         if unit["acknowledged_ms"] is not None
     ]
-    return f"{sentence}; {_('acknowledged by {units}').format(units=', '.join(done))}" if done else sentence
+    if not acknowledged:
+        return sentence
+    return f"{sentence}; " + _("acknowledged by {units}").format(units=", ".join(acknowledged))
 
 
-def _how_far(unit: NewsRow, now_ms: int) -> str:
-    if unit["read_ms"]:
-        return f"{unit['unit']} ({_('read')} {clock_time(unit['read_ms'], now_ms)})"
-    return str(unit["unit"]) + ("" if unit["delivered_ms"] else f" ({_('not received yet')})")
-
-
-def lost_sentence(row: NewsRow) -> str:
-    """That another agency has closed or erased its record, and the officer's steps with it."""
+def lost_sentence(row: LostStepsRow) -> str:
+    """Return the message that another agency has closed or erased its record, and the officer's steps with it."""
     closed = _("{agency} closed its record {id} in order to erase it. Your steps on it will go too: {count}")
     erased = _("{agency} erased its record {id}. Your steps on it went too: {count}")
     text = erased if row["state"] == "erased" else closed
     return text.format(agency=row["author"]["agency"] or "–", id=row["short"], count=row["steps"])
 
 
-def _sort_in(inbox: Gathered, row: NewsRow, watched: Mapping[str, str], unit: str) -> None:
-    steps, ours = row["steps"], row["mine"] or row["ours"]
-    ends_ours = any(earlier["author"]["unit"] == unit or unit in earlier["to"] for earlier in row.get("follows") or ())
-    is_fresh = row["new"] and not has_ended(row)
-    if row["type"] == "alert" and (row["for_us"] or ends_ours) and (steps or is_fresh):
+def _describe_delivery(unit: AlertUnit, now_ms: int) -> str:
+    """Return a unit's name, with the time when it read an alert or the remark that it has not received it."""
+    if unit["read_ms"]:
+        return f"{unit['unit']} ({_('read')} {clock_time(unit['read_ms'], now_ms)})"
+    return unit["unit"] if unit["delivered_ms"] else f"{unit['unit']} ({_('not received yet')})"
+
+
+def _deadline_ms(unit: AlertUnit | RfiUnit) -> int:
+    """Return when a unit's answer is due, for sorting: a clock that has not started comes last."""
+    return cast("RfiUnit", unit)["due_ms"] or _NO_DEADLINE_MS
+
+
+def _load_news(
+    session: Session, node: Node, status: StatusAnswer, since: str | None, limit: int | None
+) -> tuple[Gathered, list[news.NewsRow]]:
+    """Return an inbox whose groups are still empty, and the rows of the news.
+
+    These include sealed entries from before the last look that could not be opened then: because the officer's key was
+    locked, or because the keys of their compartment had not arrived.
+    """
+    officer, purpose, name = officer_of(session), session.purpose(), cursor_name(status)
+    officer_key = officer[1].public if officer else None
+    cursor, since_ms = last_look(session, name)
+    own_cursor = min(cursor, last_look(session, name + _OWN_SUFFIX)[0])
+    unopened = unopened_at_last_look(session, name)
+    facts = _load_sealed_facts(node, officer_key, status) if (officer or unopened) and not since else None
+    keyless = unopened if facts is None else set(facts.get("keyless", ()))
+    for_officer = facts.get("arrivals", []) if facts and officer else []
+    newly_keyed = unopened - keyless
+    unread = [arrival for arrival in for_officer if arrival > own_cursor or arrival in newly_keyed][-_ARRIVALS_MAX:]
+
+    def rows_after(arrival: int) -> list[news.NewsRow]:
+        return send(node, NewsRequest(after=arrival, by=officer_key, **purpose))["rows"]
+
+    answer = send(node, NewsRequest(after=cursor, since=since, closed=unread, limit=limit, by=officer_key, **purpose))
+    inbox = Gathered(None if since else since_ms, answer["now_ms"], answer, sealed_facts=facts)
+    inbox.lost, inbox.unlisted = answer.get("lost_steps", []), unlisted_count(answer)
+    rows = [*answer["rows"]]
+    if session.memory.own_rows is None:
+        inbox.closed = answer.get("closed", 0)
+    elif missed := {arrival for arrival in unread if arrival <= cursor}:  # the key was locked at the last look
+        rows += [row for row in rows_after(own_cursor) if row["arrival"] in missed]
+    if newly_keyed:
+        sealed_rows = [row for row in rows_after(min(newly_keyed) - 1) if row.get("sealed")]
+        rows += [row for row in sealed_rows if row["arrival"] in newly_keyed or row["arrival"] > cursor]
+        rows = answer["rows"] = list({row["id"]: row for row in rows}.values())
+    if answer.get("sealed") and answer.get("sealed_unread"):  # some may have come since the first request
+        keyless = keyless.union(_load_sealed_facts(node, officer_key, status).get("keyless", ()))
+    is_incomplete = answer.get("must_run") or node.coverage.is_partial
+    inbox.unopened = keyless.union(unread if inbox.closed else (), newly_keyed if is_incomplete else ())
+    return inbox, rows
+
+
+def _load_sealed_facts(node: Node, officer_key: bytes | None, status: StatusAnswer) -> UnreadForAnswer:
+    """Ask which entries that the node cannot open are for the officer, and for which the keys have not come yet."""
+    own_node = status.get("node")
+    key = officer_key or (bytes.fromhex(own_node["key"]) if own_node else None)
+    return send(node, UnreadForRequest(key=key)) if key else {"arrivals": []}
+
+
+def _add_waiting(inbox: Gathered, node: Node, request: WaitingRequest, unsorted: dict[str, InboxRow]) -> None:
+    """Add what waits for the unit, and what it waits for. A duty that is also news is taken out of `unsorted`."""
+    waiting, unit = load_waiting(node, request), request.unit
+    inbox.unlisted += unlisted_count(waiting)
+    for row in waiting["rows"]:
+        if is_duty(row, request):
+            with_news = {**unsorted.pop(row["id"], {}), **row}
+            if "moves" in row:
+                inbox.exhibits.append(inbox_row(with_news, gives=given_to(row, request.given)))
+            else:
+                own_states = [state for state in row["units"] if state["unit"] == unit]
+                group = inbox.alerts if row["type"] == "alert" else inbox.questions
+                group.append(inbox_row(with_news, waits=True, units=own_states))
+        elif "moves" not in row and units_owing(row) and (row["author"]["unit"] == unit or unit not in row["to"]):
+            inbox.awaited.append(row)
+    inbox.questions.sort(key=lambda question: _deadline_ms(question["units"][0]))
+
+
+def _add_news(inbox: Gathered, row: InboxRow, search_names: Mapping[str, str], unit: str) -> None:
+    """Put a row of the news into its group. `search_names` gives the saved search that a record matches, by its id."""
+    steps, is_ours = row["steps"], row["mine"] or row["ours"]
+    earlier_alerts = row.get("follows") or ()
+    follows_ours = any(earlier["author"]["unit"] == unit or unit in earlier["to"] for earlier in earlier_alerts)
+    related_ids = [row["id"], *(earlier["id"] for earlier in earlier_alerts)]
+    search_name = next(filter(None, map(search_names.get, related_ids)), "")
+    is_answered = row.get("masked") or any(step["type"] in _ANSWER_STEPS for step in steps)
+    if row["type"] == "alert" and (row["for_us"] or follows_ours) and (steps or (row["new"] and not has_ended(row))):
         inbox.alerts.append(row)
-    elif row["type"] == "rfi" and ours and (any(step["type"] in _ANSWERS for step in steps) or row.get("masked")):
+    elif row["type"] == "rfi" and is_ours and is_answered:
         inbox.answers.append(row)
     elif row["type"] == "rfi" and row["for_us"] and any(sender(step) == sender(row) for step in steps):
-        inbox.answers.append(row)  # who asked has answered back
+        inbox.answers.append(row)  # the asker has written back
     elif row["mine"] and (steps or row.get("masked")):
         inbox.mine.append(row)
-    elif row["id"] in watched:
-        inbox.watched.append((watched[row["id"]], row))
-    elif name := next((watched[one["id"]] for one in row.get("follows") or () if one["id"] in watched), ""):
-        inbox.watched.append((name, row))
+    elif search_name:
+        inbox.watched.append((search_name, row))
     elif row["new"] or steps:
         inbox.others.append(row)
 
 
-def _has_words(step: NewsRow) -> bool:
-    return step["type"] not in _QUIET or bool(step["fields"].get("text"))
+def _is_worth_reading(step: NewsStep) -> bool:
+    """Return whether a step is more than a bare acknowledgement or receipt."""
+    return step["type"] not in _QUIET_STEPS or bool(step["fields"].get("text"))
 
 
-def _closed(node: Node, officer: Value, status: Mapping[str, Value]) -> tuple[list[int], set[int]]:
-    """Arrivals of sealed entries that the node does not open: (those for the officer, those whose keys are to come)."""
-    me = status.get("node")
-    key = officer or (bytes.fromhex(str(me["key"])) if isinstance(me, dict) else None)
-    answer = cast("dict[str, list[int]]", answer_map(node.ask("unread_for", key=key))) if key else {}
-    return answer.get("arrivals", []), set(answer.get("keyless", ()))
-
-
-def _injects(node: Node, after: int, since: str | None) -> list[NewsRow]:
-    """What has happened in an exercise, in order; it is sealed for each team."""
+def _load_injects(node: Node, cursor: int, since: str | None) -> list[SearchMatch]:
+    """Return what the instructor of an exercise has told this team after `cursor` or `since`, oldest first."""
     words = f"type:inject since:{since}" if since else "type:inject"
-    after = -1 if since else after
-    hits = answer_rows(answer_map(node.ask("find", words=words, limit=LIMIT_MAX, after=after))["hits"])
-    fresh = [hit for hit in reversed(hits) if hit["arrival"] > after]  # what was sealed is found again each time
-    return [hit for hit in fresh if "player" in hit["fields"]]
+    after = -1 if since else cursor
+    matches = send(node, FindRequest(words=words, limit=LIMIT_MAX, after=after))["hits"]
+    # Injects are sealed for each team, and a search finds sealed records again whatever `after` says.
+    return [match for match in reversed(matches) if match["arrival"] > after and "player" in match["fields"]]
 
 
-def _watched(session: Session, node: Node, after: int) -> dict[str, str]:
-    """Records that came and fit a saved search -> its name."""
-    names: dict[str, str] = {}
+def _match_saved_searches(session: Session, node: Node, after: int) -> dict[str, str]:
+    """Return, by record id, the name of a saved search that a record matches. Only later arrivals are searched."""
+    search_names: dict[str, str] = {}
     for name, words in list(saved_searches(session.home).items())[:_SEARCHES_MAX]:
-        answer = answer_map(node.ask("find", words=words, limit=200, after=after))
-        names |= {str(hit["id"]): f"@{name}" for hit in answer_rows(answer["hits"])}
-    return names
-
-
-def _key_of(status: Mapping[str, Value]) -> str:
-    me = status.get("node")
-    return str(me["key"])[:16] if isinstance(me, dict) else ""
+        matches = send(node, FindRequest(words=words, limit=200, after=after))["hits"]
+        search_names |= {match["id"]: f"@{name}" for match in matches}
+    return search_names

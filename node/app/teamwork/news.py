@@ -1,8 +1,55 @@
-"""Decide from which point an officer's news starts."""
+"""News for an officer that is not in their inbox: changes to their rights, and what their own unit wrote."""
 
-from ledger.search.language.moments import span
+from node.api.calls.members import WhoRequest
+from node.api.calls.news import NewsRequest, NewsRow
+from node.api.calls.sealed import UnreadForRequest
+from node.api.request import send
+from node.app.core.officer_files import last_look, officer_of
+from node.app.core.session import Session
+from node.app.teamwork.inbox import Gathered, cursor_name
+from node.app.teamwork.waiting import StatusAnswer, own_unit
+from node.client import Node
+from node.text.access import crossing_text, list_change_text
+from node.text.i18n import _
+from node.text.notices import Notice
 
 
-def start_of(since: str, now_ms: int) -> int:
-    """The time that 12h or 3d means."""
-    return span("since", since, now_ms)[0]
+def certificate_notices(session: Session, node: Node) -> list[Notice]:
+    """Warn if the officer's key has no certificate, before they fill in a form that they cannot sign."""
+    officer = officer_of(session)
+    if officer is None:
+        return []
+    chains = send(node, WhoRequest(name=officer[1].public.hex()))
+    if any(chain[0]["rank"] != "uncertified" for chain in chains):
+        return []
+    text = _("YOUR KEY IS NOT CERTIFIED YET, so you cannot write.")
+    return [Notice(text, _("Go on: hamkor officer new"), is_alarm=True)]
+
+
+def reader_list_notices(session: Session, node: Node, status: StatusAnswer, inbox: Gathered) -> list[Notice]:
+    """Name the lists of readers that the officer was put on or taken off since they last looked.
+
+    Also name each list in which a change of theirs crossed somebody else's, until that is settled.
+    """
+    officer = officer_of(session)
+    if officer is None:
+        return []
+    facts = inbox.sealed_facts or send(node, UnreadForRequest(key=officer[1].public, brief=True))
+    cursor = last_look(session, cursor_name(status))[0]
+    changes = [change for change in facts.get("lists", ()) if change["arrival"] > cursor]
+    crossings = [
+        crossing
+        for crossing in facts.get("crossed_lists", ())
+        if officer[1].public.hex() in (crossing["added_by"]["key"], crossing["removed_by"]["key"])
+    ]
+    return [
+        *(Notice(list_change_text(change), is_alarm=True) for change in changes),
+        *(Notice("", crossing_text(crossing), is_alarm=True) for crossing in crossings),  # only a command settles it
+    ]
+
+
+def own_unit_news(session: Session, node: Node, status: StatusAnswer, since: str) -> list[NewsRow]:
+    """Return the records that the officer's unit wrote or changed from the time `since` on."""
+    unit = own_unit(session, status)
+    rows = send(node, NewsRequest(since=since, **session.purpose()))["rows"]  # without `by`, no author is left out
+    return [row for row in rows if unit and row["author"]["unit"] == unit]

@@ -1,43 +1,51 @@
-"""Check an operation's time window, and describe its overlaps."""
+"""Announce an operation, and describe it and its overlaps with others."""
 
 from collections.abc import Mapping
-from typing import Any
 
 from keys.errors import UsageError
 from ledger.records.field_values import time_ms
 from ledger.records.view import plain_map
+from node.api.calls.teamwork import OperationRow, OperationsAnswer
+from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.normalize import local_time
+from node.app.records.write import write_record
 from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.text.labels import code_label, time_text
+from protocol.codec import Value
+
+
+def announce_operation(session: Session, from_time: str, to_time: str, fields: Mapping[str, Value]) -> WriteResult:
+    """Write an operation between two times, as a person types them. `fields` has its kind, area and units."""
+    check_window(from_time, to_time)
+    return write_record(session, "operation", {"window": {"from": from_time, "to": to_time}, **fields})
 
 
 def check_window(from_time: str, to_time: str) -> None:
-    """Raise UsageError where an operation would end before it begins."""
+    """Raise UsageError if an operation would end before it begins."""
     now_ms = wall_ms()
-    begin, end = time_ms(local_time(from_time, now_ms)), time_ms(local_time(to_time, now_ms, tense="future"))
-    if begin is not None and end is not None and end < begin:
+    begin_ms = time_ms(local_time(from_time, now_ms))
+    end_ms = time_ms(local_time(to_time, now_ms, tense="future"))
+    if begin_ms is not None and end_ms is not None and end_ms < begin_ms:
         raise UsageError("the operation ends before it begins: {begin} – {end}", begin=from_time, end=to_time)
 
 
-def verdict_sentence(session: Session, answer: Mapping[str, Any]) -> str:
-    """Whether any of the operations in an answer meet, and how sure that is."""
-    verdict = {
-        "conflict": _("operations overlap: talk to the other unit before you move"),
-        "unknown": _("UNKNOWN whether others overlap these: not heard from"),
-        "none": _("no operation known here overlaps another; every node is heard"),
-    }
-    is_whole = not session.coverage.is_partial and (answer["answer"] != "unknown" or answer["not_heard"])
-    partly = _("UNKNOWN whether others meet these: not all could be compared")
-    return verdict[str(answer["answer"])] if is_whole or answer["answer"] == "conflict" else partly
+def verdict_sentence(session: Session, answer: OperationsAnswer) -> str:
+    """Return a sentence on whether any of the operations in an answer overlap, and why that may be unknown."""
+    if answer["answer"] == "conflict":
+        return _("operations overlap: talk to the other unit before you move")
+    if session.coverage.is_partial or (answer["answer"] == "unknown" and not answer["not_heard"]):
+        return _("UNKNOWN whether others meet these: not all could be compared")
+    if answer["answer"] == "unknown":
+        return _("UNKNOWN whether others overlap these: not heard from")
+    return _("no operation known here overlaps another; every node is heard")
 
 
-def operation_text(row: Mapping[str, Any]) -> str:
-    """An operation's kind, time and place."""
+def operation_text(row: OperationRow) -> str:
+    """Return an operation's kind, time and place in one line."""
     window, area = plain_map(row["window"]), plain_map(row["area"])
     point = plain_map(area.get("point"))
-    return (
-        f"{code_label('kind', row['kind'])}  {time_text(window.get('from'))} – {time_text(window.get('to'))}  "
-        f"{point.get('latitude')},{point.get('longitude')} ± " + _("{metres} m").format(metres=area.get("radius_m"))
-    )
+    period = f"{time_text(window.get('from'))} – {time_text(window.get('to'))}"
+    radius = _("{metres} m").format(metres=area.get("radius_m"))
+    return f"{code_label('kind', row['kind'])}  {period}  {point.get('latitude')},{point.get('longitude')} ± {radius}"

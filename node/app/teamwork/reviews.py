@@ -1,69 +1,97 @@
-"""Keep or erase records that are due for review."""
+"""List the records that are due for review, keep or erase them, and set how often that is (SPEC.md 10.3)."""
 
-from typing import Any
+from collections.abc import Sequence
 
 from keys.errors import UsageError
+from keys.translatable import told
 from ledger.records.document import REVIEWED
 from ledger.search.language.moments import span
 from ledger.search.reviews import MONTH_MS, day_of
+from node.api.calls.upkeep import ReviewAnswer, ReviewRequest
+from node.api.request import send
 from node.app.core.input_errors import misuse
+from node.app.core.officer_files import officer_of
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.reading.reader import answer_map, answer_rows
-from node.app.records.write import Target, check, target_of, write_steps
-from node.cli.terminal.output import note
+from node.app.reading.local_cleanup import drop_leftovers
+from node.app.records.write import Target, check, target_of, write_record, write_steps
+from node.app.teamwork.sending import stated_fields
+from node.client import Node
 from node.system.clock import wall_ms
 from node.text.i18n import _
+from node.text.notices import Notice
 from protocol.body import encode_step
 from protocol.codec import Value
 from protocol.frame import Draft
-from protocol.schema import step_problems
+from protocol.schema import step_problems, type_names
 
 
-def keep(session: Session, *, until: str | None, ids: list[str], reason: str) -> WriteResult:
-    """`review keep`: they are looked at again, and stay until the next time."""
-    now_ms, agency = wall_ms(), session.key[1].agency
+def load_due_records(session: Session, node: Node, *, of_all_agencies: bool = False) -> ReviewAnswer:
+    """Return the records that the officer's agency must review now, and delete local copies of erased ones."""
+    officer = officer_of(session)
+    agency = "*" if of_all_agencies else officer[1].agency if officer else None
+    answer = send(node, ReviewRequest(agency=agency, **session.purpose()))
+    drop_leftovers(session, node)
+    return answer
+
+
+def keep_records(session: Session, ids: Sequence[str], reason: str, *, until: str | None = None) -> WriteResult:
+    """Keep records of the officer's agency until the day `until`, or else for the review term of their type."""
+    now_ms = wall_ms()
     until_ms = span("until", until, now_ms, "future")[0] if until else None
     if until_ms is not None and until_ms <= now_ms:
         raise UsageError("{day} is not in the future", day=until)
-    targets = [target_of(session, known) for known in ids]
-    for known, target in zip(ids, targets, strict=True):
-        if target.agency != agency:
-            raise UsageError("{id} is reviewed by {agency}, whose record it is", id=known, agency=target.agency or "–")
-    plain: list[Draft] = []
+    targets = [target_of(session, id_) for id_ in ids]
+    for id_, target in zip(ids, targets, strict=True):
+        if target.agency != session.key[1].agency:
+            raise UsageError("{id} is reviewed by {agency}, whose record it is", id=id_, agency=target.agency or "–")
+    plain_drafts: list[Draft] = []
     days = set()
     written = WriteResult()
     for target in targets:
-        day = day_of(until_ms if until_ms is not None else now_ms + _months(session, target) * MONTH_MS)
+        day = day_of(until_ms if until_ms is not None else now_ms + _load_term_months(session, target) * MONTH_MS)
         days.add(day)
         fields: dict[str, Value] = {"reason": reason, "review_at": day}
         check(step_problems(target.type, "review", fields), f"{target.type} review")
         with misuse():
             draft = ("step", encode_step(target.record, "review", fields), target.refs([REVIEWED]))
         if target.mine is None:
-            plain.append(draft)
+            plain_drafts.append(draft)
         else:
             written += write_steps(session, target, [draft])
-    written += WriteResult(tuple(session.write("step", plain) if plain else ()))
-    if not session.json:
-        note(_("next review on {days}").format(days=", ".join(sorted(days))))
-    return written
+    if plain_drafts:
+        written += WriteResult(tuple(session.write("step", plain_drafts)))
+    if session.json:
+        return written
+    return written.with_notices(Notice(_("next review on {days}").format(days=", ".join(sorted(days)))))
 
 
-def _months(session: Session, target: Target) -> int:
-    answer = answer_map(session.ask("review", agency=target.agency))
-    return months_of(answer, target.agency, target.type)
+def erase_expired(session: Session, ids: list[str], reason: str) -> int:
+    """Order records to be erased, on the ground that their time is over."""
+    from node.app.records.erase import erase  # imported late: most reviewed records are kept
+
+    return erase(session, ground="expired", undo=False, void=None, ids=ids, reason=reason)
 
 
-def months_of(answer: dict[str, Value], agency: str, type_name: str) -> int:
-    """The review term in months for an agency's records of a type, from a node's answer."""
-    months: Any = answer["months"]
-    said = {(row["agency"], row["type"]): int(row["months"]) for row in answer_rows(answer["said"])}
-    return said.get((agency, type_name), int(months.get(type_name, months[""])))
+def set_review_term(
+    session: Session, type_name: str, *, months: int, closed_days: int | None, reason: str | None
+) -> WriteResult:
+    """Set after how many months the agency reviews records of a type.
+
+    Searches leave a record out once its review is overdue by `closed_days`.
+    """
+    if type_name not in type_names():
+        raise UsageError("there is no type {type}", type=repr(type_name), hint=told("see: hamkor types"))
+    fields = stated_fields(record_type=type_name, review_months=months, closed_days=closed_days, narrative=reason)
+    return write_record(session, "retention", fields)
 
 
-def erase(session: Session, *, ids: list[str], reason: str) -> int:
-    """`review erase`: as `erase`, on the ground that the time is over."""
-    from node.app.records.erase import erase as let_go  # not above: most of what is reviewed stays
+def months_of(answer: ReviewAnswer, agency: str, type_name: str) -> int:
+    """Return the review term in months for an agency's records of a type."""
+    agency_terms = {(row["agency"], row["type"]): row["months"] for row in answer["said"]}
+    default_terms = answer["months"]
+    return agency_terms.get((agency, type_name), default_terms.get(type_name, default_terms[""]))
 
-    return let_go(session, ground="expired", undo=False, void=None, ids=ids, reason=reason)
+
+def _load_term_months(session: Session, target: Target) -> int:
+    return months_of(send(session, ReviewRequest(agency=target.agency)), target.agency, target.type)

@@ -1,70 +1,109 @@
-"""Lists of what people answer for: questions, alerts and operations; exhibits; reviews; the end of a shift."""
+"""The lists of open work: questions, alerts and operations; exhibits; reviews; and the summary for the next shift."""
 
-from collections.abc import Mapping
-from typing import Any, Final
+from collections.abc import Sequence
+from dataclasses import dataclass
+from functools import partial
+from typing import Final
 
 from starlette.responses import Response
 
-from node.app.reading.gaps import cut_sentence
-from node.app.teamwork.boards import tell_others
-from node.app.teamwork.handover import shift_summary
+from node.api.calls.rows import SummaryRow
+from node.api.calls.teamwork import (
+    AlertsAnswer,
+    AlertsRequest,
+    CustodyAnswer,
+    CustodyRequest,
+    OperationsAnswer,
+    OperationsRequest,
+    RfisAnswer,
+    RfisRequest,
+)
+from node.api.request import send
+from node.app.core.interaction import notify
+from node.app.reading.gaps import cut_sentence, unheard_notices, unread_notices
+from node.app.teamwork.exhibits import can_give, takeable_gives
+from node.app.teamwork.handover import shift_summary, standing_alerts
 from node.app.teamwork.operations import verdict_sentence
-from node.cli.views.gaps import tell_missing, tell_unread
-from node.requests.handlers.waiting import holder, units_owing
+from node.app.teamwork.reviews import load_due_records
+from node.app.teamwork.steps import unauthorised_step_warnings
+from node.app.teamwork.waiting import StatusAnswer
+from node.requests.handlers.waiting import holder, pending_gives, units_owing
 from node.web.core.request import PageCall
 
-_SETTLED: Final = 5  # rows that need nobody any more, until the officer asks for all
-_REVIEWS: Final = 20
-_SHIFTS: Final = ("12h", "8h", "24h")
+_SETTLED_MAX: Final = 5  # rows that need nobody any more, until the officer asks for all
+_REVIEWS_MAX: Final = 20
+_SHIFTS: Final = ("12h", "8h", "24h")  # the first is the default
+
+
+@dataclass(frozen=True, slots=True)
+class _ShortList:
+    rows: list[SummaryRow]
+    cut: str  # "shown: N of M", or "" if the list is complete
 
 
 def board(call: PageCall) -> Response:
-    """Each asked unit's clock, how far each alert has come, and the operations that meet."""
-    questions, alerts, operations = (call.ask(op) for op in ("requests", "alerts", "operations"))
-    lists = [
-        _shown(call, answer, sorted(filter(units_owing, answer["rows"]), key=lambda row: row.get("due_ms", 0)))
-        for answer in (questions, alerts)
-    ]
-    for row in (*lists[0]["rows"], *lists[1]["rows"]):
-        tell_others(row)
+    """Show each asked unit's time left, how far each alert has come, and which operations overlap."""
+    questions, alerts = send(call, RfisRequest()), send(call, AlertsRequest())
+    operations = send(call, OperationsRequest())
+    open_questions = sorted(filter(units_owing, questions["rows"]), key=lambda row: row["due_ms"] or 0)
     return call.screen(
         "board",
-        questions=lists[0],
-        alerts=lists[1],
-        operations=_shown(call, operations, operations["rows"]),
+        questions=_list_board(call, questions, open_questions),
+        alerts=_list_board(call, alerts, [*filter(units_owing, alerts["rows"])]),
+        operations=_list_board(call, operations, operations["rows"]),
         verdict=verdict_sentence(call.session, operations),
         is_clear=operations["answer"] == "none",
+        unauthorised_step_warnings=unauthorised_step_warnings,
     )
 
 
 def custody(call: PageCall) -> Response:
-    """The exhibits, and every move by both sides' word."""
-    answer = call.ask("custody")
-    pressing = [row for row in answer["rows"] if any(move["take"] is None for move in row["moves"])]
-    pressing += [row for row in answer["rows"] if holder(row) == call.shift.owner.unit and row not in pressing]
-    return call.screen("custody", exhibits=_shown(call, answer, pressing), holder=holder)
+    """Show the exhibits with both sides of every handover. Pending ones come first, then those that the unit holds."""
+    answer = send(call, CustodyRequest())
+    pending = [row for row in answer["rows"] if pending_gives(row)]
+    in_hand = [row for row in answer["rows"] if holder(row) == call.shift.owner.unit and not pending_gives(row)]
+    return call.screen(
+        "custody",
+        exhibits=_list_board(call, answer, pending + in_hand),
+        holder=holder,
+        can_give=partial(can_give, call.session),
+        takeable=takeable_gives(call.session, pending),
+    )
 
 
 def review(call: PageCall) -> Response:
-    """The records that this agency must look at again."""
-    answer = call.ask("review", agency=call.shift.owner.agency)
-    return call.screen("review", due=_shown(call, {**answer, "total": answer["count"]}, answer["rows"][:_REVIEWS]))
+    """Show the records that this agency must review."""
+    with call.reading() as node:
+        answer = load_due_records(call.session, node)
+    for notice in unread_notices(answer):
+        notify(notice)
+    return call.screen("review", due=_shorten(call, answer["rows"], answer["rows"][:_REVIEWS_MAX], answer["count"]))
 
 
 def handover(call: PageCall) -> Response:
-    """A page for the next shift."""
+    """Show the summary for the next shift."""
     since = call.part("since") if call.part("since") in _SHIFTS else _SHIFTS[0]
-    status = call.status
+    status: StatusAnswer = call.status
     with call.reading() as node:
         summary = shift_summary(call.session, node, status, since)
-    tell_missing(call.status.get("not_heard"))
-    return call.screen("handover", summary=summary, since=since)
+        standing = standing_alerts(node, summary.unit)
+    for notice in unheard_notices(status.get("not_heard") or ()):
+        notify(notice)
+    return call.screen("handover", summary=summary, standing=standing, since=since)
 
 
-def _shown(call: PageCall, answer: Mapping[str, Any], pressing: list[Any]) -> dict[str, Any]:
-    """All pressing rows and a few of the others, with a sentence where the list is cut."""
-    tell_missing(answer.get("not_heard"))
-    tell_unread(answer)
-    ids = {row["id"] for row in pressing}
-    rows = pressing + [row for row in answer["rows"] if row["id"] not in ids][: None if call.part("all") else _SETTLED]
-    return {"rows": rows, "cut": cut_sentence(len(rows), answer.get("total", len(answer["rows"])), counted=True)}
+def _list_board(
+    call: PageCall, answer: RfisAnswer | AlertsAnswer | OperationsAnswer | CustodyAnswer, pressing: Sequence[SummaryRow]
+) -> _ShortList:
+    """Return a board as a short list, and note at the foot of the screen what the answer could not cover."""
+    for notice in (*unheard_notices(answer.get("not_heard") or ()), *unread_notices(answer)):
+        notify(notice)
+    return _shorten(call, answer["rows"], pressing, answer.get("total", len(answer["rows"])))
+
+
+def _shorten(call: PageCall, rows: Sequence[SummaryRow], pressing: Sequence[SummaryRow], total: int) -> _ShortList:
+    """Return all pressing rows followed by a few of the others, or by all of them if the officer asked for that."""
+    pressing_ids = {row["id"] for row in pressing}
+    settled = [row for row in rows if row["id"] not in pressing_ids]
+    listed = [*pressing, *settled[: None if call.part("all") else _SETTLED_MAX]]
+    return _ShortList(listed, cut_sentence(len(listed), total, counted=True))

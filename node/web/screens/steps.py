@@ -1,35 +1,38 @@
-"""What an officer adds to a record. Each step runs the command that does the same on a terminal."""
+"""The forms with which an officer adds a step to a record, and the action that each of them runs."""
 
 from collections.abc import Callable, Mapping
-from typing import Any, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from starlette.responses import Response
 
 from keys.errors import UsageError
-from ledger.records.field_values import names
+from node.api.calls.records import ShowAnswer
 from node.app.core.input_errors import digits
 from node.app.core.results import WriteResult
-from node.app.forms.questions import Question, step_questions
+from node.app.forms.questions import Question, grams_of, step_questions
 from node.app.records.links import same
 from node.app.records.proposals import accept, settle
 from node.app.records.steps import comment, retract
 from node.app.records.write import target_of, write_step
 from node.app.sealing.share import tell
-from node.app.teamwork import reviews
-from node.app.teamwork.alerts import alert_send
-from node.app.teamwork.exhibits import evidence_give, evidence_take
-from node.app.teamwork.inbox import own_unit
+from node.app.teamwork.alerts import send_alert
+from node.app.teamwork.assets import move_asset, record_service
+from node.app.teamwork.exhibits import ExhibitCondition, begin_taking, find_held_exhibit, give_exhibit, take_exhibit
+from node.app.teamwork.reviews import erase_expired, keep_records
+from node.app.teamwork.rfi import delay, refuse, reply_to
+from node.app.teamwork.sending import Audience, stated_fields
+from node.app.teamwork.steps import acknowledge, available_steps
+from node.app.teamwork.waiting import own_unit
 from node.text.i18n import _, noted
 from node.text.labels import label
-from node.text.record_state import has_ended, sender
 from node.web.core.request import PageCall
 from node.web.screens.files import attach_uploads
+from protocol.codec import Value
 
-_OF_ADDRESSEES: Final = {"alert": ("ack",), "sop": ("ack",), "rfi": ("reply", "delay", "refuse")}
-_OF_ANYBODY: Final = {"evidence": ("give", "take"), "asset": ("move", "service"), "intel": ("grade",)}
 _TITLES: Final = {
     "ack": noted("Acknowledge"),
     "reply": noted("Answer"),
+    "reply-sealed": noted("Answer sealed"),
     "delay": noted("Answer later"),
     "refuse": noted("Refuse to answer"),
     "give": noted("Hand over"),
@@ -43,7 +46,15 @@ _TITLES: Final = {
     "restore": noted("Restore the record"),
     "tell": noted("Let others read it"),
 }
-_NOT_TYPED: Final = ("give", "records")  # ids of other entries
+_TEXT_FIELDS: Final = {  # of the forms that do not follow a step's schema
+    "reply-sealed": ("answer",),
+    "update": ("instruction",),
+    "cancel": ("reason",),
+    "tell": ("recipients",),
+    "retract": ("reason",),
+    "restore": (),
+}
+_ID_FIELDS: Final = ("give", "records")  # they name other entries, so nobody types them
 
 
 class StepForm(NamedTuple):
@@ -54,108 +65,105 @@ class StepForm(NamedTuple):
     questions: list[Question]
 
 
-def offered_steps(call: PageCall, view: Mapping[str, Any]) -> list[StepForm]:
-    """The steps that make sense for this officer. The commands decide which are allowed."""
-    type_name, to = view["type"], names(view["fields"].get("to"))
-    unit = own_unit(call.session, call.status)
-    is_settled = type_name == "alert" and any((one["type"], sender(one)) == ("ack", unit) for one in view["steps"])
-    is_for_us = (not to or unit in to) and not is_settled
-    steps = {
-        step: [question for question in step_questions(type_name, step) if question.name not in _NOT_TYPED]
-        for step in (*(_OF_ADDRESSEES.get(type_name, ()) if is_for_us else ()), *_OF_ANYBODY.get(type_name, ()))
-    }
-    if view["author"]["agency"] == call.shift.owner.agency:
-        if type_name == "alert" and not has_ended(view):
-            steps |= {"update": _one_text("instruction"), "cancel": _one_text("reason")}
-        steps |= {"tell": _one_text("recipients")} if view.get("sealed") else {}
-        steps |= {"restore": []} if view["retracted"] else {"retract": _one_text("reason")}
-    return [StepForm(step, _(_TITLES[step]), questions) for step, questions in steps.items()]
+def offered_steps(call: PageCall, record: ShowAnswer) -> list[StepForm]:
+    """Return a form for each step that the officer is offered on a record."""
+    steps = available_steps(record, unit=own_unit(call.session, call.status), agency=call.shift.owner.agency)
+    return [StepForm(step, _(_TITLES[step]), _build_questions(record["type"], step)) for step in steps]
 
 
 def take_step(call: PageCall) -> Response:
     """Sign a step, and return to the screen of its form."""
-    id_, command = digits(call.part("id")), _COMMANDS.get(call.part("step"), _typed_step)
-    return call.run(lambda: command(call, id_), lambda: call.back(f"/r/{id_}"))
+    id_, action = digits(call.part("id")), _ACTIONS.get(call.part("step"), _write_other_step)
+    return call.run(lambda: action(call, id_), lambda: call.back(f"/r/{id_}"))
 
 
-def _one_text(name: str) -> list[Question]:
-    return [Question(name, label(name), str, needed=True)]
+def _build_questions(type_name: str, step: str) -> list[Question]:
+    if step in _TEXT_FIELDS:
+        return [Question(name, label(name), str, needed=True) for name in _TEXT_FIELDS[step]]
+    return [question for question in step_questions(type_name, step) if question.name not in _ID_FIELDS]
 
 
-def _needed(call: PageCall, name: str) -> str:
+def _require(call: PageCall, name: str) -> str:
+    """Return a field of the form. Raises UsageError if it is empty."""
     if not call.field(name):
         raise UsageError("{field}: this is needed", field=label(name))
     return call.field(name)
 
 
-def _typed_step(call: PageCall, id_: str) -> WriteResult:
-    """A step that has no rule beyond its schema."""
+def _read_fields(call: PageCall, type_name: str, step: str) -> dict[str, Value]:
+    """Return the form's values for the fields in a step's schema. Raises UsageError if a required one is empty."""
+    names = [
+        question.name for question in step_questions(type_name, step) if question.needed or call.field(question.name)
+    ]
+    return {name: _require(call, name) for name in names}
+
+
+def _write_other_step(call: PageCall, id_: str) -> WriteResult:
+    """Write a step that has no rule beyond its schema."""
     target, step = target_of(call.session, id_), call.part("step")
-    asked = [one.name for one in step_questions(target.type, step) if one.needed or call.field(one.name)]
-    return write_step(call.session, target, step, {name: _needed(call, name) for name in asked})
+    return write_step(call.session, target, step, _read_fields(call, target.type, step))
 
 
-def _follow_alert(call: PageCall, text: str, *, update: str | None = None, cancel: str | None = None) -> WriteResult:
-    return alert_send(
-        call.session,
-        instruction=[text],
-        update=update,
-        cancel=cancel,
-        to=[],
-        headline=None,
-        status=None,
-        target=[],
-        until=None,
-        sealed=False,
-        fields=[],
-        has_seen_readers=True,
-    )
+def _reply(call: PageCall, id_: str) -> WriteResult:
+    is_sealed = call.part("step") == "reply-sealed" or bool(call.field("sealed"))
+    fields = _read_fields(call, "rfi", "reply")
+    return reply_to(call.session, id_, str(fields.pop("answer")), is_sealed=is_sealed, fields=fields)
+
+
+def _follow_alert(call: PageCall, text: str, *, replaces: str | None = None, cancels: str | None = None) -> WriteResult:
+    """Replace or cancel an alert. The form is on that alert's screen, so its readers are the choice of readers."""
+    return send_alert(call.session, text, audience=Audience.EVERY_AGENCY, replaces=replaces, cancels=cancels)
+
+
+def _give(call: PageCall, id_: str) -> WriteResult:
+    receiver, seal_no, mass = (_require(call, name) for name in ("to", "seal_no", "net_mass_g"))
+    exhibit = find_held_exhibit(call.session, id_)
+    fields = stated_fields(reason=call.field("reason"))
+    return give_exhibit(call.session, exhibit, ExhibitCondition(seal_no, grams_of(mass)), to=receiver, fields=fields)
+
+
+def _take(call: PageCall, id_: str) -> WriteResult:
+    seal_no, mass = _require(call, "seal_no"), _require(call, "net_mass_g")
+    handover = begin_taking(call.session, id_)
+    fields = stated_fields(remark=call.field("remark"))
+    return take_exhibit(call.session, handover, ExhibitCondition(seal_no, grams_of(mass)), fields)
 
 
 def _settle(call: PageCall, id_: str) -> WriteResult:
-    """The value is named by the entry that set it: its number may have changed since the screen was made."""
+    """Choose one value of a field. The form names the entry that set it, because its position may have changed."""
     name = call.field("field")
-    entries = [value[0] for value in target_of(call.session, id_, content=True).conflicting.get(name, ())]
+    entries = [version[0] for version in target_of(call.session, id_, content=True).conflicting.get(name, ())]
     if call.field("entry") not in entries:
         raise UsageError("The record has changed meanwhile. Open it again.")
     return settle(call.session, id_=id_, take=[f"{name}={entries.index(call.field('entry')) + 1}"])
 
 
 def _review(call: PageCall, id_: str) -> int | WriteResult:
-    if call.field("erase"):
-        return reviews.erase(call.session, ids=[id_], reason=_needed(call, "reason"))
-    return reviews.keep(call.session, ids=[id_], reason=_needed(call, "reason"), until=None)
+    action = erase_expired if call.field("erase") else keep_records
+    return action(call.session, [id_], _require(call, "reason"))
 
 
-_COMMANDS: Final[Mapping[str, Callable[[PageCall, str], object]]] = {
+_ACTIONS: Final[Mapping[str, Callable[[PageCall, str], object]]] = {
     "attach": attach_uploads,
     "settle": _settle,
     "review": _review,
-    "comment": lambda call, id_: comment(call.session, id_=id_, text=[_needed(call, "text")], edit=False),
-    "retract": lambda call, id_: retract(call.session, id_=id_, reason=[_needed(call, "reason")], undo=False),
+    "comment": lambda call, id_: comment(call.session, id_=id_, text=[_require(call, "text")], edit=False),
+    "retract": lambda call, id_: retract(call.session, id_=id_, reason=[_require(call, "reason")], undo=False),
     "restore": lambda call, id_: retract(call.session, id_=id_, reason=[], undo=True),
     "accept": lambda call, id_: accept(call.session, id_=id_, decline="" if call.field("no") else None),
     "same": lambda call, id_: same(
-        call.session, id_=id_, other=_needed(call, "other"), remove=False, no=bool(call.field("no"))
+        call.session, id_=id_, other=_require(call, "other"), remove=False, no=bool(call.field("no"))
     ),
-    "tell": lambda call, id_: tell(call.session, ids=[id_], to=[_needed(call, "recipients")]),
-    "update": lambda call, id_: _follow_alert(call, _needed(call, "instruction"), update=id_),
-    "cancel": lambda call, id_: _follow_alert(call, _needed(call, "reason"), cancel=id_),
-    "give": lambda call, id_: evidence_give(
-        call.session,
-        id_=id_,
-        to=_needed(call, "to"),
-        seal=_needed(call, "seal_no"),
-        mass=_needed(call, "net_mass_g"),
-        reason=call.field("reason"),
-        fields=[],
-    ),
-    "take": lambda call, id_: evidence_take(
-        call.session,
-        id_=id_,
-        seal=_needed(call, "seal_no"),
-        mass=_needed(call, "net_mass_g"),
-        remark=call.field("remark"),
-        fields=[],
-    ),
+    "tell": lambda call, id_: tell(call.session, ids=[id_], to=[_require(call, "recipients")]),
+    "ack": lambda call, id_: acknowledge(call.session, id_, fields=stated_fields(text=call.field("text"))),
+    "reply": _reply,
+    "reply-sealed": _reply,
+    "delay": lambda call, id_: delay(call.session, id_, _require(call, "reason"), until=_require(call, "until")),
+    "refuse": lambda call, id_: refuse(call.session, id_, _require(call, "reason")),
+    "update": lambda call, id_: _follow_alert(call, _require(call, "instruction"), replaces=id_),
+    "cancel": lambda call, id_: _follow_alert(call, _require(call, "reason"), cancels=id_),
+    "give": _give,
+    "take": _take,
+    "move": lambda call, id_: move_asset(call.session, id_, _read_fields(call, "asset", "move")),
+    "service": lambda call, id_: record_service(call.session, id_, _read_fields(call, "asset", "service")),
 }

@@ -9,8 +9,8 @@ import pytest
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
 from node.app.core.session import Session
-from node.app.teamwork import exhibits
 from node.cli import main
+from node.cli.commands.teamwork import exhibit_questions
 from node.system.clock import wall_ms
 from protocol.body import encode_record, encode_step
 from protocol.frame import sign_run
@@ -111,6 +111,6 @@ def test_a_move_of_an_exhibit_cannot_name_another_author_or_time(units):
 def test_exhibit_that_is_given_to_no_name_is_offered_for_taking(units, monkeypatch, fields):
     exhibit = units.write("tosheva", "add", "evidence", "exhibit_no=1", "object=bag")
     sign(units, "step", [encode_step(bytes.fromhex(exhibit), "give", fields)])
-    monkeypatch.setattr(exhibits, "choose", lambda _question, _options: 0)
+    monkeypatch.setattr(exhibit_questions, "choose", lambda _question, _options: 0)
     session = Session(home_option=units.nodes["tosheva"].home.path, key_option=units.key("tosheva"))
-    assert exhibits.chosen_exhibit(session, None, giving=False) == exhibit
+    assert exhibit_questions.choose_exhibit(session, None, giving=False) == exhibit

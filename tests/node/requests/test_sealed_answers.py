@@ -21,6 +21,7 @@ from ledger.compartments.ring import Ring
 from ledger.entries.follower import Follower
 from ledger.search.sqlite.projection import Projection
 from ledger.storage.layout import PLACE
+from node.api.incomplete import Coverage
 from node.app.core.session import SessionMemory
 from node.app.records.stats import double_count_lines
 from node.app.teamwork.inbox import gathered, mark_read
@@ -510,6 +511,7 @@ def test_record_is_news_once_when_its_key_comes_after_the_last_look(
     key = office.join("mia", "node", "new")
     new, helper = Asked(office, key), at("mia").reader
     node = SimpleNamespace(ask=lambda op, **f: new.reader.for_officer(f["key"]) if op == "unread_for" else new(op, **f))
+    node.coverage = Coverage()
     home = SimpleNamespace(exercise=False, of_account=tmp_path.joinpath, searches_path=tmp_path / "searches")
     session = SimpleNamespace(own_key=lambda: None, purpose=dict, home=home, memory=SessionMemory())
     status = {"node": {"key": key.public.hex(), "unit": "mia-1", "agency": "mia"}}

@@ -1,13 +1,24 @@
 """`hamkor alert`: alerts to units, and who has received and read each."""
 
+from keys.errors import UsageError
+from node.api.calls.teamwork import AlertsAnswer, AlertsRequest
 from node.app.core.interaction import can_ask
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.reading.reader import answer_map, answer_rows, open_reading
-from node.app.records.write import target_of, write_step
-from node.app.teamwork.alerts import alert_send
-from node.app.teamwork.boards import given_values, tell_others
-from node.cli.commands.teamwork.boards import chosen_id, in_sight, read_board, tell_answered, waiting_rows
+from node.app.forms.fields import parse_fields
+from node.app.teamwork.alerts import cancellable_alerts, send_alert
+from node.app.teamwork.sending import Audience
+from node.app.teamwork.steps import acknowledge
+from node.cli.commands.teamwork.boards import (
+    audience_of,
+    choose_id,
+    first_in_sight,
+    joined_words,
+    option_fields,
+    print_board,
+    print_unauthorised_steps,
+    waiting_rows,
+)
 from node.cli.parsing.adapter import Adapter
 from node.cli.parsing.arguments import (
     Each,
@@ -23,20 +34,17 @@ from node.cli.parsing.arguments import (
 )
 from node.cli.terminal.output import say_lines, table
 from node.cli.terminal.row_lines import row_lines
-from node.cli.views.gaps import tell_missing
 from node.cli.views.news_lines import row_text
 from node.system.clock import wall_ms
 from node.text.formatting import when, who_of
 from node.text.i18n import _
-from node.text.record_state import has_ended
 
 
 def declare(parser: Parser) -> None:
-    """The subcommands of `alert`."""
     commands = subcommands(parser)
     if can_ask():
         commands.required = False
-        parser.set_defaults(run=Adapter(alert_asked), typed="alert send")
+        parser.set_defaults(run=Adapter(alert_dialogue), typed="alert send")
 
     sub = command(
         commands,
@@ -72,67 +80,64 @@ def declare(parser: Parser) -> None:
     add_why(sub)
 
 
-def alert_asked(session: Session) -> WriteResult:
-    """`alert` alone, at a terminal: `alert send`, question by question."""
-    return _send(session, [], None, sealed=False)
-
-
-def alert_cancel(session: Session, *, id_: str | None, reason: list[str], sealed: bool) -> WriteResult:
-    """`alert cancel`: as `alert send --cancel`."""
-    if id_ is None:
-        with open_reading(session) as node:
-            rows = answer_rows(answer_map(node.ask("alerts", **session.purpose()))["rows"])
-        ours = [row for row in rows if row["author"]["agency"] == session.key[1].agency]
-        in_force = [row for row in ours if row["kind"] != "cancel" and not has_ended(row)]
-        id_ = chosen_id(_("Which alert?"), in_force, _("no alert of your agency is in force"))
-    return _send(session, reason, id_, sealed=sealed)
-
-
-def _send(session: Session, words: list[str], cancel: str | None, *, sealed: bool) -> WriteResult:
-    return alert_send(
+def alert_send(
+    session: Session,
+    *,
+    instruction: list[str],
+    to: list[str],
+    headline: str | None,
+    status: str | None,
+    target: list[str],
+    until: str | None,
+    update: str | None,
+    cancel: str | None,
+    sealed: bool,
+    fields: list[str],
+) -> WriteResult:
+    """Alert units, or with --update or --cancel replace or end an earlier alert."""
+    return send_alert(
         session,
-        instruction=words,
-        to=[],
-        headline=None,
-        status=None,
-        target=[],
-        until=None,
-        update=None,
-        cancel=cancel,
-        sealed=sealed,
-        fields=[],
+        joined_words(instruction),
+        audience=audience_of(sealed=sealed),
+        to=to,
+        replaces=update,
+        cancels=cancel,
+        fields=option_fields(fields, headline=headline, status=status, valid_until=until, targets=[*target]),
     )
 
 
-def alert_ack(session: Session, *, id_: str | None, fields: list[str]) -> WriteResult:
-    """`alert ack`."""
+def alert_dialogue(session: Session) -> WriteResult:
+    """Send an alert, asking for its units and its text. This is `alert` alone at a terminal."""
+    return send_alert(session, None, audience=Audience.NOT_CHOSEN)
+
+
+def alert_cancel(session: Session, *, id_: str | None, reason: list[str], sealed: bool) -> WriteResult:
+    """End an alert. Without an id, offer those of the officer's agency that are in force."""
     if id_ is None:
-        id_ = chosen_id(_("Which alert?"), waiting_rows(session, "alert"), _("no alert waits for your unit"))
-    target = target_of(session, id_, "alert")
-    tell_answered(session, target)
-    return write_step(session, target, "ack", given_values(fields))
+        if_none = UsageError("no alert of your agency is in force")
+        id_ = choose_id(_("Which alert?"), cancellable_alerts(session), if_none)
+    return send_alert(session, joined_words(reason), audience=audience_of(sealed=sealed), cancels=id_)
+
+
+def alert_ack(session: Session, *, id_: str | None, fields: list[str]) -> WriteResult:
+    """Acknowledge an alert. Without an id, offer those that wait for the officer's unit."""
+    if id_ is None:
+        id_ = choose_id(_("Which alert?"), waiting_rows(session, "alert"), UsageError("no alert waits for your unit"))
+    return acknowledge(session, id_, "alert", fields=parse_fields(fields))
 
 
 def alert_list(session: Session) -> int:
-    """`alert list`: each alert, and how far it has come with each unit. Exit 1 when there is none."""
-    answer, rows = read_board(session, "alerts")
-    if session.json:
-        return 0 if answer["rows"] else 1
-    for row in in_sight(rows):
-        sealed = f"[{_('sealed')}] " if row.get("sealed") else ""
-        say_lines(row_lines(row, f"{when(row['time_ms'])}  {who_of(row)}\n{sealed}{row_text(row)}", wall_ms()))
-        units = [
-            (unit["unit"], *(_moment(unit[name]) for name in ("delivered_ms", "read_ms", "acknowledged_ms")))
-            for unit in row["units"]
-        ]
-        table(
-            ("    " + _("unit"), _("delivered"), _("read"), _("acknowledged")),
-            [("    " + name, *rest) for name, *rest in units],
-        )
-        tell_others(row)
-    tell_missing(answer.get("not_heard") if rows else None)
-    return 0 if rows else 1
+    """List each alert, and how far it has come with each unit. Exit with 1 if there is none."""
+    return print_board(session, AlertsRequest(), _print_alerts)
 
 
-def _moment(time_ms: object) -> str:
-    return when(time_ms) if isinstance(time_ms, int) else "-"
+def _print_alerts(board: AlertsAnswer) -> None:
+    for alert in first_in_sight(board["rows"]):
+        sealed = f"[{_('sealed')}] " if alert.get("sealed") else ""
+        say_lines(row_lines(alert, f"{when(alert['time_ms'])}  {who_of(alert)}\n{sealed}{row_text(alert)}", wall_ms()))
+        lines = []
+        for unit in alert["units"]:
+            times_ms = unit["delivered_ms"], unit["read_ms"], unit["acknowledged_ms"]
+            lines.append(("    " + unit["unit"], *("-" if time_ms is None else when(time_ms) for time_ms in times_ms)))
+        table(("    " + _("unit"), _("delivered"), _("read"), _("acknowledged")), lines)
+        print_unauthorised_steps(alert)

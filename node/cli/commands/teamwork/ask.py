@@ -9,7 +9,6 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `ask`."""
     runs(parser, ask, "hamkor ask scc-hq 'Owner of 01A777BC?' --urgent")
     parser.add_argument("unit", nargs="?" if can_ask() else None, metavar="UNIT", help=_("several with commas between"))
     add_text(parser, "question")
@@ -19,9 +18,9 @@ def declare(parser: Parser) -> None:
 
 
 def ask(session: Session, *, unit: str | None, question: list[str], urgent: bool, sealed: bool = False) -> WriteResult:
-    """`ask`: a request for information."""
+    """Send a request for information. A person may name several units, in their own words, before the question."""
     if unit and question and can_ask():
-        from node.app.forms.unit_lookup import UnitNames  # not above: programs need none of it
+        from node.app.forms.unit_lookup import UnitNames  # imported late: programs need none of it
 
         with session.node() as node:
             unit, question = UnitNames(node).split([unit, *question])

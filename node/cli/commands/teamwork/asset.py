@@ -2,15 +2,13 @@
 
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.records.write import target_of, write_step
-from node.app.teamwork.boards import given_values
-from node.cli.commands.teamwork.boards import add_typed, listing
+from node.app.teamwork.assets import move_asset, record_service
+from node.cli.commands.teamwork.boards import add_typed, listing, option_fields
 from node.cli.parsing.arguments import Parser, add_id, add_key, add_more_fields, add_why, command, subcommands
 from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The subcommands of `asset`."""
     commands = subcommands(parser)
 
     sub = command(commands, "add", add_typed, _("write one"), "hamkor asset add FIELD=VALUE")
@@ -44,14 +42,10 @@ def declare(parser: Parser) -> None:
 
 
 def asset_move(session: Session, *, id_: str, unit: str, reason: str | None, fields: list[str]) -> WriteResult:
-    """`asset move`."""
-    values = given_values(fields, holder_unit=unit, reason=reason)
-    return write_step(session, target_of(session, id_, "asset"), "move", values)
+    return move_asset(session, id_, option_fields(fields, holder_unit=unit, reason=reason))
 
 
 def asset_service(
     session: Session, *, id_: str, condition: str, next_: str | None, remark: str | None, fields: list[str]
 ) -> WriteResult:
-    """`asset service`."""
-    values = given_values(fields, condition=condition, next_service=next_, remark=remark)
-    return write_step(session, target_of(session, id_, "asset"), "service", values)
+    return record_service(session, id_, option_fields(fields, condition=condition, next_service=next_, remark=remark))

@@ -1,104 +1,126 @@
-"""What the commands for requests, alerts, exhibits and operations share: their lists and their fields."""
+"""What the commands for questions, alerts, exhibits and operations share: their lists, menus and arguments."""
 
 import sys
-from collections.abc import Sequence
-from typing import Any, Final
+from collections.abc import Callable, Sequence
+from typing import Final, TypeVar
 
 from keys.errors import UsageError
-from ledger.records.field_values import message_of
+from node.api.calls.status import StatusRequest
+from node.api.calls.teamwork import (
+    AlertRow,
+    AlertsAnswer,
+    CustodyAnswer,
+    OperationsAnswer,
+    ProceduresAnswer,
+    RecordsAnswer,
+    RecordsRequest,
+    RfiRow,
+    RfisAnswer,
+    WaitingRequest,
+    WaitingRow,
+)
+from node.api.request import NodeRequest, as_value, send
 from node.app.core.interaction import Unranked, choose
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.reading.gaps import cut_sentence
-from node.app.reading.reader import answer_map, answer_rows, open_reading
-from node.app.records.write import Target, write_record
-from node.app.teamwork.boards import given_values
-from node.app.teamwork.inbox import own_unit, waiting_for
-from node.cli.terminal.output import field_shown, height, note, print_json, room, table
+from node.app.forms.fields import parse_fields
+from node.app.reading.reader import open_reading
+from node.app.records.write import write_record
+from node.app.teamwork.sending import Audience, stated_fields
+from node.app.teamwork.steps import unauthorised_step_warnings
+from node.app.teamwork.waiting import load_duties, own_unit
+from node.cli.terminal.output import field_shown, height, print_json, red, room, say_row, table
 from node.cli.views.gaps import tell_cut, tell_masked, tell_missing, tell_nothing, tell_unread
 from node.cli.views.news_lines import row_text
-from node.requests.handlers.waiting import units_owing
 from node.text.formatting import fit, masked_text
 from node.text.i18n import _
 from node.text.labels import code_label, step_label
 from node.text.record_state import sender
 from protocol.codec import Value
 
-_OFFERED_MAX: Final = 12
+MENU_ROWS_MAX: Final = 12
+_Board = TypeVar(
+    "_Board", bound=AlertsAnswer | RfisAnswer | CustodyAnswer | OperationsAnswer | ProceduresAnswer | RecordsAnswer
+)
+_Row = TypeVar("_Row")
 
 
-def read_board(session: Session, op: str, **query: Value) -> tuple[dict[str, Value], list[dict[str, Any]]]:
-    """The answer to a request for a board, and its rows; printed already where JSON is wanted or there is none."""
+def print_board(session: Session, request: NodeRequest[_Board], print_rows: Callable[[_Board], None]) -> int:
+    """Print the answer to `request` as JSON, or with `print_rows` and the usual notices. Return 1 if it is empty."""
     with open_reading(session) as node:
-        answer = answer_map(node.ask(op, **query, **session.purpose()))
-        rows = answer_rows(answer["rows"])
+        board = send(node, request.with_purpose(session.purpose()))
+        rows = board["rows"]
         if session.json:
-            print_json(answer)
-            return answer, []
-        tell_unread(answer)
+            print_json(as_value(board))
+            return 0 if rows else 1
+        tell_unread(board)
         if not rows:
-            tell_nothing(node, missing=answer.get("not_heard"))
-    tell_masked(rows)
-    if cut := cut_sentence(len(rows), answer.get("total"), counted=True):
-        session.memory.last_words.append(cut)  # below the list, where it is seen
-    return answer, rows
-
-
-def listing(session: Session, *, type_: str, columns: Sequence[str]) -> int:
-    """`asset list`, `roster list`, `sitrep list`: the fields of every record of a type. Exit 1 when there is none."""
-    answer, rows = read_board(session, "records", type=type_)
-    if session.json:
-        return 0 if answer["rows"] else 1
-    lines = []
-    for row in rows:
-        fields = row["fields"]
-        step, blank, by = row["latest"].partition(" ")
-        cells = ["" if fields.get(name) is None else code_label(name, fields[name]) for name in columns]
-        lines.append((row["short"], *cells, masked_text(row) or step_label(step) + blank + by))
-    if lines:
-        table((_("id"), *map(field_shown, columns), _("latest")), lines)
-        tell_missing(answer.get("not_heard"))
+            tell_nothing(node, missing=board.get("not_heard"))
+    if rows:
+        tell_masked(rows)
+        print_rows(board)
+        tell_missing(board.get("not_heard"))
+    tell_cut(len(rows), board.get("total"), counted=True, more="")
     return 0 if rows else 1
 
 
+def listing(session: Session, *, type_: str, columns: Sequence[str]) -> int:
+    """Print these fields of every record of a type: `asset list`, `roster list` and `sitrep list`."""
+
+    def print_table(board: RecordsAnswer) -> None:
+        lines = []
+        for row in board["rows"]:
+            fields = row["fields"]
+            step, space, unit = row["latest"].partition(" ")
+            cells = ["" if fields.get(name) is None else code_label(name, fields[name]) for name in columns]
+            lines.append((row["short"], *cells, masked_text(row) or step_label(step) + space + unit))
+        table((_("id"), *map(field_shown, columns), _("latest")), lines)
+
+    return print_board(session, RecordsRequest(type=type_), print_table)
+
+
 def add_typed(session: Session, *, fields: list[str], type_: str) -> WriteResult:
-    """`asset add`, `roster add`, `sitrep add`: as `add`, with the type known."""
-    return write_record(session, type_, given_values(fields))
+    """Write a record of a fixed type: `asset add`, `roster add` and `sitrep add`."""
+    return write_record(session, type_, parse_fields(fields))
 
 
-def tell_answered(session: Session, target: Target) -> None:
-    """Say which question or alert is being answered, before anything is signed."""
-    if not session.json:
-        marked = _("marked {mark}").format(mark=target.marked) if target.marked else ""
-        text = marked or message_of(target.type, target.values).replace("\n", " ")
-        text = f"[{target.state}] {text}" if target.state else text
-        units = ", ".join(target.to) if is_own(session, target) else target.unit or target.agency
-        note(_("To {unit}, on: {text}").format(unit=units, text=text))
+def option_fields(assignments: list[str], **options: Value) -> dict[str, Value]:
+    """Return the fields that a command line sets: by options, and by FIELD=VALUE words, which take precedence."""
+    return stated_fields(**options) | parse_fields(assignments)
 
 
-def is_own(session: Session, target: Target) -> bool:
-    """Whether the officer's unit wrote a question or an alert, so that their word on it is for its addressees."""
-    owner = session.key[1]
-    return bool(target.to) and (owner.unit or owner.agency) == (target.unit or target.agency)
+def joined_words(words: Sequence[str]) -> str | None:
+    """Return the text that a command line gives as words, or None if it gives none."""
+    return " ".join(words) if words else None
 
 
-def chosen_id(question: str, rows: Sequence[dict[str, Any]], nothing: str) -> str:
-    """Which of these alerts or questions a person means. Raises UsageError, saying `nothing`, where there is none."""
+def audience_of(*, sealed: bool) -> Audience:
+    """Return the readers that a command line has chosen. Leaving out --sealed is not a choice: it may be forgotten."""
+    return Audience.ADDRESSEES if sealed else Audience.NOT_CHOSEN
+
+
+def choose_id(question: str, rows: Sequence[WaitingRow], if_none: UsageError) -> str:
+    """Ask which of these alerts or questions is meant, and return its id. Raise `if_none` if there are no rows."""
     if not rows:
-        raise UsageError(nothing)
-    options = [fit(f"{row['short']} {sender(row)}: {row_text(row)}", room() - 12) for row in rows[:_OFFERED_MAX]]
+        raise if_none
+    options = [fit(f"{row['short']} {sender(row)}: {row_text(row)}", room() - 12) for row in rows[:MENU_ROWS_MAX]]
     tell_cut(len(options), len(rows), counted=True, more="")
-    return str(rows[choose(question, options if len(options) == 1 else Unranked(options))]["id"])
+    return rows[choose(question, options if len(options) == 1 else Unranked(options))]["id"]
 
 
-def waiting_rows(session: Session, type_name: str) -> list[dict[str, Any]]:
-    """The alerts or questions on which the officer's unit owes a word."""
+def waiting_rows(session: Session, type_name: str) -> list[WaitingRow]:
+    """Return the alerts that the officer's unit must acknowledge, or the questions that it must answer."""
     with open_reading(session) as node:
-        unit = own_unit(session, answer_map(node.ask("status")))
-        rows = answer_rows(waiting_for(node, unit, session.purpose())["rows"])
-    return [row for row in rows if row["type"] == type_name and unit in units_owing(row)]
+        status = send(node, StatusRequest())
+        duties = load_duties(node, WaitingRequest(unit=own_unit(session, status), **session.purpose()))
+    return [row for row in duties if row["type"] == type_name]
 
 
-def in_sight(rows: list[dict[str, Any]]) -> list[dict[str, Any]]:
-    """Rows of several lines each, turned round where the first would scroll off a terminal."""
+def print_unauthorised_steps(row: AlertRow | RfiRow) -> None:
+    for warning in unauthorised_step_warnings(row):
+        say_row("    " + red(warning))
+
+
+def first_in_sight(rows: list[_Row]) -> list[_Row]:
+    """Return rows of about four lines each, reversed if the first would otherwise scroll off the terminal."""
     return rows[::-1] if sys.stdout.isatty() and 4 * len(rows) > height() else rows

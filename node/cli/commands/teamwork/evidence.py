@@ -2,17 +2,25 @@
 
 import argparse
 from pathlib import Path
-from typing import Any
+from typing import Any, cast
 
+from node.api.calls.teamwork import CustodyAnswer, CustodyMove, CustodyRequest
 from node.app.core.interaction import Unranked, can_ask, choose
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.teamwork.exhibits import evidence_give, evidence_take, register
-from node.cli.commands.teamwork.boards import read_board
+from node.app.teamwork.exhibits import begin_taking, find_held_exhibit, give_exhibit, last_condition, take_exhibit
+from node.cli.commands.teamwork.boards import option_fields, print_board
+from node.cli.commands.teamwork.exhibit_questions import (
+    NO_DEFAULTS,
+    ask_condition,
+    ask_receiver,
+    choose_exhibit,
+    register_exhibit,
+    split_trailing_id,
+)
 from node.cli.parsing.adapter import Adapter
 from node.cli.parsing.arguments import Parser, Words, add_id_or_choice, add_signing, add_why, command, subcommands
-from node.cli.terminal.output import red, room, say_row
-from node.cli.views.gaps import tell_missing
+from node.cli.terminal.output import note, red, room, say_row
 from node.cli.views.news_lines import seal_text
 from node.text.changes import difference_lines
 from node.text.formatting import fit, masked_text, when, who_of
@@ -20,7 +28,6 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The subcommands of `evidence`."""
     commands = subcommands(parser)
     commands.required = not can_ask()
     parser.description = f"{parser.description} {_('To register an exhibit: hamkor new evidence')}"
@@ -37,7 +44,7 @@ def declare(parser: Parser) -> None:
     )
     sub.add_argument("--to", required=not can_ask(), help=_("the unit or officer that takes it"))
     sub.add_argument("--reason")
-    _add_side(sub)
+    _add_condition(sub)
 
     sub = command(
         commands,
@@ -47,31 +54,31 @@ def declare(parser: Parser) -> None:
         "hamkor evidence take 3fa9c1d --seal 'A 004411' --mass 24348",
     )
     sub.add_argument("--remark")
-    _add_side(sub)
+    _add_condition(sub)
 
     sub = command(commands, "list", evidence_list, _("exhibits and every move"), "hamkor evidence list")
     add_why(sub)
 
 
-def _add_side(parser: argparse.ArgumentParser) -> None:
-    """What both sides of a handover state. At a terminal, what is left out is asked for."""
-    asks = can_ask()
-    words: dict[str, Any] = {"nargs": "+", "action": Words} if asks else {"required": True}
+def _add_condition(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments that both sides of a handover have. At a terminal they are optional, and are asked for."""
+    is_interactive = can_ask()
+    options: dict[str, Any] = {"nargs": "+", "action": Words} if is_interactive else {"required": True}
     add_id_or_choice(parser)
-    parser.add_argument("--seal", help=_("the seal's number, as you see it"), **words)
-    parser.add_argument("--mass", metavar="GRAMS", help=_("net, as you weighed it"), **words)
+    parser.add_argument("--seal", help=_("the seal's number, as you see it"), **options)
+    parser.add_argument("--mass", metavar="GRAMS", help=_("net, as you weighed it"), **options)
     parser.set_defaults(fields=[])
-    key = argparse.SUPPRESS if asks else None  # else it would undo `evidence --key FILE give`
+    key = argparse.SUPPRESS if is_interactive else None  # None would undo `evidence --key FILE give`
     parser.add_argument("--key", metavar="FILE", type=Path, default=key, help=_("your key file (default: HAMKOR_KEY)"))
     add_signing(parser)
 
 
 def evidence_menu(session: Session) -> int | WriteResult:
-    """`evidence` alone, at a terminal."""
+    """Ask what the officer wants to do. This is `evidence` alone at a terminal."""
     options = (_("register an exhibit"), _("hand one over"), _("take one over"), _("list them"))
     match choose(_("What do you want to do?"), Unranked(options)):
         case 0:
-            return register(session)
+            return register_exhibit(session)
         case 1:
             return evidence_give(session, id_=None, to=None, reason=None, seal=None, mass=None, fields=[])
         case 2:
@@ -80,26 +87,64 @@ def evidence_menu(session: Session) -> int | WriteResult:
             return evidence_list(session)
 
 
+def evidence_give(
+    session: Session,
+    *,
+    id_: str | None,
+    to: str | None,
+    reason: str | None,
+    seal: str | None,
+    mass: str | None,
+    fields: list[str],
+) -> WriteResult:
+    """Hand an exhibit over. If anything had to be asked for, show a summary before signing."""
+    id_, seal, mass = split_trailing_id(session, id_, seal, mass)
+    is_incomplete = None in (id_, to, seal, mass)
+    exhibit = find_held_exhibit(session, choose_exhibit(session, id_, giving=True))
+    defaults = last_condition(session, exhibit) if is_incomplete else NO_DEFAULTS
+    receiver = ask_receiver(session) if to is None else to
+    condition = ask_condition(seal, mass, defaults)
+    more_fields = option_fields(fields, reason=reason)
+    return give_exhibit(session, exhibit, condition, to=receiver, fields=more_fields, must_confirm=is_incomplete)
+
+
+def evidence_take(
+    session: Session, *, id_: str | None, remark: str | None, seal: str | None, mass: str | None, fields: list[str]
+) -> WriteResult:
+    """Take an exhibit over. No defaults are offered: the receiver must read the seal and weigh it themselves."""
+    id_, seal, mass = split_trailing_id(session, id_, seal, mass)
+    handover = begin_taking(session, choose_exhibit(session, id_, giving=False))
+    if seal is None or mass is None:
+        message = _("{who} hands it to {unit}. Read the seal and weigh it yourself.")
+        note(message.format(who=who_of(handover.give), unit=handover.give.get("to", "-")))
+    return take_exhibit(session, handover, ask_condition(seal, mass), option_fields(fields, remark=remark))
+
+
 def evidence_list(session: Session) -> int:
-    """`evidence list`: exhibits and every move. Exit 1 when there is none."""
-    answer, rows = read_board(session, "custody")
-    if session.json:
-        return 0 if answer["rows"] else 1
-    for row in rows:
-        if row.get("masked"):
-            say_row(f"{row['short']}  {masked_text(row)}")
+    """List the exhibits with all their handovers. Exit with 1 if there is none."""
+    return print_board(session, CustodyRequest(), _print_exhibits)
+
+
+def _print_exhibits(board: CustodyAnswer) -> None:
+    for exhibit in board["rows"]:
+        if exhibit.get("masked"):
+            say_row(f"{exhibit['short']}  {masked_text(exhibit)}")
             continue
-        sealed = seal_text(row)
-        start = f"{row['short']}  {row['exhibit_no']}  "
-        say_row(start + fit(str(row["object"]), max(12, room() - len(start) - len(sealed) - 2)) + "  " + sealed)
-        for move in row["moves"]:
-            for side, name in ((move["give"], _("given")), (move["take"], _("taken"))):
-                if side is None:
-                    say_row("        " + red(_("pending: not taken yet")))
-                    continue
-                to = f" → {side['to']}" if "to" in side else ""
-                say_row(f"    {side['short']}  {when(side['time_ms'])}  {name}{to}  {who_of(side)}  {seal_text(side)}")
-            for line in difference_lines(move["give"], move["take"]) if move["take"] else ():
-                say_row("        " + red(line))
-    tell_missing(answer.get("not_heard") if rows else None)
-    return 0 if rows else 1
+        start, condition = f"{exhibit['short']}  {exhibit['exhibit_no']}  ", seal_text(exhibit)
+        width = max(12, room() - len(start) - len(condition) - 2)
+        say_row(f"{start}{fit(str(exhibit['object']), width)}  {condition}")
+        for move in exhibit["moves"]:
+            _print_move(move)
+
+
+def _print_move(move: CustodyMove) -> None:
+    """Print both sides of a handover, and in red that it is pending or where the sides differ."""
+    give, take = move["give"], move["take"]
+    for side, verb in ((give, _("given")), (take, _("taken"))):
+        if side is not None:
+            to = f" → {side['to']}" if "to" in side else ""
+            say_row(f"    {side['short']}  {when(side['time_ms'])}  {verb}{to}  {who_of(side)}  {seal_text(side)}")
+    for warning in (
+        [_("pending: not taken yet")] if take is None else difference_lines(cast("Any", give), cast("Any", take))
+    ):
+        say_row("        " + red(warning))

@@ -1,1 +1,128 @@
 """What `hamkor evidence` asks at a terminal: which exhibit, to whom, the seal and the mass."""
+
+import re
+from typing import Final
+
+from keys.errors import UsageError
+from node.api.calls.records import RecordRequest
+from node.api.calls.teamwork import ExhibitRow
+from node.api.request import send
+from node.app.core.interaction import Unranked, agreed, can_ask, choose
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
+from node.app.forms.defaults import other_units
+from node.app.forms.questions import Answers, grams_of
+from node.app.records.write import Target, target_of
+from node.app.teamwork.exhibits import ExhibitCondition, can_give, list_exhibits, takeable_gives
+from node.cli.commands.teamwork.boards import MENU_ROWS_MAX
+from node.cli.terminal.output import alarm, note, room
+from node.cli.terminal.prompt import line, needed
+from node.cli.terminal.prompter import print_notices
+from node.cli.views.written import print_ids
+from node.requests.handlers.waiting import pending_gives
+from node.system.clock import wall_ms
+from node.text.formatting import fit, masked_text
+from node.text.i18n import _, spoken
+from node.text.labels import amount_text
+
+_TRAILING_ID: Final = re.compile(r"(.+) ([0-9a-fA-F]{4,64})")
+NO_DEFAULTS: Final = ExhibitCondition("", "")
+
+
+def register_exhibit(session: Session, seizure: Target | None = None) -> int | WriteResult:
+    """Fill in the form of a new exhibit. An exhibit of a sealed seizure is sealed for the same readers."""
+    from node.cli.commands.write.new import write_form  # imported late: a handover needs no form
+
+    answers = Answers("evidence", began_ms=wall_ms())
+    if seizure is not None:
+        answers.lines["record"], answers.values["record"] = [seizure.record.hex()[:10]], [seizure.record.hex()]
+    return write_form(session, answers, readers=seizure.readers if seizure else None)
+
+
+def split_trailing_id(
+    session: Session, id_: str | None, seal: str | None, mass: str | None
+) -> tuple[str | None, str | None, str | None]:
+    """Return (id, seal, mass), taking a missing id from the end of an option if a record has that id.
+
+    In `--seal A1 3fa9c1d` the last word is the id, but in `--seal A 004411` it is not.
+    """
+    for text in (mass, seal) if id_ is None else ():
+        match = _TRAILING_ID.fullmatch(text or "")
+        if match and send(session, RecordRequest(prefix=match[2].lower())):
+            return (match[2], seal, match[1]) if text is mass else (match[2], match[1], mass)
+    return id_, seal, mass
+
+
+def choose_exhibit(session: Session, id_: str | None, *, giving: bool) -> str:
+    """Return the id of the exhibit that is meant. With no id, or that of a seizure, offer a menu. Raises UsageError."""
+    seizure = target_of(session, id_) if id_ is not None and can_ask() else None
+    if id_ is not None and (seizure is None or seizure.type != "seizure"):
+        return id_
+    exhibits = list_exhibits(session, seizure)
+    if giving:
+        exhibits = [exhibit for exhibit in exhibits if can_give(session, exhibit)]
+    else:
+        gives = takeable_gives(session, exhibits)
+        exhibits = [exhibit for exhibit in exhibits if exhibit["id"] in gives]
+    offered = exhibits[:MENU_ROWS_MAX]
+    if len(offered) < len(exhibits):
+        message = _("The last {count} of {total}. For another, give its id: hamkor evidence list")
+        note(message.format(count=len(offered), total=len(exhibits)))
+    if offered:
+        options = [fit(_menu_text(exhibit), room() - 12) for exhibit in offered]
+        options += [_("register another")] if giving else []
+        index = choose(_("Which exhibit?"), options if len(offered) == 1 else Unranked(options))
+        if index < len(offered):
+            return offered[index]["id"]
+    elif giving:
+        note(_("Your unit holds no exhibit of this seizure.") if seizure else _("Your unit holds no exhibit."))
+    else:
+        raise UsageError("no exhibit waits for your unit here; all of them: hamkor evidence list")
+    registered = register_exhibit(session, seizure) if offered or agreed(_("Register one now?")) else None
+    if not isinstance(registered, WriteResult) or not registered.ids:
+        raise UsageError("nothing was handed over")
+    print_ids(session, registered)
+    print_notices(registered.notices)
+    return registered.ids[0].hex()
+
+
+def ask_receiver(session: Session) -> str:
+    """Ask who gets an exhibit: a unit of the network, or anybody by name."""
+    units = other_units(session)
+    index = choose(_("To whom?"), Unranked([*(title for _unit, title in units), _("somebody else")]))
+    return units[index][0] if index < len(units) else needed(_("To whom?"))
+
+
+def ask_condition(seal: str | None, mass: str | None, defaults: ExhibitCondition = NO_DEFAULTS) -> ExhibitCondition:
+    """Return the seal and the mass that the command line gives, asking for those that it lacks.
+
+    A person is also asked what an ambiguous mass such as "2.410" means. A script's mass stays as it is.
+    """
+    if seal is None:
+        seal = _ask_line(_("Number of the seal?"), defaults.seal_no)
+    if mass is None:
+        return ExhibitCondition(seal, _ask_mass(defaults.mass_g))
+    return ExhibitCondition(seal, grams_of(mass) if can_ask() else mass)
+
+
+def _ask_mass(default_g: str) -> str:
+    """Ask until the answer is a mass, and return it in grams."""
+    default_text = amount_text(default_g, "g") if default_g else ""
+    while True:
+        answer = _ask_line(_("Net mass in grams?"), default_text)
+        try:
+            return default_g if answer == default_text else grams_of(answer)
+        except UsageError as error:
+            alarm("  " + spoken(error.told))
+
+
+def _ask_line(question: str, default: str) -> str:
+    """Ask for one line. Enter takes `default`; if that is empty, an answer is required."""
+    return (line(f"  {question} [{default}] > ") or default) if default else needed(question)
+
+
+def _menu_text(exhibit: ExhibitRow) -> str:
+    if exhibit.get("masked"):
+        return f"{exhibit['short']} {masked_text(exhibit)}"
+    receivers = [f"→ {give.get('to', '-')}" for give in pending_gives(exhibit)]
+    return ", ".join([str(exhibit["object"]), str(exhibit["exhibit_no"]), *receivers])

@@ -1,18 +1,16 @@
 """`hamkor op`: operations, and whether two overlap in place and time."""
 
-from collections.abc import Mapping
-from typing import Any
+from functools import partial
 
 from keys.errors import UsageError
+from node.api.calls.teamwork import OperationRow, OperationsAnswer, OperationsRequest
 from node.app.core.session import Session
-from node.app.records.write import write_record
-from node.app.teamwork.boards import given_values
-from node.app.teamwork.operations import check_window, operation_text, verdict_sentence
-from node.cli.commands.teamwork.boards import read_board
+from node.app.teamwork.operations import announce_operation, operation_text, verdict_sentence
+from node.cli.commands.teamwork.boards import option_fields, print_board
 from node.cli.parsing.arguments import Each, Parser, add_more_fields, add_why, command, subcommands
 from node.cli.terminal.output import hanging, note, red, say_lines
+from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.row_lines import row_lines
-from node.cli.views.gaps import tell_missing
 from node.cli.views.written import print_delivery, print_ids
 from node.system.clock import wall_ms
 from node.text.formatting import masked_text
@@ -20,7 +18,6 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The subcommands of `op`."""
     commands = subcommands(parser)
 
     sub = command(
@@ -58,21 +55,20 @@ def op_add(
     participant: list[str],
     fields: list[str],
 ) -> int:
-    """`op add`: then say at once whether another unit's operation meets it."""
+    """Announce an operation, then list all operations, so that the officer sees an overlap at once."""
     latitude, comma, longitude = at.partition(",")
     if not comma:
         raise UsageError("--at takes LATITUDE,LONGITUDE, such as 38.4147,67.9589")
-    values = given_values(
+    operation = option_fields(
         fields,
         kind=kind,
-        window={"from": from_time, "to": to_time},
         lead_unit=unit,
         area={"point": {"latitude": latitude.strip(), "longitude": longitude.strip()}, "radius_m": radius},
-        participants=list(participant),
+        participants=[*participant],
     )
-    check_window(from_time, to_time)
-    written = write_record(session, "operation", values)
+    written = announce_operation(session, from_time, to_time, operation)
     print_ids(session, written)
+    print_notices(written.notices)
     if not session.json:
         op_list(session, all_=False)
     print_delivery(session, written)
@@ -80,23 +76,21 @@ def op_add(
 
 
 def op_list(session: Session, *, all_: bool) -> int:
-    """`op list`: operations, which of them overlap, and how sure that is. Exit 1 when there is none."""
-    answer, rows = read_board(session, "operations", all=all_)
-    if session.json:
-        return 0 if answer["rows"] else 1
-    for row in rows:
-        say_lines(operation_lines(row))
-    if rows:
-        note(verdict_sentence(session, answer))
-        tell_missing(answer.get("not_heard"))
-    return 0 if rows else 1
+    """List the operations, which of them overlap, and how sure that is. Exit with 1 if there is none."""
+    return print_board(session, OperationsRequest(all=all_), partial(_print_operations, session))
 
 
-def operation_lines(row: Mapping[str, Any], indent: int = 0) -> list[str]:
-    """An operation, and those that meet it."""
-    what = masked_text(row) or operation_text(row)
-    lines = row_lines(row, f"{row['lead_unit']}  {what}", wall_ms(), indent)
-    for other in row["meets"]:
-        met = _("overlaps {id} of {unit} in place and time").format(id=other["short"], unit=other["lead_unit"])
-        lines += hanging(" " * (indent + 4), met, indent + 4, red)
+def _print_operations(session: Session, board: OperationsAnswer) -> None:
+    for operation in board["rows"]:
+        say_lines(operation_lines(operation))
+    note(verdict_sentence(session, board))
+
+
+def operation_lines(operation: OperationRow, indent: int = 0) -> list[str]:
+    """Return the lines of an operation, with a red one for each other operation that overlaps it."""
+    description = masked_text(operation) or operation_text(operation)
+    lines = row_lines(operation, f"{operation['lead_unit']}  {description}", wall_ms(), indent)
+    for other in operation["meets"]:
+        warning = _("overlaps {id} of {unit} in place and time").format(id=other["short"], unit=other["lead_unit"])
+        lines += hanging(" " * (indent + 4), warning, indent + 4, red)
     return lines

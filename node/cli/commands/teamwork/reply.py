@@ -1,15 +1,15 @@
 """`hamkor reply`: answer a question that another unit asked."""
 
+from keys.errors import UsageError
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.cli.commands.teamwork.boards import chosen_id, waiting_rows
+from node.cli.commands.teamwork.boards import choose_id, waiting_rows
 from node.cli.commands.teamwork.rfi import rfi_reply
 from node.cli.parsing.arguments import Parser, add_id_or_choice, add_key, add_text, runs
 from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `reply`."""
     runs(parser, reply, "hamkor reply 3fa9c1d 'A. Rahimov, Denov; crossed twice in January'")
     add_id_or_choice(parser)
     add_text(parser, "answer")
@@ -21,8 +21,8 @@ def declare(parser: Parser) -> None:
 
 
 def reply(session: Session, *, id_: str | None, answer: list[str], sealed: bool = False) -> WriteResult:
-    """`reply`."""
+    """Answer a question. Without an id, offer those that wait for the officer's unit."""
     if id_ is None:
-        nothing = _("no question waits for your unit; to add to an earlier one: hamkor reply ID")
-        id_ = chosen_id(_("Which question?"), waiting_rows(session, "rfi"), nothing)
+        if_none = UsageError("no question waits for your unit; to add to an earlier one: hamkor reply ID")
+        id_ = choose_id(_("Which question?"), waiting_rows(session, "rfi"), if_none)
     return rfi_reply(session, fields=[], id_=id_, answer=answer, sealed=sealed)

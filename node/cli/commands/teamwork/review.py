@@ -1,16 +1,13 @@
 """`hamkor review`: records that are due for review: keep them for a reason, or erase them."""
 
-from typing import Any
-
 from keys.errors import UsageError
 from ledger.search.reviews import CLOSED_DAYS
-from node.app.core.officer_files import officer_of
+from node.api.calls.upkeep import ReviewRequest, ReviewRow
+from node.api.request import as_value, send
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.reading.local_cleanup import drop_leftovers
-from node.app.reading.reader import answer_map, answer_rows, open_reading
-from node.app.records.write import write_record
-from node.app.teamwork.reviews import erase, keep
+from node.app.reading.reader import open_reading
+from node.app.teamwork.reviews import erase_expired, keep_records, load_due_records, set_review_term
 from node.cli.parsing.arguments import Parser, add_key, add_own_key, add_why, command, list_of, runs
 from node.cli.terminal.output import note, print_json, table, type_shown
 from node.cli.views.gaps import tell_cut, tell_masked, tell_unread
@@ -18,12 +15,9 @@ from node.text.formatting import masked_text, when, who_of
 from node.text.i18n import _
 from node.text.labels import in_words
 from node.text.record_state import state_word
-from protocol.codec import Value
-from protocol.schema import type_names
 
 
 def declare(parser: Parser) -> None:
-    """The subcommands of `review`."""
     runs(parser, due, "hamkor review")
     parser.add_argument("--all", action="store_true", help=_("those of all agencies"))
     parser.add_argument("--limit", type=int, default=40)
@@ -78,67 +72,57 @@ def declare(parser: Parser) -> None:
 
 
 def due(session: Session, *, all_: bool, limit: int) -> int:
-    """`review` and `review due`: exit 1 when none is."""
-    officer = officer_of(session)
-    agency = "*" if all_ else officer[1].agency if officer is not None else None
+    """List the records that are due for review. Exit with 1 if there is none."""
     with open_reading(session) as node:
-        answer = answer_map(node.ask("review", agency=agency, **session.purpose()))
-        drop_leftovers(session, node)
-    rows = answer_rows(answer["rows"])
+        answer = load_due_records(session, node, of_all_agencies=all_)
     if session.json:
-        print_json(answer)
-        return 0 if rows else 1
+        print_json(as_value(answer))
+        return 0 if answer["rows"] else 1
     tell_unread(answer)
-    if not rows:
+    if not answer["rows"]:
         note(_("no record is to be reviewed now"))
         return 1
-    shown = rows[:limit]
-    table(
-        (_("id"), _("due since"), _("type"), _("who"), _("what")),
-        [
-            (
-                row["short"],
-                when(row["due_ms"])[:10] + (f" [{_('closed')}]" if row["closed"] else ""),
-                type_shown(row),
-                who_of(row),
-                f"{state_word(row)} {masked_text(row) or in_words(row['summary'])}".strip(),
-            )
-            for row in shown
-        ],
-    )
-    tell_masked(shown)
-    tell_cut(len(shown), answer["count"], counted=True)
+    rows = answer["rows"][:limit]
+    table((_("id"), _("due since"), _("type"), _("who"), _("what")), [_table_cells(row) for row in rows])
+    tell_masked(rows)
+    tell_cut(len(rows), answer["count"], counted=True)
     note(_("keep one: {command}").format(command="hamkor review keep ID --reason TEXT"))
     note(_("let it go: {command}").format(command="hamkor review erase ID --reason TEXT"))
     return 0
 
 
+def _table_cells(row: ReviewRow) -> tuple[str, ...]:
+    due_since = when(row["due_ms"])[:10] + (f" [{_('closed')}]" if row["closed"] else "")
+    summary = f"{state_word(row)} {masked_text(row) or in_words(row['summary'])}".strip()
+    return row["short"], due_since, type_shown(row), who_of(row), summary
+
+
+def keep(session: Session, *, until: str | None, ids: list[str], reason: str) -> WriteResult:
+    return keep_records(session, ids, reason, until=until)
+
+
+def erase(session: Session, *, ids: list[str], reason: str) -> int:
+    return erase_expired(session, ids, reason)
+
+
 def terms(
     session: Session, *, type_: str | None, months: int | None, closed_days: int | None, reason: str | None
 ) -> int | WriteResult:
-    """`review terms`: after how long each type is due; with a type and --months it is set for one's own agency."""
+    """Show the review term of each type. With a type and --months, set it for the officer's agency."""
     if type_ is None and months is None:
-        return _show_terms(session)
+        return _print_terms(session)
     if type_ is None or months is None:
         raise UsageError("give a type and --months, such as: hamkor review terms person --months 36")
-    if type_ not in type_names():
-        raise UsageError("there is no type {type}; see: hamkor types", type=repr(type_))
-    fields: dict[str, Value] = {"record_type": type_, "review_months": months}
-    fields |= {"closed_days": closed_days} if closed_days is not None else {}
-    fields |= {"narrative": reason} if reason else {}
-    return write_record(session, "retention", fields)
+    return set_review_term(session, type_, months=months, closed_days=closed_days, reason=reason)
 
 
-def _show_terms(session: Session) -> int:
-    answer = answer_map(session.ask("review"))
-    said = answer_rows(answer["said"])
-    months: Any = answer["months"]
+def _print_terms(session: Session) -> int:
+    answer = send(session, ReviewRequest())
     if session.json:
-        print_json({"months": months, "said": said})
+        print_json(as_value({"months": answer["months"], "said": answer["said"]}))
         return 0
-    every = _("every agency")
-    by_type = sorted(months.items(), reverse=True)  # the last is "", for all others
-    rows = [(every, name or _("all others"), count, CLOSED_DAYS) for name, count in by_type]
-    rows += [(row["agency"], row["type"], row["months"], row["closed_days"]) for row in said]
+    default_terms = sorted(answer["months"].items(), reverse=True)  # the last is "", for all other types
+    rows = [(_("every agency"), name or _("all others"), months, CLOSED_DAYS) for name, months in default_terms]
+    rows += [(row["agency"], row["type"], row["months"], row["closed_days"]) for row in answer["said"]]
     table((_("agency"), _("type"), _("reviewed after months"), _("closed after days")), rows)
     return 0

@@ -1,15 +1,22 @@
-"""`hamkor rfi`: requests for information, with a clock from receipt: 8 h, 3 days, 7 days."""
+"""`hamkor rfi`: requests for information, which are due 8 hours, 3 days or 7 days after their receipt."""
 
 import sys
-from dataclasses import replace
-from typing import cast
+from functools import partial
 
-from node.app.core.results import DECLINED, WriteResult
+from node.api.calls.teamwork import RfisAnswer, RfisRequest
+from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.core.typed_text import text_to_sign
-from node.app.records.write import target_of, write_record, write_sealed_step, write_step
-from node.app.teamwork.boards import check_addressees, given_values, how_to_send, tell_others, tell_public, units_meant
-from node.cli.commands.teamwork.boards import in_sight, is_own, read_board, tell_answered
+from node.app.forms.fields import parse_fields
+from node.app.teamwork.rfi import ask_units, delay, refuse, reply_to
+from node.app.teamwork.steps import acknowledge
+from node.cli.commands.teamwork.boards import (
+    audience_of,
+    first_in_sight,
+    joined_words,
+    option_fields,
+    print_board,
+    print_unauthorised_steps,
+)
 from node.cli.parsing.arguments import (
     Each,
     Parser,
@@ -24,16 +31,14 @@ from node.cli.parsing.arguments import (
 )
 from node.cli.terminal.output import say_lines
 from node.cli.terminal.row_lines import row_lines
-from node.cli.views.gaps import tell_missing
 from node.cli.views.news_lines import row_text
+from node.requests.handlers.waiting import units_owing
 from node.text.formatting import moment, time_left
 from node.text.i18n import _
 from node.text.record_state import sender
-from protocol.codec import Value
 
 
 def declare(parser: Parser) -> None:
-    """The subcommands of `rfi`."""
     commands = subcommands(parser)
 
     sub = command(
@@ -103,67 +108,41 @@ def rfi_new(
     sealed: bool,
     fields: list[str],
 ) -> WriteResult:
-    """`rfi new`."""
-    to = units_meant(session, to)
-    if not question:
-        check_addressees(session, to)
-    if not sealed:
-        tell_public(session, to, f"ask {','.join(to)}")
-        if (how := how_to_send(session) if question else "plain") is None:
-            return DECLINED
-        sealed = how == "sealed"
-    with text_to_sign(session, question, _("Question?"), ",".join(to), secret=sealed) as text:
-        values = given_values(fields, to=list(to), question=text, urgency=urgency, purpose=purpose, due_at=due)
-        return write_record(session, "rfi", values, to_units=True, readers=to if sealed else None)
+    return ask_units(
+        session,
+        joined_words(question),
+        to=to,
+        audience=audience_of(sealed=sealed),
+        fields=option_fields(fields, urgency=urgency, purpose=purpose, due_at=due),
+    )
 
 
 def rfi_ack(session: Session, *, id_: str, fields: list[str]) -> WriteResult:
-    """`rfi ack`."""
-    return write_step(session, target_of(session, id_, "rfi"), "ack", given_values(fields))
+    return acknowledge(session, id_, "rfi", fields=parse_fields(fields))
 
 
 def rfi_reply(session: Session, *, id_: str, answer: list[str], fields: list[str], sealed: bool = False) -> WriteResult:
-    """`rfi reply`."""
-    return _answer(session, id_, "reply", answer, given_values(fields), sealed=sealed)
+    return reply_to(session, id_, joined_words(answer), is_sealed=sealed, fields=parse_fields(fields))
 
 
 def rfi_refuse(session: Session, *, id_: str, reason: list[str], fields: list[str]) -> WriteResult:
-    """`rfi refuse`."""
-    return _answer(session, id_, "refuse", reason, given_values(fields))
+    return refuse(session, id_, joined_words(reason), parse_fields(fields))
 
 
 def rfi_delay(session: Session, *, id_: str, reason: list[str], until: str, fields: list[str]) -> WriteResult:
-    """`rfi delay`."""
-    return _answer(session, id_, "delay", reason, given_values(fields, until=until))
-
-
-def _answer(
-    session: Session, id_: str, step: str, words: list[str], values: dict[str, Value], *, sealed: bool = False
-) -> WriteResult:
-    name, question = ("answer", _("Answer?")) if step == "reply" else ("reason", _("Why?"))
-    target = target_of(session, id_, "rfi")
-    tell_answered(session, target)
-    if step == "reply" and not sealed and target.mine is None:
-        tell_public(session, (), f"reply {target.record.hex()[:7]}")
-    with text_to_sign(session, words, question, target.record.hex(), secret=target.is_secret or sealed) as text:
-        if sealed and target.mine is None:  # a plain step beside it stops the clock at every node
-            asker = f"unit {target.unit}" if target.unit else f"agency {target.agency}"
-            readers = [*target.to] if is_own(session, target) else [asker]
-            answer = write_sealed_step(session, target, step, {name: text, **values}, readers)
-            pointer = _("The answer is sealed: hamkor show {id}").format(id=answer.ids[0].hex()[:10])
-            plain = write_step(session, target, step, {name: pointer})
-            return replace(plain, addressees=plain.addressees | answer.addressees)
-        return write_step(session, target, step, given_values([], **{name: text}) | values)
+    return delay(session, id_, joined_words(reason), until=until, fields=parse_fields(fields))
 
 
 def rfi_list(session: Session, *, due_only: bool) -> int:
-    """`rfi list`, `rfi due`: requests with the clock of each unit that is asked. Exit 1 when there is none."""
-    answer, rows = read_board(session, "requests", due=due_only)
-    if session.json:
-        return 0 if answer["rows"] else 1
-    now_ms = int(cast("int", answer["now_ms"]))
-    for row in in_sight(rows):
-        units = [unit for unit in row["units"] if not due_only or unit["state"] not in ("replied", "refused")]
+    """List all requests, or the unanswered ones, with each unit's time left. Exit with 1 if there is none."""
+    return print_board(session, RfisRequest(due=due_only), partial(_print_requests, due_only=due_only))
+
+
+def _print_requests(board: RfisAnswer, *, due_only: bool) -> None:
+    """Print each request with its units below it. In a pipe, print one complete line for each unit instead."""
+    now_ms = board["now_ms"]
+    for row in first_in_sight(board["rows"]):
+        units = [unit for unit in row["units"] if not due_only or unit["unit"] in units_owing(row)]
         start = f"{moment(row['time_ms'], now_ms)}  {sender(row)}  {_(str(row['urgency']))}"
         states = [f"→ {unit['unit']}  {_(unit['state'])}  {time_left(unit, now_ms)}".rstrip() for unit in units]
         text = (f"[{_('sealed')}] " if row.get("sealed") else "") + row_text(row)
@@ -171,6 +150,4 @@ def rfi_list(session: Session, *, due_only: bool) -> int:
             say_lines([*row_lines(row, f"{start}  {text}", now_ms), *(f"    {state}" for state in states)])
         else:
             say_lines(line for state in states for line in row_lines(row, f"{start}  {state}  {text}", now_ms))
-        tell_others(row)
-    tell_missing(answer.get("not_heard") if rows else None)
-    return 0 if rows else 1
+        print_unauthorised_steps(row)

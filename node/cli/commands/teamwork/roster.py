@@ -6,7 +6,6 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The subcommands of `roster`."""
     commands = subcommands(parser)
 
     sub = command(commands, "add", add_typed, _("write one"), "hamkor roster add FIELD=VALUE")

@@ -1,19 +1,19 @@
 """`hamkor sop`: standing procedures, and who has acknowledged them."""
 
+from node.api.calls.teamwork import ProceduresAnswer, ProceduresRequest
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.records.write import target_of, write_record, write_step
-from node.app.teamwork.boards import given_values
-from node.cli.commands.teamwork.boards import read_board
+from node.app.forms.fields import parse_fields
+from node.app.teamwork.procedures import publish_procedure
+from node.app.teamwork.steps import acknowledge
+from node.cli.commands.teamwork.boards import print_board
 from node.cli.parsing.arguments import Each, Parser, add_id, add_more_fields, add_why, command, subcommands
 from node.cli.terminal.output import say_row
-from node.cli.views.gaps import tell_missing
 from node.text.formatting import masked_text
 from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The subcommands of `sop`."""
     commands = subcommands(parser)
 
     sub = command(
@@ -40,26 +40,23 @@ def declare(parser: Parser) -> None:
 def sop_publish(
     session: Session, *, title: str, version_of: str, from_day: str | None, to: list[str], fields: list[str]
 ) -> WriteResult:
-    """`sop publish`."""
-    values = given_values(fields, title=title, version=version_of, to=list(to), in_force_from=from_day)
-    return write_record(session, "sop", values)
+    more_fields = parse_fields(fields)
+    return publish_procedure(session, title=title, version=version_of, from_day=from_day, to=to, fields=more_fields)
 
 
 def sop_ack(session: Session, *, id_: str, fields: list[str]) -> WriteResult:
-    """`sop ack`."""
-    return write_step(session, target_of(session, id_, "sop"), "ack", given_values(fields))
+    return acknowledge(session, id_, "sop", fields=parse_fields(fields))
 
 
 def sop_list(session: Session) -> int:
-    """`sop list`: procedures, and who has not acknowledged them. Exit 1 when there is none."""
-    answer, rows = read_board(session, "procedures")
-    if session.json:
-        return 0 if answer["rows"] else 1
-    for row in rows:
+    """List the procedures, and who has not acknowledged them. Exit with 1 if there is none."""
+    return print_board(session, ProceduresRequest(), _print_procedures)
+
+
+def _print_procedures(board: ProceduresAnswer) -> None:
+    for row in board["rows"]:
         title = masked_text(row) or f"{row['title']} {row['version']}"
         say_row(f"{row['short']}  {title}  " + _("in force from {day}").format(day=row["in_force_from"] or "-"))
-        missing = ", ".join(item["name"] for item in row["missing"]) or "-"
+        missing = ", ".join(officer["name"] for officer in row["missing"]) or "-"
         message = _("acknowledged: {count}; missing: {names}")
         say_row("    " + message.format(count=len(row["acknowledged"]), names=missing))
-    tell_missing(answer.get("not_heard") if rows else None)
-    return 0 if rows else 1

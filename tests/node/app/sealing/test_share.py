@@ -92,6 +92,7 @@ def test_who_is_added_reads_from_the_start_and_who_is_removed_nothing_new(town: 
     assert ("from the start: sss Umarov" in text, "heard of this: scc Tosheva" in text) == (True, True)
     assert "birinchi" in town.page(first, "Umarov")
     assert "put you on the list mia:шамол" in town.ok("news", "Umarov")
+    assert "put you on the list" not in town.run("news", "Umarov")[2]
     town.ok(f"comment {first} ikkinchi", "Umarov")
     page = town.page(first, "Tosheva")
     assert ("birinchi" in page, "ikkinchi" in page, "scc Tosheva: no longer" in page) == (True, False, True)

@@ -1,0 +1,115 @@
+"""What alerts, questions and answers have in common before they are signed: their addressees and their readers."""
+
+from collections.abc import Mapping, Sequence
+from contextlib import AbstractContextManager, suppress
+from enum import Enum, auto
+from types import MappingProxyType
+from typing import Final
+
+from ledger.records.field_values import message_of
+from node.app.core.interaction import agreed, can_ask, notify
+from node.app.core.results import DECLINED, WriteResult
+from node.app.core.session import Session
+from node.app.core.typed_text import text_to_sign
+from node.app.records.addressees import check_units
+from node.app.records.write import Target
+from node.text.i18n import _
+from node.text.notices import Notice
+from protocol.codec import Value
+
+NO_FIELDS: Final[Mapping[str, Value]] = MappingProxyType({})
+
+
+class Audience(Enum):
+    """Whom the person has chosen as the readers of a message. A message about a sealed record is always sealed."""
+
+    EVERY_AGENCY = auto()
+    ADDRESSEES = auto()  # it is sealed for them
+    NOT_CHOSEN = auto()  # they were offered no choice: every agency reads it, unless they object when they are told
+
+
+def stated_fields(**fields: Value) -> dict[str, Value]:
+    """Return the fields that are not None or empty."""
+    return {name: content for name, content in fields.items() if content not in (None, [], "")}
+
+
+def declined() -> WriteResult:
+    """Return the result of an action to which the person said no."""
+    return DECLINED.with_notices(Notice(_("nothing was changed; nothing was written")))
+
+
+def message_text(
+    session: Session, text: str | None, question: str, subject: str, *, is_secret: bool
+) -> AbstractContextManager[str]:
+    """Provide `text` to a block that signs it. If it is None, ask `question`: see `text_to_sign`."""
+    return text_to_sign(session, [] if text is None else [text], question, subject, secret=is_secret)
+
+
+def resolve_units(session: Session, typed_names: Sequence[str]) -> list[str]:
+    """Return the units that a person means, asking them if they named none. A program's names stay as they are."""
+    if not can_ask() or (typed_names and (session.json or session.yes)):
+        return [*typed_names]
+    from node.app.forms.unit_lookup import UnitNames  # imported late: programs need none of it
+
+    with session.node() as node:
+        unit_names = UnitNames(node, session.key[1].unit)
+    return unit_names.meant(", ".join(typed_names))
+
+
+def check_addressees(session: Session, units: Sequence[str]) -> None:
+    """Raise UsageError if a unit does not exist, so that nobody types a text for a mistyped one."""
+    with session.node() as node:
+        check_units(node, {"to": [*units]})
+
+
+def warn_of_readers(session: Session, units: Sequence[str], command: str) -> None:
+    """Tell a person that every agency will read a message to `units`. `command` would seal it, given --sealed."""
+    if not can_ask() or session.json:
+        return
+    if units:
+        notify(Notice(_("To {units}.").format(units=", ".join(units))))
+    session.memory.readers_shown = _("Every agency can read it.")
+    advice = _("For these units only: {command}").format(command=f"\n  hamkor {command} --sealed")
+    notify(Notice(session.memory.readers_shown, advice.replace(" \n", "\n")))
+
+
+def settle_audience(
+    session: Session, audience: Audience, units: Sequence[str], command: str, *, has_text: bool
+) -> Audience | None:
+    """Return who reads a new message to `units`, or None if the person does not want to send it after all.
+
+    Whoever has not chosen is warned. They are also asked, unless a prompt for the text or the passphrase follows, at
+    which they can still stop.
+    """
+    if audience is not Audience.ADDRESSEES:
+        warn_of_readers(session, units, command)
+    if audience is not Audience.NOT_CHOSEN:
+        return audience
+    if not has_text or not can_ask() or session.json or session.yes or session.passphrase_fd is not None:
+        return Audience.EVERY_AGENCY
+    with suppress(EOFError):
+        if session.open_signer(session.key[0]) is None or agreed(_("Send it?")):
+            return Audience.EVERY_AGENCY
+        if agreed(_("Send it sealed, for these units only?"), default=False):
+            return Audience.ADDRESSEES
+    return None
+
+
+def quote_answered(session: Session, target: Target) -> None:
+    """Show which question or alert is being answered, and to whom the answer goes, before anything is signed."""
+    if session.json:
+        return
+    if target.marked:
+        text = _("marked {mark}").format(mark=target.marked)
+    else:
+        text = message_of(target.type, target.values).replace("\n", " ")
+    if target.state:
+        text = f"[{target.state}] {text}"
+    units = ", ".join(target.to) if is_from_own_unit(session, target) else target.unit or target.agency
+    notify(Notice(_("To {unit}, on: {text}").format(unit=units, text=text)))
+
+
+def is_from_own_unit(session: Session, target: Target) -> bool:
+    """Return whether the officer's unit sent this question or alert, so that an answer goes to its addressees."""
+    owner = session.key[1]
+    return bool(target.to) and (owner.unit or owner.agency) == (target.unit or target.agency)

@@ -1,0 +1,66 @@
+"""Which steps an officer is offered on a record, and the acknowledgement that several types share."""
+
+from collections.abc import Mapping
+from typing import Final
+
+from ledger.records.field_values import names
+from node.api.calls.records import ShowAnswer
+from node.api.calls.teamwork import AlertRow, RfiRow
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
+from node.app.records.write import target_of, write_step
+from node.app.teamwork.sending import NO_FIELDS, quote_answered
+from node.text.i18n import _
+from node.text.labels import step_label
+from node.text.record_state import has_ended, sender
+from protocol.codec import Value
+
+_FOR_ADDRESSEES: Final = {"alert": ("ack",), "sop": ("ack",), "rfi": ("reply", "reply-sealed", "delay", "refuse")}
+_FOR_ANYBODY: Final = {"evidence": ("give", "take"), "asset": ("move", "service"), "intel": ("grade",)}
+
+
+def available_steps(record: ShowAnswer, *, unit: str, agency: str) -> list[str]:
+    """Return the names of the steps that make sense for an officer of this unit and agency, the likeliest first.
+
+    Each action still checks whether it is allowed.
+    """
+    is_alert, is_sealed = record["type"] == "alert", bool(record.get("sealed"))
+    addressees = names(record["fields"].get("to"))
+    is_acknowledged = is_alert and any(step["type"] == "ack" and sender(step) == unit for step in record["steps"])
+    steps: list[str] = []
+    if (not addressees or unit in addressees) and not is_acknowledged:
+        steps += _FOR_ADDRESSEES.get(record["type"], ())
+    if is_sealed and "reply-sealed" in steps:
+        steps.remove("reply-sealed")  # every reply to a sealed question is sealed
+    steps += _FOR_ANYBODY.get(record["type"], ())
+    if record["author"]["agency"] == agency:
+        if is_alert and not has_ended(record):
+            steps += ["update", "cancel"]
+        if is_sealed:
+            steps.append("tell")
+        steps.append("restore" if record["retracted"] else "retract")
+    return steps
+
+
+def acknowledge(session: Session, id_: str, *types: str, fields: Mapping[str, Value] = NO_FIELDS) -> WriteResult:
+    """Acknowledge an alert, a question or a procedure. If `types` are given, the record must be of one of them."""
+    target = target_of(session, id_, *types)
+    if target.type == "alert":
+        quote_answered(session, target)
+    return write_step(session, target, "ack", fields)
+
+
+def unauthorised_step_warnings(row: AlertRow | RfiRow) -> list[str]:
+    """Return a sentence for each step that somebody wrote in the name of a unit for which they may not speak."""
+    warning = _("{id}  {step} on {record} does not speak for {unit}: it is by {who}")
+    return [
+        warning.format(
+            id=step["short"],
+            step=step_label(step["step"]),
+            record=row["short"],
+            unit=unit["unit"],
+            who=f"{step['author']['name']}, {step['author']['agency']}",
+        )
+        for unit in row["units"]
+        for step in unit["others"]
+    ]

@@ -1,0 +1,77 @@
+"""The page applies the same rules to work between units as the terminal does."""
+
+import re
+from collections.abc import Iterator
+from html import unescape
+
+import pytest
+
+from tests.support.page_world import Units, Window, running_units, serving
+
+pytestmark = pytest.mark.live
+
+
+@pytest.fixture(scope="module")
+def units(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Units]:
+    with pytest.MonkeyPatch.context() as patch, running_units(tmp_path_factory.mktemp("page"), 1) as running:
+        patch.setenv("HOME", str(running.folder))
+        yield running
+
+
+@pytest.fixture(scope="module")
+def window(units: Units) -> Iterator[Window]:
+    with serving(units) as served:
+        served.window.enter()
+        yield served.window
+
+
+def waiting_ids(html: str) -> list[str]:
+    return re.search(r'data-waiting="([^"]*)"', html)[1].split()
+
+
+def test_exhibit_waits_on_now_until_it_is_taken(units: Units, window: Window) -> None:
+    exhibit = units.write("karimov", "add", "evidence", "exhibit_no=E-17", "object=packets")
+    give = units.write("karimov", "evidence", "give", exhibit, "--to=imt-4", "--seal=A1", "--mass=100")
+    units.write("karimov", "add", "case", "title=some news")
+    window.send("/seen", {"cursor": re.search(r'name="cursor" value="(\d+)', window.get("/"))[1]})
+    now = window.get("/")
+    assert f"/r/{give}/step/take" in now
+    assert exhibit[:7] in waiting_ids(now)
+    assert waiting_ids(window.get("/frame")) == waiting_ids(now)
+    assert f"to-take-{exhibit[:7]}" in window.get("/handover")
+    window.send(f"/r/{give}/step/take", {"seal_no": "A1", "net_mass_g": "100"})
+    assert exhibit[:7] not in waiting_ids(window.get("/"))
+
+
+def test_exhibit_given_to_another_unit_is_not_offered_for_taking(units: Units, window: Window) -> None:
+    exhibit = units.write("tosheva", "add", "evidence", "exhibit_no=E-18", "object=bag")
+    assert f"/r/{exhibit}/step/give" in window.get("/custody")
+    give = units.write("tosheva", "evidence", "give", exhibit, "--to=oct", "--seal=A1", "--mass=5")
+    custody = window.get("/custody")
+    assert "not taken yet" in custody
+    assert f"/r/{give}/step/take" not in custody
+
+
+def test_cancelled_alert_is_quoted_whole_without_a_question(units: Units, window: Window) -> None:
+    text = "Stop the lorry. Driver is armed --do not approach alone"
+    alert = units.write("tosheva", "alert", "send", "--to=oct", text)
+    screen = unescape(window.get(window.send(f"/r/{alert}/step/cancel", {"reason": "found"})))
+    assert set(re.findall(r"it had said: ([^<]*)", screen)) == {text}
+    assert "--sealed" not in screen
+
+
+def test_acknowledged_alert_stays_in_the_summary_for_the_next_shift(units: Units, window: Window) -> None:
+    alert = units.write("karimov", "alert", "send", "--to=imt-4", "Stop the grey Cobalt")
+    window.send(f"/r/{alert}/step/ack")
+    assert f"standing-{alert[:7]}" in window.get("/handover")
+
+
+def test_sealed_reply_leaves_only_a_pointer_in_plain(units: Units, window: Window) -> None:
+    question = units.write("karimov", "ask", "imt-4", "Who owns the lorry?")
+    assert f"/r/{question}/step/reply-sealed" in window.get(f"/r/{question}")
+    window.send(f"/r/{question}/step/reply", {"answer": "Our source does", "sealed": "1"}, press=["Yes"])
+    plain_steps = units.nodes["karimov"].ask("show", prefix=question, plain=True)["steps"]
+    [pointer] = [step["fields"]["answer"] for step in plain_steps if step["type"] == "reply"]
+    assert pointer.startswith("The answer is sealed")
+    assert units.run("karimov", "show", pointer.split()[-1])["fields"]["answer"] == "Our source does"
+    assert question[:7] not in waiting_ids(window.get("/"))
