@@ -1,4 +1,4 @@
-"""What a form offers so that it need not be typed: the last place, one's own unit, a number, one's last seizures."""
+"""Suggests answers so that they need not be typed: the last place, one's own unit, a number, recent seizures."""
 
 from datetime import datetime
 from typing import Final
@@ -23,80 +23,87 @@ from protocol.zone import ZONE
 
 _SEIZURES_MAX: Final = 7  # in a menu
 _SEARCHED_MAX: Final = 100
-_NUMBERED: Final = {"intel": "report_no", "evidence": "exhibit_no"}
+_NUMBER_FIELDS: Final = {"intel": "report_no", "evidence": "exhibit_no"}
 
 
 def offered(session: Session, answers: Answers) -> dict[str, str]:
-    """The suggested answers: for a seizure now, the officer's last place, and the plate they last searched for."""
+    """Return the suggested answers by field.
+
+    For a seizure they are the present time, the officer's last place, and the plate that they last searched for.
+    """
     if answers.type != "seizure":
-        return _own(session, answers)
-    found = {"seized_at": _("now")}
+        return _own_defaults(session, answers)
+    suggestions = {"seized_at": _("now")}
     owner = session.key[1]
-    hits = send(session, FindRequest(words=f'type:seizure by:"{owner.name}"', limit=1))["hits"]
-    if hits and not (hits[0].get("masked") or hits[0].get("retracted") or "import_id" in hits[0]["fields"]):
-        fields = hits[0]["fields"]
-        found["place"] = place_text(fields)
-        found["vehicles"] = next(iter(fields.get("vehicles") or ()), "")
+    matches = send(session, FindRequest(words=f'type:seizure by:"{owner.name}"', limit=1))["hits"]
+    if matches and not (matches[0].get("masked") or matches[0].get("retracted") or "import_id" in matches[0]["fields"]):
+        fields = matches[0]["fields"]
+        suggestions["place"] = place_text(fields)
+        suggestions["vehicles"] = next(iter(fields.get("vehicles") or ()), "")
     plate = read_own(own_file(session, "seen")).get("plate")
-    return found | ({"vehicles": plate} if isinstance(plate, str) else {})
+    return suggestions | ({"vehicles": plate} if isinstance(plate, str) else {})
 
 
-def _own(session: Session, answers: Answers) -> dict[str, str]:
-    """The officer's unit, and a number made of it and the time: a count would miss sealed records, or betray them."""
+def _own_defaults(session: Session, answers: Answers) -> dict[str, str]:
+    """Return the officer's unit, and a record number that is made of the unit and the time.
+
+    A running number would either skip sealed records or reveal how many there are.
+    """
     owner = session.key[1]
-    found = {name: str(value) for name, value in fill_record(answers.type, {}, owner, 0).items()}
-    if answers.type in _NUMBERED:
+    defaults = {name: str(value) for name, value in fill_record(answers.type, {}, owner, 0).items()}
+    if answers.type in _NUMBER_FIELDS:
         began = datetime.fromtimestamp(answers.began_ms // 1000, ZONE)
-        found[_NUMBERED[answers.type]] = f"{owner.unit or owner.agency}/{began:%y%m%d/%H%M%S}"
-    return found
+        defaults[_NUMBER_FIELDS[answers.type]] = f"{owner.unit or owner.agency}/{began:%y%m%d/%H%M%S}"
+    return defaults
 
 
 def implied(session: Session, answers: Answers) -> dict[str, str]:
-    """The answers that follow from the officer's key and from the other answers, such as the region of a place."""
+    """Return the answers that follow from the officer's key and the other answers, such as the region of a place."""
     if answers.type == "seizure":
         return {}
-    found = _own(session, answers)
+    implied_texts = _own_defaults(session, answers)
     for text in (*answers.lines.get("place", ()), *answers.lines.get("address", ())):
         if len(regions := regions_named(text)) == 1:
-            found["region"] = regions[0]
-    return found
+            implied_texts["region"] = regions[0]
+    return implied_texts
 
 
 def menu(session: Session, question: Question, answers: Answers) -> list[tuple[str, str]]:
-    """(answer, how it is shown) for each answer that may be picked by its number. Others may be typed."""
+    """Return (answer, label) for each answer that can be picked from a list. Other answers can still be typed."""
     if question.name == "record":
-        hits = _last_seizures(session)
-        return [(hit["id"], f"{days_of(hit)[0]}  {gist(hit)}") for hit in hits]
-    if question.name == "object" and (seizure := answers.values.get("record")):
+        seizures = _find_recent_seizures(session)
+        return [(match["id"], f"{days_of(match)[0]}  {gist(match)}") for match in seizures]
+    if question.name == "object" and (seizure_ids := answers.values.get("record")):
         with open_reading(session) as node:
-            view = send(node, ShowRequest(prefix=str(seizure[0]), **session.purpose()))
+            view = send(node, ShowRequest(prefix=str(seizure_ids[0]), **session.purpose()))
         if view is None or view.get("masked") or view.get("sealed"):
             return []
-        items = view["fields"].get("items") or []
-        return [(item_told(item), item_told(item)) for item in items]
+        drugs = view["fields"].get("items") or []
+        return [(item_told(drug), item_told(drug)) for drug in drugs]
     if question.name in ("to", "participants") and question.many:
         return other_units(session)
     return []
 
 
 def other_units(session: Session) -> list[tuple[str, str]]:
-    """(short name, name and title) of each unit but the officer's own."""
+    """Return (short name, name and title) for each unit except the officer's own."""
     rows = [row for row in send(session, UnitsRequest()) if row["unit"] != session.key[1].unit]
     return [(row["unit"], f"{row['unit']} {row['title']}".strip()) for row in rows]
 
 
-def _last_seizures(session: Session) -> list[SearchMatch]:
-    """The seizures of the officer's unit that happened last; no sealed or masked one: the form may be plain."""
+def _find_recent_seizures(session: Session) -> list[SearchMatch]:
+    """Return the latest seizures of the officer's unit, except sealed and masked ones: the form may be unencrypted."""
     owner = session.key[1]
-    whose = f"unit:{owner.unit}" if owner.unit else f"agency:{owner.agency}"
-    hits = {  # `find` goes by the time of writing, so an import of old seizures would hide those of this month
-        hit["id"]: hit
-        for words in (f"type:seizure {whose} since:30d", f"type:seizure {whose}")
-        for hit in send(session, FindRequest(words=words, limit=_SEARCHED_MAX))["hits"]
-        if not (hit.get("masked") or hit.get("sealed") or hit.get("retracted"))
+    owner_filter = f"unit:{owner.unit}" if owner.unit else f"agency:{owner.agency}"
+    matches_by_id = {  # `find` sorts by the time of writing, so imported old seizures would hide this month's
+        match["id"]: match
+        for query in (f"type:seizure {owner_filter} since:30d", f"type:seizure {owner_filter}")
+        for match in send(session, FindRequest(words=query, limit=_SEARCHED_MAX))["hits"]
+        if not (match.get("masked") or match.get("sealed") or match.get("retracted"))
     }
-    return sorted(hits.values(), key=_seized_ms, reverse=True)[:_SEIZURES_MAX]
+    return sorted(matches_by_id.values(), key=_seized_ms, reverse=True)[:_SEIZURES_MAX]
 
 
-def _seized_ms(hit: SearchMatch) -> int:
-    return time_ms(hit["fields"].get("seized_at")) or hit["time_ms"]
+def _seized_ms(match: SearchMatch) -> int:
+    """Return when a seizure happened, or else when its record was written."""
+    return time_ms(match["fields"].get("seized_at")) or match["time_ms"]

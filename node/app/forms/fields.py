@@ -13,9 +13,9 @@ from keys.errors import FormatError, LocalError, UsageError
 from node.system.encodings import encoding_of
 from protocol.codec import Value
 
-_INT_DIGITS_MAX: Final = 20  # 2^64 has as many
+_INT_DIGITS_MAX: Final = 20  # the number of digits of 2^64
 INPUT_BYTES_MAX: Final = 256 * 1024 * 1024
-_PART: Final = re.compile(r"([^.\[\]]+)|\[(\d{0,9})\]")
+_NAME_PART: Final = re.compile(r"([^.\[\]]+)|\[(\d{0,9})\]")
 _ITEMS_MAX: Final = 1000  # in one array given on the command line
 
 
@@ -28,24 +28,24 @@ def read_json(source: str, stream: BinaryIO | None = None) -> Iterator[dict[str,
     if not text.strip():
         return
     try:
-        whole = [parse_json(text)]
-    except json.JSONDecodeError as mistake:
+        documents = [parse_json(text)]
+    except json.JSONDecodeError as error:
         lines = [(number, line) for number, line in enumerate(text.split("\n"), 1) if line.strip()]
         if len(lines) < 2 or not lines[0][1].rstrip().endswith("}"):  # one object, over one line or many
             raise FormatError(
-                "{source}, line {lineno}: not JSON: {msg}", source=source, lineno=mistake.lineno, msg=mistake.msg
+                "{source}, line {lineno}: not JSON: {msg}", source=source, lineno=error.lineno, msg=error.msg
             ) from None
-        whole = [_parse_line(line, f"{source}, line {number}") for number, line in lines]
-    for value in whole[0] if len(whole) == 1 and isinstance(whole[0], list) else whole:
+        documents = [_parse_line(line, f"{source}, line {number}") for number, line in lines]
+    for value in documents[0] if len(documents) == 1 and isinstance(documents[0], list) else documents:
         if not isinstance(value, dict):
             raise FormatError("{source}: each entry is a JSON object of fields", source=source)
         yield value
 
 
 def without_nothing(fields: Mapping[str, Value]) -> dict[str, Value]:
-    """The fields without nulls and empty texts, which other programs write for no value."""
-    kept = {name: without_nothing(one) if isinstance(one, dict) else one for name, one in fields.items()}
-    return {name: value for name, value in kept.items() if value not in (None, "")}
+    """Return the fields without nulls and empty texts, which other programs write to mean "no value"."""
+    cleaned = {name: without_nothing(value) if isinstance(value, dict) else value for name, value in fields.items()}
+    return {name: value for name, value in cleaned.items() if value not in (None, "")}
 
 
 def _read_text(source: str, stream: BinaryIO | None) -> str:
@@ -80,17 +80,24 @@ def _parse_line(line: str, where: str) -> Value:
 
 
 def parse_json(text: str) -> Value:
-    """JSON in which a number with a fraction becomes the text that was written. Raises also FormatError."""
+    """Parse JSON, keeping a number with a fraction as the text that was written.
+
+    Raises FormatError or JSONDecodeError.
+    """
     try:
         value: Value = json.loads(
-            text, parse_float=str, parse_int=_whole, parse_constant=_refuse_constant, object_pairs_hook=_once_each
+            text,
+            parse_float=str,
+            parse_int=_parse_integer,
+            parse_constant=_refuse_constant,
+            object_pairs_hook=_build_object,
         )
     except RecursionError:
         raise FormatError("the JSON is nested too deeply") from None
     return value
 
 
-def _whole(digits: str) -> int:
+def _parse_integer(digits: str) -> int:
     if len(digits) > _INT_DIGITS_MAX:
         raise FormatError("the number {digits}... is too large; write it as text", digits=digits[:24])
     return int(digits)
@@ -100,8 +107,8 @@ def _refuse_constant(name: str) -> Value:
     raise FormatError("{name} is not a number that can be written", name=name)
 
 
-def _once_each(pairs: list[tuple[str, Value]]) -> dict[str, Value]:
-    """A JSON object in which no name comes twice: one of the two values would be lost in silence."""
+def _build_object(pairs: list[tuple[str, Value]]) -> dict[str, Value]:
+    """Build a JSON object. Raises FormatError if a name occurs twice, since one value would silently be lost."""
     fields = dict(pairs)
     if len(fields) < len(pairs):
         names = [name for name, _ in pairs]
@@ -110,51 +117,54 @@ def _once_each(pairs: list[tuple[str, Value]]) -> dict[str, Value]:
 
 
 def parse_fields(words: list[str]) -> dict[str, Value]:
-    """`name=text`, `name:=JSON`, `a.b=text`, `list[]=text`, `list[0].a=text` as one map. Raises UsageError."""
+    """Parse `name=text`, `name:=JSON`, `a.b=text`, `list[]=text` and `list[0].a=text` into one map.
+
+    Raises UsageError.
+    """
     fields: dict[str, Value] = {}
-    for name, value in _assignments(words):
-        _set(fields, name, value)
+    for name, value in _parse_assignments(words):
+        _set_in_place(fields, name, value)
     return fields
 
 
 def amended_fields(words: list[str], now: Mapping[str, Value]) -> dict[str, Value]:
-    """The top-level fields that the words change, each whole, where the record's fields are `now`."""
+    """Apply FIELD=VALUE words to a record's fields `now`, and return the complete top-level fields that they set."""
     fields: dict[str, Value] = {}
-    for name, value in _assignments(words):
-        parts = _split(name)
-        top = str(parts[0])
-        if top not in fields:
-            fields[top] = copy.deepcopy(now.get(top))
-        fields[top] = _put(fields[top], parts[1:], value, name)
+    for name, value in _parse_assignments(words):
+        parts = _split_name(name)
+        top_name = str(parts[0])
+        if top_name not in fields:
+            fields[top_name] = copy.deepcopy(now.get(top_name))
+        fields[top_name] = _copy_with(fields[top_name], parts[1:], value, name)
     return fields
 
 
-def _put(here: Value, parts: tuple[str | int, ...], value: Value, name: str) -> Value:
-    """A copy of `here` with `value` at the path `parts`."""
+def _copy_with(container: Value, parts: tuple[str | int, ...], value: Value, name: str) -> Value:
+    """Return a copy of `container` with `value` at the path `parts`. `name` is the path as typed, for messages."""
     if not parts:
         return value
     part = parts[0]
     if isinstance(part, int):
-        items = here if isinstance(here, list) else []
-        index = len(items) if part < 0 else part
-        if index > min(len(items), _ITEMS_MAX):
-            raise UsageError("{name}: there are {count} items; give the next one", name=name, count=len(items))
-        rest = _put(items[index] if index < len(items) else None, parts[1:], value, name)
-        return [*items[:index], rest, *items[index + 1 :]]
-    fields = here if isinstance(here, dict) else {}
-    return fields | {part: _put(fields.get(part), parts[1:], value, name)}
+        elements = container if isinstance(container, list) else []
+        index = len(elements) if part < 0 else part
+        if index > min(len(elements), _ITEMS_MAX):
+            raise UsageError("{name}: there are {count} items; give the next one", name=name, count=len(elements))
+        new_element = _copy_with(elements[index] if index < len(elements) else None, parts[1:], value, name)
+        return [*elements[:index], new_element, *elements[index + 1 :]]
+    fields = container if isinstance(container, dict) else {}
+    return fields | {part: _copy_with(fields.get(part), parts[1:], value, name)}
 
 
 def put_field(fields: dict[str, Value], name: str, value: Value) -> None:
-    """Set the field of a dotted name. Raises UsageError where another field contradicts it."""
+    """Set the field with a dotted name. Raises UsageError if another field contradicts it."""
     if name.isidentifier() and name not in fields:
         fields[name] = value
     else:
-        _set(fields, name, value)
+        _set_in_place(fields, name, value)
 
 
-def _assignments(words: list[str]) -> Iterator[tuple[str, Value]]:
-    """(name, value) of each word. Raises UsageError."""
+def _parse_assignments(words: list[str]) -> Iterator[tuple[str, Value]]:
+    """Yield (name, value) for each `name=text` or `name:=JSON` word. Raises UsageError."""
     for word in words:
         name, equals, text = word.partition("=")
         if not equals or not name.strip(":"):
@@ -179,45 +189,49 @@ def _assignments(words: list[str]) -> Iterator[tuple[str, Value]]:
         yield name, value
 
 
-def _set(fields: dict[str, Value], name: str, value: Value) -> None:
-    parts = _split(name)
-    here: Value = fields
-    for at, part in enumerate(parts):
-        last = at == len(parts) - 1
-        fresh: Value = value if last else ([] if isinstance(parts[at + 1], int) else {})
-        if isinstance(part, int) and isinstance(here, list):
-            index = len(here) if part < 0 else part
-            if index > min(len(here), _ITEMS_MAX):
+def _set_in_place(fields: dict[str, Value], name: str, value: Value) -> None:
+    """Set the field with a dotted name, creating maps and lists on the way. Raises UsageError if it is set already."""
+    parts = _split_name(name)
+    container: Value = fields
+    for depth, part in enumerate(parts):
+        is_last = depth == len(parts) - 1
+        new_child: Value = value if is_last else ([] if isinstance(parts[depth + 1], int) else {})
+        if isinstance(part, int) and isinstance(container, list):
+            index = len(container) if part < 0 else part
+            if index > min(len(container), _ITEMS_MAX):
                 raise UsageError(
-                    "{name}: item {index} comes before item {count} was given", name=name, index=index, count=len(here)
+                    "{name}: item {index} comes before item {count} was given",
+                    name=name,
+                    index=index,
+                    count=len(container),
                 )
-            if index == len(here):
-                here.append(fresh)
-            elif last:
+            if index == len(container):
+                container.append(new_child)
+            elif is_last:
                 raise UsageError("{name} is given twice", name=name)
-            here = here[index]
-        elif isinstance(part, str) and isinstance(here, dict):
-            if last and part in here:
+            container = container[index]
+        elif isinstance(part, str) and isinstance(container, dict):
+            if is_last and part in container:
                 raise UsageError("{name} is given twice", name=name)
-            here = here.setdefault(part, fresh)
+            container = container.setdefault(part, new_child)
         else:
             raise UsageError("{name} contradicts another field", name=name)
 
 
-@lru_cache(256)  # a table has the same for each row
-def _split(name: str) -> tuple[str | int, ...]:
-    """The steps of a dotted name; -1 means [], after the last item."""
+@lru_cache(256)  # every row of a table has the same names
+def _split_name(name: str) -> tuple[str | int, ...]:
+    """Split a name such as "items[0].unit" into keys and indexes. The index -1 stands for "[]", which appends."""
     parts: list[str | int] = []
-    at = 0
-    while at < len(name):
-        match = _PART.match(name, at)
-        if match is None or (at > 0 and match[1] and name[at - 1] != "."):
+    position = 0
+    while position < len(name):
+        match = _NAME_PART.match(name, position)
+        if match is None or (position > 0 and match[1] and name[position - 1] != "."):
             raise UsageError("{name} is no field name; write a.b, list[] or list[0].a", name=repr(name))
         parts.append(match[1] if match[1] else int(match[2]) if match[2] else -1)
-        at = match.end()
-        if at < len(name) and name[at] == ".":
-            at += 1
-            if at == len(name):
+        position = match.end()
+        if position < len(name) and name[position] == ".":
+            position += 1
+            if position == len(name):
                 raise UsageError("{name} ends with a dot", name=repr(name))
     if not parts or not isinstance(parts[0], str):
         raise UsageError("{name} is no field name; write a.b, list[] or list[0].a", name=repr(name))

@@ -47,7 +47,7 @@ AS_WRITTEN: Final = "_as_written"  # ends the name of the field that keeps the w
 _CODED: Final = ("substance", "form", "unit")
 _CANONICAL: Final = re.compile(r"-?\d+(\.\d+)?")  # as the schema asks for it: a point, and never thousands
 _WHOLE_DAY: Final = re.compile(r"\d{4}-\d{2}-\d{2}")
-_PARTS: Final = re.compile(r"[,;\n]")
+_TEXT_SEPARATORS: Final = re.compile(r"[,;\n]")
 _BY_NAME: Final[Mapping[str, Callable[[str], str | None]]] = {
     "region": lambda name: region_of(name) or name.upper(),
     "country": lambda name: country_of(name) or name.upper(),
@@ -55,12 +55,14 @@ _BY_NAME: Final[Mapping[str, Callable[[str], str | None]]] = {
     "unit": str.casefold,
     "agency": str.casefold,
 }
-_READ: Final = frozenset({*_BY_NAME, "plate", "date"})  # kinds of text that are brought to one form
-_SHAPED: Final = frozenset({"format", "words", "enum", "pattern"})  # without these a text of another kind stays
-_LINES: Final = re.compile(r"[;\n]")
+_NORMALIZED_KINDS: Final = frozenset({*_BY_NAME, "plate", "date"})  # kinds of text that are brought to one form
+_CONSTRAINT_KEYS: Final = frozenset(
+    {"format", "words", "enum", "pattern"}
+)  # a text of another kind is fitted only under these
+_LINE_SEPARATORS: Final = re.compile(r"[;\n]")
 _FRACTION: Final = re.compile(r"\d{4}-.{14}\.\d")
-_TEXTS_MAX: Final = 1000  # different ones that are remembered for one field
-_YES: Final = {"yes": True, "true": True, "no": False, "false": False}
+_TEXTS_MAX: Final = 1000  # distinct texts that are cached for one field
+_BOOLEANS: Final = {"yes": True, "true": True, "no": False, "false": False}
 
 
 def fill_record(
@@ -72,50 +74,57 @@ def fill_record(
     *,
     typed: bool = True,
 ) -> dict[str, Value]:
-    """The fields of a new record, fitted and completed. Raises UsageError on an unknown type, and as `fit` does."""
+    """Return the fields of a new record, fitted to its schema and completed with defaults.
+
+    Raises UsageError for an unknown type, and in the same cases as `fit`.
+    """
     return record_filler(type_name, owner, now_ms, choose, typed=typed)(fields)
 
 
 def record_filler(
     type_name: str, owner: KeyOwner, now_ms: int, choose: Choose, *, typed: bool
 ) -> Callable[[Mapping[str, Value]], dict[str, Value]]:
-    """`fill_record` for many records. A text that comes again in a field is mostly not read, or asked about, again."""
-    fitter = _Fitter(type_schema(type_name), _Fitting(now_ms, choose, typed), "")
-    own = _OWN_UNIT.get(type_name)
+    """Return a function that does `fill_record` for many records.
+
+    It caches the texts of each field, so a repeated text is usually not parsed or asked about again.
+    """
+    fitter = _Fitter(type_schema(type_name), _FitContext(now_ms, choose, typed), "")
+    own_unit_field = _OWN_UNIT.get(type_name)
 
     def fill(fields: Mapping[str, Value]) -> dict[str, Value]:
         filled = fitter.fit(fields)
         if type_name == "seizure":
             filled.setdefault("counting_agency", owner.agency)
-        if own is not None and owner.unit:
-            filled.setdefault(own, owner.unit)
+        if own_unit_field is not None and owner.unit:
+            filled.setdefault(own_unit_field, owner.unit)
         return derive(type_name, filled)
 
     return fill
 
 
 def derive(type_name: str, fields: dict[str, Value]) -> dict[str, Value]:
-    """The fields with what follows from them: mass_g of items whose unit is a mass, and how it was derived."""
+    """Add to a seizure's items their mass in grams and how it was derived. Changes `fields`, and returns it."""
     items = fields.get("items")
     if type_name != "seizure" or not isinstance(items, list):
         return fields
-    fields["items"] = [_with_mass(item) if isinstance(item, dict) else item for item in items]
+    fields["items"] = [_with_mass(drug) if isinstance(drug, dict) else drug for drug in items]
     return fields
 
 
-def _with_mass(item: dict[str, Value]) -> dict[str, Value]:
-    amount = decimal(item.get("amount"))
-    unit = str(item.get("unit"))
-    derived = str(item.get("mass_from", "")).startswith("amount in ")
-    if amount is None or unit not in GRAMS or ("mass_g" in item and not derived):
-        return item
+def _with_mass(drug: dict[str, Value]) -> dict[str, Value]:
+    """Return an item with "mass_g" computed from its amount, unless its unit is no mass or the mass was stated."""
+    amount = decimal(drug.get("amount"))
+    unit = str(drug.get("unit"))
+    is_derived = str(drug.get("mass_from", "")).startswith("amount in ")
+    if amount is None or unit not in GRAMS or ("mass_g" in drug and not is_derived):
+        return drug
     grams = f"{amount * GRAMS[unit]:f}"
     grams = grams.rstrip("0").rstrip(".") if "." in grams else grams
-    return item | {"mass_g": grams or "0", "mass_from": f"amount in {unit}"}
+    return drug | {"mass_g": grams or "0", "mass_from": f"amount in {unit}"}
 
 
 def fill_step(type_name: str, step: str, fields: Mapping[str, Value], now_ms: int) -> dict[str, Value]:
-    """The fields of a step, fitted."""
+    """Return the fields of a step, fitted to its schema."""
     schema = step_schemas(type_name).get(step)
     return fit(schema, fields, now_ms) if schema is not None else dict(fields)
 
@@ -129,248 +138,286 @@ def fit(
     typed: bool = True,
     within: str = "",
 ) -> dict[str, Value]:
-    """The fields of an object in the forms that its schema asks for, and beside each code the word that was given.
+    """Return an object's fields in the forms that its schema requires, and next to each code the word that was typed.
 
-    choose: asks which of two readings is meant. Raises UsageError where nobody can be asked.
-    typed: False for a file, of which nobody knows the day or the language: there «вчера» is no date.
-    within: the field of which these are parts.
+    `choose` asks which of two readings is meant, and raises UsageError if nobody can be asked.
+    `typed` is False for a file, whose day and language are unknown, so that «вчера» is no date.
+    `within` is the name of the field that contains these fields.
     """
-    return _Fitter(schema, _Fitting(now_ms, choose, typed), within).fit(fields)
+    return _Fitter(schema, _FitContext(now_ms, choose, typed), within).fit(fields)
 
 
 class _Fitter:
-    """`fit` for any number of objects of one schema."""
+    """Does `fit` for any number of objects of one schema."""
 
-    def __init__(self, schema: Schema, fitting: "_Fitting", within: str) -> None:
-        self._plan = _Plan(fitting, schema, within)
+    def __init__(self, schema: Schema, context: "_FitContext", within: str) -> None:
+        self._plan = _FieldPlan(context, schema, within)
         properties: Mapping[str, Schema] = schema.get("properties", {})
-        self._worded = {name: resolve(one) for name, one in properties.items() if name + AS_WRITTEN in properties}
+        self._fields_with_words = {
+            name: resolve(field_schema) for name, field_schema in properties.items() if name + AS_WRITTEN in properties
+        }
 
     def fit(self, fields: Mapping[str, Value]) -> dict[str, Value]:
         fitted = self._plan.object(fields)
-        for name in filter(self._worded.__contains__, fields):
-            beside, value, schema = name + AS_WRITTEN, fitted[name], self._worded[name]
+        for name in filter(self._fields_with_words.__contains__, fields):
+            words_field, value, schema = name + AS_WRITTEN, fitted[name], self._fields_with_words[name]
             if schema.get("format") == "date-time":
-                if isinstance(value, str) and _WHOLE_DAY.fullmatch(value):  # it began then; that no hour is known stays
+                if isinstance(value, str) and _WHOLE_DAY.fullmatch(
+                    value
+                ):  # use midnight, and record that no hour was typed
                     fitted[name] = datetime.fromisoformat(value).replace(tzinfo=ZONE).isoformat()
-                    fitted.setdefault(beside, str(fields[name]).strip())
-            elif words := _words(_as_list(schema, fields[name]), value):
-                fitted[beside] = _with_given(words, fields.get(beside))
+                    fitted.setdefault(words_field, str(fields[name]).strip())
+            elif words := _find_original_words(_as_list(schema, fields[name]), value):
+                fitted[words_field] = _merge_original_words(words, fields.get(words_field))
         return fitted
 
 
 def _as_list(schema: Schema, value: Value) -> Value:
-    """The value of a list field as a list: text is split, and any other value becomes the only item."""
-    full = resolve(schema)
-    if full.get("type") != "array" or value is None or isinstance(value, list):
+    """Return the value of a list field as a list: a text is split, and any other value becomes the only item."""
+    resolved = resolve(schema)
+    if resolved.get("type") != "array" or value is None or isinstance(value, list):
         return value
     if not isinstance(value, str):
         return [value]
-    is_text = resolve(full.get("items", {})).get("type", "string") == "string"
-    apart = _PARTS if is_text else _LINES  # "24,35 kg" is one amount
-    return [part.strip() for part in apart.split(value) if part.strip()]
+    is_text = resolve(resolved.get("items", {})).get("type", "string") == "string"
+    separators = _TEXT_SEPARATORS if is_text else _LINE_SEPARATORS  # "24,35 kg" is one amount
+    return [part.strip() for part in separators.split(value) if part.strip()]
 
 
-def _words(given: Value, fitted: Value) -> Value:
-    """The original words that codes replaced, in the same shape; None if they were the codes themselves."""
-    if isinstance(given, str) and isinstance(fitted, str):
-        return None if _as_compared(given.strip()) == _as_compared(fitted) else given.strip()
-    if isinstance(given, list) and isinstance(fitted, list):
-        each: list[Value] = [_words(one, code) or {} for one, code in zip(given, fitted, strict=True)]
-        return each if any(each) else None
-    if isinstance(given, str) and isinstance(fitted, dict):  # all of it in one line
-        return {"text": given.strip()}
-    if isinstance(given, dict) and isinstance(fitted, dict):
-        return {name: word for name in _CODED if name in given and (word := _words(given[name], fitted[name]))}
+def _find_original_words(original: Value, fitted: Value) -> Value:
+    """Return the original words that codes replaced, in the same shape, or None if they were the codes themselves."""
+    if isinstance(original, str) and isinstance(fitted, str):
+        return None if _comparison_key(original.strip()) == _comparison_key(fitted) else original.strip()
+    if isinstance(original, list) and isinstance(fitted, list):
+        per_element: list[Value] = [
+            _find_original_words(element, code) or {} for element, code in zip(original, fitted, strict=True)
+        ]
+        return per_element if any(per_element) else None
+    if isinstance(original, str) and isinstance(fitted, dict):  # the item was typed as one line
+        return {"text": original.strip()}
+    if isinstance(original, dict) and isinstance(fitted, dict):
+        return {
+            name: word
+            for name in _CODED
+            if name in original and (word := _find_original_words(original[name], fitted[name]))
+        }
     return None
 
 
-_as_compared: Final = Remembered[str, str](lambda word: fold(word.replace("_", " ")), _TEXTS_MAX).__getitem__
+_comparison_key: Final = Remembered[str, str](lambda word: fold(word.replace("_", " ")), _TEXTS_MAX).__getitem__
 
 
-def _with_given(words: Value, given: Value) -> Value:
-    """The original words that were found; any that the user gave explicitly take precedence."""
-    if isinstance(words, list) and isinstance(given, list):
-        pairs: Iterable[tuple[Value, Value]] = zip_longest(words, given, fillvalue={})
-        return [{**one, **own} if isinstance(one, dict) and isinstance(own, dict) else own for one, own in pairs]
-    return given or words
+def _merge_original_words(words: Value, explicit_words: Value) -> Value:
+    """Merge the original words that were found with those that the user stated explicitly, which take precedence."""
+    if isinstance(words, list) and isinstance(explicit_words, list):
+        pairs: Iterable[tuple[Value, Value]] = zip_longest(words, explicit_words, fillvalue={})
+        return [
+            {**derived, **explicit} if isinstance(derived, dict) and isinstance(explicit, dict) else explicit
+            for derived, explicit in pairs
+        ]
+    return explicit_words or words
 
 
 def keep_words(before: Mapping[str, Value], changed: dict[str, Value]) -> dict[str, Value]:
-    """The changed fields, keeping the original words only for the codes that stay."""
+    """Update the "_as_written" fields in `changed`, keeping the original words only for the codes that stay."""
     for name in [name for name in changed if name + AS_WRITTEN in before]:
-        beside, now, was = name + AS_WRITTEN, changed[name], before.get(name)
-        words, new = before[beside], changed.get(beside)
-        if isinstance(words, list) and isinstance(now, list) and isinstance(was, list):
-            more = new if isinstance(new, list) else []
-            each: list[Value] = [
-                _kept(old, one, word) | (added if isinstance(added, dict) else {})
-                for old, one, word, added in zip_longest(was[: len(now)], now, words[: len(now)], more)
+        words_field, new_value, old_value = name + AS_WRITTEN, changed[name], before.get(name)
+        words, new_words = before[words_field], changed.get(words_field)
+        if isinstance(words, list) and isinstance(new_value, list) and isinstance(old_value, list):
+            added_words = new_words if isinstance(new_words, list) else []
+            per_item: list[Value] = [
+                _keep_item_words(old_item, new_item, word) | (added if isinstance(added, dict) else {})
+                for old_item, new_item, word, added in zip_longest(
+                    old_value[: len(new_value)], new_value, words[: len(new_value)], added_words
+                )
             ]
-            new = each if any(each) else None
-        elif now == was:
-            new = words
-        if new != words:
-            changed[beside] = new
+            new_words = per_item if any(per_item) else None
+        elif new_value == old_value:
+            new_words = words
+        if new_words != words:
+            changed[words_field] = new_words
     return changed
 
 
-def _kept(was: Value, now: Value, words: Value) -> dict[str, Value]:
-    if not (isinstance(was, dict) and isinstance(now, dict) and isinstance(words, dict)):
+def _keep_item_words(old_item: Value, new_item: Value, words: Value) -> dict[str, Value]:
+    """Return the original words for those parts of a list item that have not changed."""
+    if not (isinstance(old_item, dict) and isinstance(new_item, dict) and isinstance(words, dict)):
         return {}
-    same = {name for name in was if was[name] == now.get(name)} | ({"text"} if was == now else set())
-    return {name: word for name, word in words.items() if name in same}
+    unchanged = {name for name in old_item if old_item[name] == new_item.get(name)} | (
+        {"text"} if old_item == new_item else set()
+    )
+    return {name: word for name, word in words.items() if name in unchanged}
 
 
-class _Plan:
-    """How the value at one place of a record is fitted. The schema is looked at once, however many values come."""
+class _FieldPlan:
+    """How the value at one path of a record is fitted. The schema is examined once, however many values follow."""
 
-    def __init__(self, fitting: "_Fitting", schema: Schema, where: str) -> None:
-        self._fitting, self._where = fitting, where
-        self._schema = full = resolve(schema)
-        self._kind, reference = full.get("type"), _reference(schema)
-        self._is_free_text = self._kind == "string" and _SHAPED.isdisjoint(full) and reference not in _READ
-        self._texts = Remembered(partial(fitting.text, full, reference, where=where), _TEXTS_MAX)
-        self._parts: dict[str, _Plan] = {}  # of an object
-        self._amounts: set[str] = set()  # which of them are numbers
-        self._has_unit = full.get("properties", {}).get("unit", {}).get("words") == "unit"
+    def __init__(self, context: "_FitContext", schema: Schema, path: str) -> None:
+        self._context, self._where = context, path
+        self._schema = resolved = resolve(schema)
+        self._kind, reference = resolved.get("type"), _definition_name(schema)
+        self._is_free_text = (
+            self._kind == "string" and _CONSTRAINT_KEYS.isdisjoint(resolved) and reference not in _NORMALIZED_KINDS
+        )
+        self._texts = Remembered(partial(context.text, resolved, reference, path=path), _TEXTS_MAX)
+        self._parts: dict[str, _FieldPlan] = {}  # of an object
+        self._amount_names: set[str] = set()  # the parts that are amounts
+        self._has_unit = resolved.get("properties", {}).get("unit", {}).get("words") == "unit"
         self._units: dict[tuple[str, str], str] = {}  # by the word and the form
-        self._items: list[_Plan] = []  # of a list, by place
+        self._items: list[_FieldPlan] = []  # of a list, by index
 
     def value(self, value: Value) -> Value:
+        """Fit a value to this plan's schema. A value that is not understood is returned unchanged."""
         kind = self._kind
         if kind == "string" and isinstance(value, str):
             return value.strip() if self._is_free_text else self._texts[value.strip()]
         if kind == "array":
-            return self._list(value if isinstance(value, list) else _as_list(self._schema, value))
+            return self._fit_list(value if isinstance(value, list) else _as_list(self._schema, value))
         if kind == "object" and isinstance(value, dict):
             return self.object(value)
         if kind == "integer" and isinstance(value, str) and value.strip().isdigit():
             return int(value)
         if kind == "boolean" and isinstance(value, str):
-            return _YES.get(value.casefold(), value)
+            return _BOOLEANS.get(value.casefold(), value)
         if kind == "string" and type(value) is int:
             value = str(value)
         return self._texts[value.strip()] if isinstance(value, str) else value
 
     def object(self, fields: Mapping[str, Value]) -> dict[str, Value]:
+        """Fit each field of an object, then its unit, then its amounts, which depend on the unit."""
         parts = self._parts
-        fitted = {name: (parts.get(name) or self._part(name)).value(value) for name, value in fields.items()}
+        fitted = {name: (parts.get(name) or self._plan_part(name)).value(value) for name, value in fields.items()}
         unit = fitted.get("unit")
         if self._has_unit and isinstance(unit, str):
-            fitted["unit"] = unit = self._unit(unit, str(fitted.get("form", "")))
-        for name in [name for name in fitted if name in self._amounts] if self._amounts else ():
+            fitted["unit"] = unit = self._fit_unit(unit, str(fitted.get("form", "")))
+        for name in [name for name in fitted if name in self._amount_names] if self._amount_names else ():
             value = fitted[name]  # after the unit, which says whether there are thousandths
             if isinstance(value, str) and not _CANONICAL.fullmatch(value):
-                ask = self._fitting.about(f"{self._where}.{name}".lstrip("."))
-                wanted = "g" if name.endswith("_g") else str(unit or "") if name == "amount" else ""
-                number, named = amount_written(value, wanted, ask) or (value, wanted)
-                if named == wanted:
+                ask = self._context.about(f"{self._where}.{name}".lstrip("."))
+                wanted_unit = "g" if name.endswith("_g") else str(unit or "") if name == "amount" else ""
+                number, typed_unit = amount_written(value, wanted_unit, ask) or (value, wanted_unit)
+                if typed_unit == wanted_unit:
                     fitted[name] = number
                 elif name == "amount":
-                    fitted |= {name: number, "unit": named}
+                    fitted |= {name: number, "unit": typed_unit}
         return fitted
 
-    def _part(self, name: str) -> "_Plan":
-        others = self._schema.get("additionalProperties")
-        schema: Schema = self._schema.get("properties", {}).get(name, others if isinstance(others, Mapping) else {})
-        if _reference(schema) in ("amount", "decimal"):
-            self._amounts.add(name)
-        plan = _Plan(self._fitting, schema, f"{self._where}.{name}".lstrip("."))
+    def _plan_part(self, name: str) -> "_FieldPlan":
+        """Create the plan for one field of an object, and cache it unless the cache is full."""
+        extra_schema = self._schema.get("additionalProperties")
+        schema: Schema = self._schema.get("properties", {}).get(
+            name, extra_schema if isinstance(extra_schema, Mapping) else {}
+        )
+        if _definition_name(schema) in ("amount", "decimal"):
+            self._amount_names.add(name)
+        plan = _FieldPlan(self._context, schema, f"{self._where}.{name}".lstrip("."))
         if len(self._parts) < _TEXTS_MAX:  # a file may bring new names in each row
             self._parts[name] = plan
         return plan
 
-    def _unit(self, word: str, form: str) -> str:
+    def _fit_unit(self, word: str, form: str) -> str:
+        """Return the code for a unit's word, or the word if it is unknown.
+
+        The answer is cached, since it may be asked for.
+        """
         if (word, form) not in self._units:
             if len(self._units) == _TEXTS_MAX:
                 self._units.clear()
-            self._units[word, form] = unit_written(word, form, self._fitting.about(f"{self._where}.unit")) or word
+            self._units[word, form] = unit_written(word, form, self._context.about(f"{self._where}.unit")) or word
         return self._units[word, form]
 
-    def _list(self, value: Value) -> Value:
+    def _fit_list(self, value: Value) -> Value:
         if not isinstance(value, list):
             return value
-        for at in range(len(self._items), len(value)):
-            self._items.append(_Plan(self._fitting, self._schema.get("items", {}), f"{self._where}[{at}]"))
-        return list(map(_Plan.item, self._items, value))
+        for index in range(len(self._items), len(value)):
+            self._items.append(_FieldPlan(self._context, self._schema.get("items", {}), f"{self._where}[{index}]"))
+        return list(map(_FieldPlan.item, self._items, value))
 
     def item(self, value: Value) -> Value:
         """Fit one list item. For an object, the user may give just its one required part, or a whole phrase."""
-        needed: list[str] = self._schema.get("required", []) if isinstance(value, str) else []
-        if "substance" in needed:
-            return item_of(str(value), self._fitting.about(self._where))
-        return self.value({needed[0]: value} if len(needed) == 1 else value)
+        required_names: list[str] = self._schema.get("required", []) if isinstance(value, str) else []
+        if "substance" in required_names:
+            return item_of(str(value), self._context.about(self._where))
+        return self.value({required_names[0]: value} if len(required_names) == 1 else value)
 
 
 @dataclass(frozen=True, slots=True)
-class _Fitting:
+class _FitContext:
     """The context for fitting a text at any depth."""
 
     now_ms: int
     choose: Choose
     typed: bool
 
-    def about(self, where: str) -> Choose:
-        """Asks with the field's name before the question."""
-        return lambda question, options: self.choose(f"{where}: {question}", options)
+    def about(self, path: str) -> Choose:
+        """Return a `Choose` that puts the field's path before each question."""
+        return lambda question, options: self.choose(f"{path}: {question}", options)
 
-    def text(self, schema: Schema, reference: str, text: str, where: str) -> str:
+    def text(self, schema: Schema, reference: str, text: str, path: str) -> str:
+        """Return a text in the canonical form for its field, or unchanged.
+
+        `reference` names the field's kind of value.
+        """
         if schema.get("format") == "date-time":
-            return local_time(text, self.now_ms, self.about(where), _TENSES.get(where, "past"), typed=self.typed)
+            return local_time(text, self.now_ms, self.about(path), _TENSES.get(path, "past"), typed=self.typed)
         if reference == "plate" and text:
             return plate_written(text) or text
         if reference == "date" and text:
-            now_ms = self.now_ms if self.typed and where not in _NEED_A_YEAR else None
-            return date_written(text, self.about(where), now_ms, _TENSES.get(where, "past")) or text
+            now_ms = self.now_ms if self.typed and path not in _NEED_A_YEAR else None
+            return date_written(text, self.about(path), now_ms, _TENSES.get(path, "past")) or text
         if reference == "region" and text and not self.typed:
             return region_written(text, self.choose)
         if reference in _BY_NAME:
             return _BY_NAME[reference](text) or text
         words: Any = schema.get("words")
-        found = substance_written(text, self.about(where)) if words == "substance" else None
-        found = form_written(text, self.about(where)) if words == "form" and text else found
-        found = _code(words, text) if isinstance(words, Mapping) else found
-        if found is not None:
-            return found
+        code = substance_written(text, self.about(path)) if words == "substance" else None
+        code = form_written(text, self.about(path)) if words == "form" and text else code
+        code = _find_code(words, text) if isinstance(words, Mapping) else code
+        if code is not None:
+            return code
         if "enum" in schema:
             allowed: list[str] = schema["enum"]
             return next((word for word in allowed if word.casefold() == text.casefold()), text)
-        return _compact(schema.get("pattern"), text)
+        return _strip_separators(schema.get("pattern"), text)
 
 
 @cache
-def _spelled(listed: str) -> frozenset[str]:
-    return frozenset(fold(word.strip()) for word in listed.split(","))
+def _fold_word_list(word_list: str) -> frozenset[str]:
+    """Return the folded words of a comma-separated list."""
+    return frozenset(fold(word.strip()) for word in word_list.split(","))
 
 
-def _code(words: Mapping[str, str], text: str) -> str | None:
-    """The code for which the type lists a word."""
-    said = fold(text.strip(" ."))
-    return next((code for code, listed in words.items() if said in _spelled(listed)), None)
+def _find_code(words: Mapping[str, str], text: str) -> str | None:
+    """Return the code among whose words the schema lists this text, or None."""
+    folded = fold(text.strip(" ."))
+    return next((code for code, word_list in words.items() if folded in _fold_word_list(word_list)), None)
 
 
-def _compact(pattern: Any, text: str) -> str:
-    """A device or paper number without its separators, if that makes it match the pattern."""
+def _strip_separators(pattern: Any, text: str) -> str:
+    """Return a device or document number without its separators, if that makes it match the pattern."""
     if not isinstance(pattern, str) or re.search(pattern, text):
         return text
-    plain = re.sub(r"[\s\u2010-\u2015-]", "", text).upper()
-    return plain if re.search(pattern, plain) else text
+    stripped = re.sub(r"[\s\u2010-\u2015-]", "", text).upper()
+    return stripped if re.search(pattern, stripped) else text
 
 
-def _reference(schema: Schema) -> str:
+def _definition_name(schema: Schema) -> str:
+    """Return the name of the definition that a schema refers to, such as "plate", or ""."""
     return str(schema.get("$ref", "")).rpartition("/")[2]
 
 
 def local_time(text: str, now_ms: int, choose: Choose = choose, tense: Tense = "nearest", *, typed: bool = True) -> str:
-    """RFC 3339 of a time as people write it, with a zone or in ours; any other text as it is. typed: see `fit`."""
-    written = time_written(text, choose, now_ms if typed or _FROM_NOW.fullmatch(text) else None, tense)
-    if written is not None and not _FRACTION.match(text):  # fractions of a second stay
-        return written
+    """Return a typed time in RFC 3339, in the local zone unless it has one. Any other text is returned unchanged.
+
+    See `fit` for `typed`.
+    """
+    parsed = time_written(text, choose, now_ms if typed or _FROM_NOW.fullmatch(text) else None, tense)
+    if parsed is not None and not _FRACTION.match(text):  # keep fractions of a second
+        return parsed
     try:
-        found = datetime.fromisoformat(text)
+        moment = datetime.fromisoformat(text)
     except (ValueError, OverflowError):
         return text
     if len(text) <= 10:
         return text  # a day is no time
-    return (found if found.tzinfo is not None else found.replace(tzinfo=ZONE)).isoformat()
+    return (moment if moment.tzinfo is not None else moment.replace(tzinfo=ZONE)).isoformat()

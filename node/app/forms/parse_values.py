@@ -1,6 +1,6 @@
 """Parses values as people type them: "geroin 24,35 kg kukun", "kecha 22:40", "Sariosiyo posti".
 
-An ambiguous value is put to the user (`Choose`), never guessed. An unreadable one is reported.
+The user is asked about an ambiguous value (`Choose`): it is never guessed. An unreadable one is reported.
 """
 
 import re
@@ -49,7 +49,7 @@ _PIECES: Final = frozenset(
         "pcs",
         "pc",
     )
-)  # pieces of what? the words for units take them all for tablets
+)  # `unit_of` takes all of these for tablets, but they may count anything
 _FORMS: Final = {
     "powder": "powder kukun kukuni кукун порошок порошка",
     "tablet": "tablet tablets tabletka tabletkasi tabletkalari tabl таблеткаси таблетка таблетки таблеток табл таб "
@@ -65,7 +65,7 @@ _FILLERS: Final = ("of",)  # "40 tablets of tramadol"
 _FORM_NAMES: Final = (noted("powder"), noted("crystal"), noted("liquid"), noted("blotter"), noted("unspecified"))
 _UNIT_NAMES: Final = (noted("kg"), noted("g"), noted("mg"))  # the others are forms, or words of the report
 _FORM_OF_UNIT: Final = {"tablet": "tablet", "plant": "plant", "l": "liquid", "ml": "liquid"}
-_USUAL: Final = {  # offered first where no form was said
+_USUAL_FORMS: Final = {  # the default if no form was typed
     "cannabis": "plant",
     "poppy": "plant",
     "poppy_straw": "plant",
@@ -81,10 +81,10 @@ _USUAL: Final = {  # offered first where no form was said
     "mephedrone": "powder",
     "tramadol": "tablet",
 }
-_LESS: Final = re.compile(
+_PARTIAL_DATE: Final = re.compile(
     r"(?:(?P<month>\d{1,2})[./-])?(?P<year>\d{4})(?: ?(?:yil|йил|года?|г|y|й)\b\.?)?(?: ?(?:р|т|t)\.?)?"
 )
-_MISSPELT: Final = 0.8  # how alike a word and a name are where one is probably the other
+_MISSPELLING_SIMILARITY_MIN: Final = 0.8  # from this similarity on, a word is probably a misspelt name
 _DOUBTED_KG: Final = 500  # from here on a form asks whether grams were meant
 _USUAL_PLATE: Final = re.compile(r"[0-9]{2} ?[A-Z] ?[0-9]{3} ?[A-Z]{2}")
 _PLATE_WITH_O: Final = re.compile(r"([\dO]{2})([A-Z])([\dO]{3})([A-Z]{2})")
@@ -93,28 +93,30 @@ _PLATE_WITH_O: Final = re.compile(r"([\dO]{2})([A-Z])([\dO]{3})([A-Z]{2})")
 # -- what was seized ----------------------------------------------------------------------------------
 
 
-def _forms() -> dict[str, str]:
-    """Folded word -> form, including this program's own names for the forms."""
-    return _forms_in(language())
+def _forms_by_word() -> dict[str, str]:
+    """Return the form for each folded word, including this program's own names for the forms."""
+    return _build_forms_by_word(language())
 
 
 @cache
-def _forms_in(_language: str) -> dict[str, str]:
-    known = {fold(word): form for form, words in _FORMS.items() for word in words.split()}
-    return known | {fold(_(form).strip(".")): form for form in _FORMS}
+def _build_forms_by_word(_language: str) -> dict[str, str]:
+    """Build the map of `_forms_by_word` in the current language. The argument is only the cache's key."""
+    forms = {fold(word): form for form, words in _FORMS.items() for word in words.split()}
+    return forms | {fold(_(form).strip(".")): form for form in _FORMS}
 
 
 def form_of(text: str) -> str | None:
-    """The form that a word stands for, or None."""
-    return _forms().get(fold(text.strip(" .")))
+    """Return the form of a drug that a word stands for, or None."""
+    return _forms_by_word().get(fold(text.strip(" .")))
 
 
 def form_written(text: str, choose: Choose) -> str | None:
-    """The form that a word stands for. One that is not known here is asked about; None where nobody can be asked."""
+    """Return the form that a word stands for, asking if the word is unknown. Return None if nobody can be asked."""
     return form_of(text) or _ask_code(_("{name}: in what form?").format(name=text), list(_FORMS), choose)
 
 
 def _ask_code(question: str, codes: Sequence[str], choose: Choose) -> str | None:
+    """Ask which of the codes is meant. Return None if nobody can be asked."""
     try:
         return codes[choose(question, Unranked(map(_, codes)))]
     except UsageError:
@@ -122,55 +124,68 @@ def _ask_code(question: str, codes: Sequence[str], choose: Choose) -> str | None
 
 
 def unit_written(text: str, form: str, choose: Choose) -> str | None:
-    """The unit that a word means, asking if it is unknown. "Pieces" takes its unit from the form if it can."""
+    """Return the unit that a word means, asking if it is unknown. "Pieces" takes its unit from the form if it can."""
     if fold(text.strip(" .")) not in _PIECES:
         return unit_of(text) or _ask_code(_("{column}: in which unit?").format(column=text), UNITS, choose)
-    return form if form in COUNTED else _pieces(text, choose)
+    return form if form in COUNTED else _ask_counted_unit(text, choose)
 
 
-def _pieces(text: str, choose: Choose) -> str:
+def _ask_counted_unit(text: str, choose: Choose) -> str:
+    """Ask what "pieces" counts: tablets, packages or plants."""
     options = ("tablet", "package", "plant")
     return options[choose(_("{text} of what?").format(text=text), Unranked(map(unit_text, options)))]
 
 
 def item_of(text: str, choose: Choose, *, earlier: Sequence[Value] = ()) -> dict[str, Value]:
-    """One substance: what, how much, in what form. Raises UsageError with what is not understood.
+    """Parse one seized drug: its substance, amount, unit and form. Raises UsageError if a part is not understood.
 
-    earlier: the items that it corrects. Where no form is said, the drug keeps the one that it has there.
+    `earlier` holds the items that this one corrects. If the text names no form, the drug keeps the one it has there.
     """
-    typed, (text, joined) = text, in_one_unit(text)
-    found = list(NUMBER.finditer(text))
-    if len(found) != 1:
+    original, (text, had_two_units) = text, in_one_unit(text)
+    numbers = list(NUMBER.finditer(text))
+    if len(numbers) != 1:
         raise UsageError(
-            "{text}: say one substance with one amount a line, such as: heroin 24.35 kg powder", text=repr(typed)
+            "{text}: say one substance with one amount a line, such as: heroin 24.35 kg powder", text=repr(original)
         )
-    number = found[0]
+    number = numbers[0]
     before, after = text[: number.start()].split(), text[number.end() :].split()
-    known = _forms()
-    said = {known.get(fold(word.strip(".,;:"))) for word in (*before, *after)}
-    unit, used = _unit(after, number[0], [form for form in COUNTED if form in said], choose)
-    rest = [word.strip(".,;:") for word in (*before, *after[used:]) if word.casefold() not in _FILLERS]
-    forms = {known[fold(word)] for word in rest if fold(word) in known}
-    name = " ".join(word for word in rest if fold(word) not in known).strip(" ,;:-")
-    substance = _substance(name, text, choose)
+    forms_by_word = _forms_by_word()
+    named_forms = {forms_by_word.get(fold(word.strip(".,;:"))) for word in (*before, *after)}
+    unit, unit_word_count = _parse_unit(after, number[0], [form for form in COUNTED if form in named_forms], choose)
+    other_words = [
+        word.strip(".,;:") for word in (*before, *after[unit_word_count:]) if word.casefold() not in _FILLERS
+    ]
+    forms = {forms_by_word[fold(word)] for word in other_words if fold(word) in forms_by_word}
+    name = " ".join(word for word in other_words if fold(word) not in forms_by_word).strip(" ,;:-")
+    substance = _parse_substance(name, text, choose)
     form = forms.pop() if len(forms) == 1 else _FORM_OF_UNIT.get(unit, "") if not forms else ""
-    had = {str(one.get("form")) for one in earlier if isinstance(one, dict) and one.get("substance") == substance}
-    amount = number[0].replace(" ", "") if joined else number_written(number[0], unit, choose)
+    earlier_forms = {
+        str(old_item.get("form"))
+        for old_item in earlier
+        if isinstance(old_item, dict) and old_item.get("substance") == substance
+    }
+    amount = number[0].replace(" ", "") if had_two_units else number_written(number[0], unit, choose)
     if amount is None:
         raise UsageError("{number} is no number; write 24.35 or 1250", number=number[0])
-    form = form or (had.pop() if len(had) == 1 and not forms else _asked_form(substance, choose))
+    form = form or (earlier_forms.pop() if len(earlier_forms) == 1 and not forms else _ask_form(substance, choose))
     return {"substance": substance, "form": form, "amount": amount, "unit": unit}
 
 
 def names_a_drug(text: str) -> bool:
-    """Whether the words beside amounts, units and forms are the name of a drug, perhaps misspelt."""
+    """Return whether the words other than amounts, units and forms are the name of a drug, perhaps misspelt."""
     words = [word.strip(".,;:-") for word in NUMBER.sub(" ", in_one_unit(text)[0]).split()]
     name = " ".join(word for word in words if not (_is_unit(word) or form_of(word) or word.casefold() in _FILLERS))
-    return bool(name.strip() and (substance_of(name) or get_close_matches(fold(name), _spellings(), 1, _MISSPELT)))
+    return bool(
+        name.strip()
+        and (
+            substance_of(name)
+            or get_close_matches(fold(name), _substances_by_spelling(), 1, _MISSPELLING_SIMILARITY_MIN)
+        )
+    )
 
 
 def is_one_item(text: str) -> bool:
-    """Whether a text has a drug, one amount and its unit."""
+    """Return whether a text has a drug, one amount and its unit."""
     _before, *after = NUMBER.split(in_one_unit(text)[0])
     return len(after) == 1 and any(_is_unit(word.strip(".,;:")) for word in after[0].split()) and names_a_drug(text)
 
@@ -179,31 +194,35 @@ def _is_unit(word: str) -> bool:
     return fold(word) in _PIECES or unit_of(word) is not None
 
 
-def _asked_form(substance: str, choose: Choose) -> str:
+def _ask_form(substance: str, choose: Choose) -> str:
+    """Ask in what form a drug was seized. Its usual form is the default."""
     codes = list(_FORMS)
     names = [_("resin, other, or not known") if code == "unspecified" else _(code) for code in codes]
-    asked = _("{name}: in what form?").format(name=substance_name(substance, language()))
-    return codes[choose(asked, Likeliest(names, codes.index(_USUAL.get(substance, "unspecified"))))]
+    question = _("{name}: in what form?").format(name=substance_name(substance, language()))
+    return codes[choose(question, Likeliest(names, codes.index(_USUAL_FORMS.get(substance, "unspecified"))))]
 
 
 def checked_item(text: str, choose: Choose, earlier: Sequence[Value] = ()) -> dict[str, Value]:
-    """Like `item_of`, for a form: it asks before it takes half a tonne or more."""
-    item = item_of(text, choose, earlier=earlier)
-    if item["unit"] == "kg" and Decimal(str(item["amount"])) >= _DOUBTED_KG:
+    """Parse a drug with `item_of`, and ask whether grams were meant if it is half a tonne or more."""
+    drug = item_of(text, choose, earlier=earlier)
+    if drug["unit"] == "kg" and Decimal(str(drug["amount"])) >= _DOUBTED_KG:
         units = ("kg", "g")
-        options = Unranked(amount_text(str(item["amount"]), unit) for unit in units)
-        item["unit"] = units[choose(_("That is very much. Which is right?"), options)]
-    return item
+        options = Unranked(amount_text(str(drug["amount"]), unit) for unit in units)
+        drug["unit"] = units[choose(_("That is very much. Which is right?"), options)]
+    return drug
 
 
-def _unit(after: Sequence[str], number: str, counted: Sequence[str], choose: Choose) -> tuple[str, int]:
-    """The unit after an amount, and how many words it took. counted: what the line names that comes in pieces."""
+def _parse_unit(after: Sequence[str], number: str, counted: Sequence[str], choose: Choose) -> tuple[str, int]:
+    """Return the unit in the words `after` an amount, and how many words it takes. Ask if there is none.
+
+    `counted` holds the forms named in the line that come in pieces.
+    """
     words = [word.strip(".,;") for word in after[:2]]
     if words and fold(words[0]) in _PIECES:
-        more = unit_of(words[1]) if len(words) > 1 else None
-        if more is not None:  # "1200 dona tabletka"
-            return more, 2
-        return counted[0] if len(counted) == 1 else _pieces(f"{number} {words[0]}", choose), 1
+        next_unit = unit_of(words[1]) if len(words) > 1 else None
+        if next_unit is not None:  # "1200 dona tabletka"
+            return next_unit, 2
+        return counted[0] if len(counted) == 1 else _ask_counted_unit(f"{number} {words[0]}", choose), 1
     unit = unit_of(words[0]) if words else None
     if unit is not None:
         return unit, 1
@@ -213,50 +232,60 @@ def _unit(after: Sequence[str], number: str, counted: Sequence[str], choose: Cho
     return units[choose(_("{number} of which unit?").format(number=number), Unranked(map(unit_text, units)))], 0
 
 
-def _substance(name: str, text: str, choose: Choose) -> str:
-    """The code of a drug. One whose name is not written as any known one is asked about."""
+def _parse_substance(name: str, text: str, choose: Choose) -> str:
+    """Return the code of a drug, asking if `name` is not spelt like a known one. `text` is its line, for messages."""
     if not name:
         raise UsageError("{text}: which substance?", text=repr(text))
-    found = substance_of(name)
-    spelled = _spellings()
-    if name[-1] in _GENITIVES and (named := spelled.get(fold(name[:-1] + _GENITIVES[name[-1]]))):
-        return spelled.get(fold(name), named)
-    if found is not None and get_close_matches(
-        fold(name), [word for word in spelled if spelled[word] == found], 1, 0.9
+    exact_code = substance_of(name)
+    spellings = _substances_by_spelling()
+    if name[-1] in _GENITIVES and (nominative_code := spellings.get(fold(name[:-1] + _GENITIVES[name[-1]]))):
+        return spellings.get(fold(name), nominative_code)
+    if exact_code is not None and get_close_matches(
+        fold(name), [word for word in spellings if spellings[word] == exact_code], 1, 0.9
     ):
-        return found
-    near = [spelled[word] for word in get_close_matches(fold(name), spelled, 4, 0.6)]
-    likely = [found] if found else [code for code in concepts(fold(name)) if code in substance_codes()]
-    likely = likely or [spelled[word] for word in get_close_matches(fold(name), spelled, 1, _MISSPELT)]
-    codes = list(dict.fromkeys([*likely, *near]))[:4]
-    own = re.sub(r"[^a-z0-9]+", "_", fold(name)).strip("_")[:40]
-    asked = _("{name} is no drug that is known here; is it one of these?").format(name=name)
+        return exact_code
+    similar_codes = [spellings[word] for word in get_close_matches(fold(name), spellings, 4, 0.6)]
+    likely_codes = [exact_code] if exact_code else [code for code in concepts(fold(name)) if code in substance_codes()]
+    likely_codes = likely_codes or [
+        spellings[word] for word in get_close_matches(fold(name), spellings, 1, _MISSPELLING_SIMILARITY_MIN)
+    ]
+    codes = list(dict.fromkeys([*likely_codes, *similar_codes]))[:4]
+    new_code = re.sub(r"[^a-z0-9]+", "_", fold(name)).strip("_")[:40]
+    question = _("{name} is no drug that is known here; is it one of these?").format(name=name)
     options = [substance_name(code, language()) for code in codes]
-    options.append(_("none: keep the word {word}").format(word=own))
-    at = choose(asked, options if len(likely) == 1 or not codes else Unranked(options))
-    if at == len(codes) and not re.fullmatch("[a-z][a-z0-9_]{1,39}", own):
+    options.append(_("none: keep the word {word}").format(word=new_code))
+    index = choose(question, options if len(likely_codes) == 1 or not codes else Unranked(options))
+    if index == len(codes) and not re.fullmatch("[a-z][a-z0-9_]{1,39}", new_code):
         raise UsageError("{text}: which substance?", text=repr(text))
-    return codes[at] if at < len(codes) else own
+    return codes[index] if index < len(codes) else new_code
 
 
 def substance_written(text: str, choose: Choose) -> str | None:
-    """The code of a drug in a drug's own field; None for a word that is like none known here, which is its own code."""
-    found = substance_of(text)
-    if found is not None or not text:
-        return found
-    spelled = _spellings()
-    near = dict.fromkeys(spelled[word] for word in get_close_matches(fold(text), spelled, 4, _MISSPELT))
-    if not near:
+    """Return the code for a field that holds only a drug's name, asking if it seems misspelt.
+
+    Return None for a word that resembles no known drug: that word is its own code.
+    """
+    exact_code = substance_of(text)
+    if exact_code is not None or not text:
+        return exact_code
+    spellings = _substances_by_spelling()
+    similar_codes = dict.fromkeys(
+        spellings[word] for word in get_close_matches(fold(text), spellings, 4, _MISSPELLING_SIMILARITY_MIN)
+    )
+    if not similar_codes:
         return None
-    own = re.sub(r"[^a-z0-9]+", "_", fold(text)).strip("_")[:40]
-    options = [*(substance_name(code, language()) for code in near), _("none: keep the word {word}").format(word=own)]
-    asked = _("{name} is no drug that is known here; is it one of these?").format(name=text)
-    return [*near, own][choose(asked, options)]
+    new_code = re.sub(r"[^a-z0-9]+", "_", fold(text)).strip("_")[:40]
+    options = [
+        *(substance_name(code, language()) for code in similar_codes),
+        _("none: keep the word {word}").format(word=new_code),
+    ]
+    question = _("{name} is no drug that is known here; is it one of these?").format(name=text)
+    return [*similar_codes, new_code][choose(question, options)]
 
 
 @cache
-def _spellings() -> dict[str, str]:
-    """Folded names, in every language -> the code of the drug."""
+def _substances_by_spelling() -> dict[str, str]:
+    """Return the code of a drug for each of its folded names, in every language."""
     return {fold(name): code for code in substance_codes() for name in (code.replace("_", " "), *substance_names(code))}
 
 
@@ -264,19 +293,19 @@ def _spellings() -> dict[str, str]:
 
 
 def place_of(text: str, choose: Choose) -> dict[str, Value]:
-    """A place and its region, which follows from the place where only one region has it."""
+    """Return the fields "region" and "place". The region is asked for unless it is named or follows from the place."""
     parts = [part.strip() for part in text.split(",") if part.strip()]
     region = region_of(parts[-1]) if parts else None
     place = ", ".join(parts[:-1] if region else parts)
     if region is None:
         codes = [code for code in regions_named(text) if code in region_codes()] or list(region_codes())
         region = codes[0] if len(codes) == 1 else codes[choose(_("in which region?"), region_options(codes))]
-    found_place: dict[str, Value] = {"region": region}
-    return found_place | ({"place": place} if place else {})
+    fields: dict[str, Value] = {"region": region}
+    return fields | ({"place": place} if place else {})
 
 
 def place_text(fields: Value) -> str:
-    """A place as somebody would type it."""
+    """Return a record's place and region as a person would type them."""
     if not isinstance(fields, dict) or not fields.get("region"):
         return ""
     region = region_name(str(fields["region"]), language())
@@ -284,7 +313,7 @@ def place_text(fields: Value) -> str:
 
 
 def time_of(text: str, now_ms: int, choose: Choose = choose, *, or_day: bool = False) -> str:
-    """RFC 3339 of a past time as it is typed. or_day: a day without an hour will do. Raises UsageError."""
+    """Parse a typed past time into RFC 3339. With `or_day`, a day without an hour is accepted. Raises UsageError."""
     time = time_written(text, choose, now_ms)
     if time is None or not (or_day or "T" in time):
         raise UsageError(
@@ -294,7 +323,10 @@ def time_of(text: str, now_ms: int, choose: Choose = choose, *, or_day: bool = F
 
 
 def time_written(text: str, choose: Choose, now_ms: int | None = None, tense: Tense = "past") -> str | None:
-    """The one time, or day, that a text stands for; None if it is no date. Without now_ms it must be a whole date."""
+    """Return the time or day that a text stands for, asking if there are several. Return None if it is no date.
+
+    Without `now_ms`, the text must be a complete date.
+    """
     times = moments(text) if now_ms is None else typed_moments(text, now_ms, tense)
     if len(times) < 2:
         return times[0] if times else None
@@ -303,26 +335,26 @@ def time_written(text: str, choose: Choose, now_ms: int | None = None, tense: Te
 
 
 def date_written(text: str, choose: Choose, now_ms: int | None = None, tense: Tense = "past") -> str | None:
-    """A date, or as much of it as is known: 1990, 1990-05, 1990-05-17; None where it is none."""
-    found = _LESS.fullmatch(" ".join(text.split()))
-    if found is not None:
-        year, month = found["year"], found["month"]
+    """Parse a date, or as much of it as is known: 1990, 1990-05, 1990-05-17. Return None if the text is no date."""
+    match = _PARTIAL_DATE.fullmatch(" ".join(text.split()))
+    if match is not None:
+        year, month = match["year"], match["month"]
         return f"{year}-{int(month):02}" if month and 1 <= int(month) <= 12 else None if month else year
     day = time_written(text, choose, now_ms, tense)
     return None if day is None else day[:10]
 
 
 def plate_written(text: str) -> str | None:
-    """Parse the value of a plate field; None unless it is exactly one plate."""
-    if _USUAL_PLATE.fullmatch(text):  # in a tenth of the time
+    """Parse the value of a plate field. Return None unless it is exactly one plate."""
+    if _USUAL_PLATE.fullmatch(text):  # this shortcut is ten times as fast
         return text.replace(" ", "")
     text = " ".join(plain_gaps(text).split())
     if (key := plate_key(text)) and "O" in key and not plates(key) and (match := _PLATE_WITH_O.fullmatch(key)):
         return match[1].replace("O", "0") + match[2] + match[3].replace("O", "0") + match[4]
-    found = plates(text)
-    if len(found) == 1 and len(re.sub(r"[\W_]", "", text)) == len(found[0]):
-        return found[0]
-    return plate_key(text) if not found and re.fullmatch(r"[\w -]+", text) else None
+    plate_keys = plates(text)
+    if len(plate_keys) == 1 and len(re.sub(r"[\W_]", "", text)) == len(plate_keys[0]):
+        return plate_keys[0]
+    return plate_key(text) if not plate_keys and re.fullmatch(r"[\w -]+", text) else None
 
 
 def plate_of(text: str) -> str:

@@ -1,4 +1,4 @@
-"""What the forms of all types say: the question for each field, an example of an answer, what each code means."""
+"""The texts of the forms: the question for each field, an example of an answer, and what each code means."""
 
 from collections.abc import Mapping
 from typing import Final
@@ -6,7 +6,7 @@ from typing import Final
 from node.text.i18n import _, noted
 from node.text.labels import code_label, label
 
-_QUESTIONS: Final[Mapping[str, str]] = {  # by "type field", else by field; for the others the field's label will do
+_QUESTIONS: Final[Mapping[str, str]] = {  # by "type field", else by field; other fields use their label
     "narrative": noted("What is known?"), "kind": noted("Of what kind?"), "title": noted("What is it called?"),
     "region": noted("In which region?"), "place": noted("Where?"), "to": noted("For which units?"),
     "names": noted("Full name?"), "persons": noted("People?"), "vehicles": noted("Plate?"), "plate": noted("Plate?"),
@@ -60,23 +60,23 @@ _ROWS: Final[Mapping[str, str]] = {  # where a field's label alone would mislead
 
 
 def question_for(type_name: str, field: str) -> str:
-    """The question that asks for a field, in the reader's language."""
-    written = _QUESTIONS.get(f"{type_name} {field}") or _QUESTIONS.get(field)
+    """Return the question that asks for a field, in the reader's language."""
+    question = _QUESTIONS.get(f"{type_name} {field}") or _QUESTIONS.get(field)
     name = row_label(field)
-    return _(written) if written else f"{name[:1].upper()}{name[1:]}?"
+    return _(question) if question else f"{name[:1].upper()}{name[1:]}?"
 
 
 def example_of(kind: str) -> str:
-    """How a value of this kind may be typed; "" where that needs no example."""
+    """Return an example of how a value of this kind is typed, or "" if it needs none."""
     return _(_EXAMPLES[kind]) if kind in _EXAMPLES else ""
 
 
 def row_label(field: str) -> str:
-    """The name of a field in a summary."""
+    """Return the name of a field in a form's summary."""
     return _(_ROWS[field]) if field in _ROWS else label(field.rpartition(".")[2])
 
 
 def code_explained(field: str, code: str) -> str:
-    """The reader's word for a code, and what it means where the word does not say so."""
+    """Return the reader's word for a code, followed by its meaning if the word alone does not explain it."""
     word, meaning = code_label(field, code), _MEANINGS.get(f"{field} {code}")
     return f"{word} – {_(meaning)}" if meaning else word

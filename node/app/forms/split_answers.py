@@ -1,4 +1,4 @@
-"""Takes apart a line of a form that holds several answers: people, drugs, plates, or a plate and words about it."""
+"""Splits a line of a form that holds several answers: people, drugs, plates, or a plate and words about it."""
 
 import re
 from collections.abc import Callable
@@ -10,12 +10,12 @@ from node.app.core.interaction import Choose, Unranked
 from node.app.forms.parse_values import is_one_item, names_a_drug, plate_written
 from node.text.i18n import _
 
-_BETWEEN: Final = re.compile(  # a comma between digits is a decimal one
+_SEPARATOR: Final = re.compile(  # a comma between digits is a decimal separator
     r"((?:,(?!\d)|(?<!\d),)(?: ?(?:and|va|hamda|и|ва|ҳамда) )?| (?:and|va|hamda|и|ва|ҳамда|[&+]) )", re.IGNORECASE
 )
 _WORD: Final = re.compile(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`-])+")
 _SURNAME: Final = re.compile(r"..(?:[oe]va?|zoda|enko|skiy|skaya)$")
-_OF_BIRTH: Final = frozenset(
+_BIRTH_WORDS: Final = frozenset(
     map(
         fold,
         (
@@ -38,39 +38,39 @@ _OF_BIRTH: Final = frozenset(
     )
 )
 _PLATE_WORDS_MAX: Final = 5
-_CHARS_MAX: Final = 1000  # a longer line is left whole
+_CHARS_MAX: Final = 1000  # a longer line is not split
 
 
-def _parts(text: str, is_next: Callable[[str, str, str], bool]) -> list[str]:
-    """Cut at each comma or "and" where is_next(the part so far, the separator, what follows it)."""
-    first, *rest = _BETWEEN.split(text) if len(text) <= _CHARS_MAX else [text]
+def _split_where(text: str, is_next: Callable[[str, str, str], bool]) -> list[str]:
+    """Split at each comma or "and" for which `is_next(the part so far, the separator, the next piece)` is true."""
+    first, *rest = _SEPARATOR.split(text) if len(text) <= _CHARS_MAX else [text]
     parts = [first]
-    for between, piece in zip(rest[::2], rest[1::2], strict=True):
-        if is_next(parts[-1], between, piece):
+    for separator, piece in zip(rest[::2], rest[1::2], strict=True):
+        if is_next(parts[-1], separator, piece):
             parts.append(piece)
         else:
-            parts[-1] += between + piece
+            parts[-1] += separator + piece
     return [part.strip() for part in parts]
 
 
 def people_in(text: str, choose: Choose) -> list[str]:
-    """The people of a line. Where it may be several, the officer says whether it is."""
+    """Split a line into people. If it may name several, ask the officer whether it does."""
 
-    def names(piece: str) -> list[str]:
-        words = [word for word in _WORD.findall(piece) if fold(word) not in _OF_BIRTH]
+    def name_words(piece: str) -> list[str]:
+        words = [word for word in _WORD.findall(piece) if fold(word) not in _BIRTH_WORDS]
         return [word for word in words if word[0].isupper() or text.islower() or _has_surname([word])]
 
-    def is_next(so_far: str, between: str, piece: str) -> bool:
-        before, after = names(so_far), names(piece)
-        if before and between == "," and _WORD.fullmatch(so_far.strip()):  # "Normatov, Sherzod"
+    def is_next(so_far: str, separator: str, piece: str) -> bool:
+        before, after = name_words(so_far), name_words(piece)
+        if before and separator == "," and _WORD.fullmatch(so_far.strip()):  # "Normatov, Sherzod"
             return _has_surname(after) and (_has_surname(before) or len(after) > 1)
         return bool(before and after)
 
-    parts = _parts(text, is_next)
+    parts = _split_where(text, is_next)
     if len(parts) == 1:
         return [text]
-    asked = _("One person or two?") if len(parts) == 2 else _("One person or several?")
-    return parts if choose(asked, Unranked([_("one person"), " + ".join(parts)])) else [text]
+    question = _("One person or two?") if len(parts) == 2 else _("One person or several?")
+    return parts if choose(question, Unranked([_("one person"), " + ".join(parts)])) else [text]
 
 
 def _has_surname(words: list[str]) -> bool:
@@ -78,30 +78,30 @@ def _has_surname(words: list[str]) -> bool:
 
 
 def items_in(text: str) -> list[str]:
-    """The drugs of a line, if each has its own name, amount and unit; else the line.
+    """Split a line into drugs if each has its own name, amount and unit. Otherwise return it as one.
 
     >>> items_in("geroin 2,5 kg, kukun, 40 tabletka tramadol"), items_in("geroin 2 kg, 350 g")
     (['geroin 2,5 kg, kukun', '40 tabletka tramadol'], ['geroin 2 kg, 350 g'])
     """
-    parts = _parts(text, lambda so_far, _between, piece: names_a_drug(piece) and is_one_item(so_far))
+    parts = _split_where(text, lambda so_far, _between, piece: names_a_drug(piece) and is_one_item(so_far))
     return parts if len(parts) > 1 and is_one_item(parts[-1]) else [text]
 
 
 def plates_in(text: str) -> list[str]:
-    """The vehicles of a line, each with the words that follow its plate."""
-    return _parts(text, lambda so_far, _between, piece: bool(plates(so_far) and plates(piece)))
+    """Split a line into vehicles, each with the words that follow its plate."""
+    return _split_where(text, lambda so_far, _between, piece: bool(plates(so_far) and plates(piece)))
 
 
 def plate_and_words(text: str) -> tuple[str, str]:
-    """(the plate, the words beside it); (the text, "") unless it is one plate and words.
+    """Return (the plate, the words beside it), or (the text, "") unless the text is one plate with words.
 
     >>> plate_and_words("75 A 128 BB, white Nexia")
     ('75A128BB', 'white Nexia')
     """
-    found, words = plates(text), text.split()
-    for start in range(len(words)) if len(found) == 1 and len(text) <= _CHARS_MAX else ():
+    plate_keys, words = plates(text), text.split()
+    for start in range(len(words)) if len(plate_keys) == 1 and len(text) <= _CHARS_MAX else ():
         for end in range(start + 1, start + 1 + _PLATE_WORDS_MAX):
-            if plate_written(" ".join(words[start:end]).strip(",.:()")) == found[0]:
-                rest = " ".join([*words[:start], *words[end:]]).strip(" ,:-–—")
-                return (found[0], rest) if re.search(r"[^\W\d_]{3}", rest) else (text, "")
+            if plate_written(" ".join(words[start:end]).strip(",.:()")) == plate_keys[0]:
+                other_words = " ".join([*words[:start], *words[end:]]).strip(" ,:-–—")
+                return (plate_keys[0], other_words) if re.search(r"[^\W\d_]{3}", other_words) else (text, "")
     return text, ""

@@ -1,4 +1,4 @@
-"""At a terminal, turns units as a person names them into units that exist, asking where that is not certain."""
+"""Resolves units as a person names them to units that exist, and asks if that is not certain."""
 
 from collections.abc import Mapping, Sequence
 from difflib import get_close_matches
@@ -19,58 +19,71 @@ _OFFERED_MAX: Final = 20
 
 
 class UnitNames:
-    """The units of a network. own: the officer's, which is not offered."""
+    """The units of a network. The officer's unit `own` is never offered."""
 
     def __init__(self, node: Node, own: str = "") -> None:
         self.units = {row["unit"]: row["title"] for row in send(node, UnitsRequest())}
         self.agencies = agency_titles(node)
-        self._others = [unit for unit in self.units if unit != own]
+        self._other_units = [unit for unit in self.units if unit != own]
 
     def certain(self, text: str) -> list[str]:
-        """The units in a list, if each of its parts can mean only one; else none."""
-        found = [self._certain(phrase) for phrase in phrases(text)]
-        return [unit for units in found for unit in units] if all(found) else []
+        """Return the units in a typed list if each of its parts can mean only one, and otherwise an empty list."""
+        matches = [self._match_phrase(phrase) for phrase in phrases(text)]
+        return [unit for units in matches for unit in units] if all(matches) else []
 
     def meant(self, text: str) -> list[str]:
-        """The units in a list. An empty list, and each part that is not certain, is asked about."""
+        """Return the units in a typed list. Ask if the list is empty, and about each part that is not certain."""
         while not phrases(text):
-            if 0 < len(self._others) <= _OFFERED_MAX:
-                notify(Notice(_("Units: {names}").format(names=", ".join(self._others))))
+            if 0 < len(self._other_units) <= _OFFERED_MAX:
+                notify(Notice(_("Units: {names}").format(names=", ".join(self._other_units))))
             text = text_of([], _("To which units?"))
-        units = (unit for phrase in phrases(text) for unit in self._certain(phrase) or self._chosen(phrase))
+        units = (unit for phrase in phrases(text) for unit in self._match_phrase(phrase) or self._ask_which(phrase))
         return list(dict.fromkeys(units))
 
     def split(self, words: Sequence[str]) -> tuple[str, list[str]]:
-        """The words of a command line as (its units, its text): "imt-5 and imt-6" is no question to imt-5."""
+        """Split the words of a command line into (its units, its text). In "imt-5 and imt-6", all words are units."""
         if self.certain(" ".join(words)):
             return " ".join(words), []
         end = 1
         while True:
-            more = 1 if words[end - 1].endswith(",") else 2 if words[end:] and words[end].casefold() in AND else 0
-            if not more or end + more > len(words) or not self.certain(words[end + more - 1]):
+            next_unit_words = (
+                1 if words[end - 1].endswith(",") else 2 if words[end:] and words[end].casefold() in AND else 0
+            )
+            if (
+                not next_unit_words
+                or end + next_unit_words > len(words)
+                or not self.certain(words[end + next_unit_words - 1])
+            ):
                 return " ".join(words[:end]), [*words[end:]]
-            end += more
+            end += next_unit_words
 
-    def _certain(self, phrase: str) -> list[str]:
-        whole = units_called(phrase, self.units, self.agencies)
-        if whole:
-            return whole if len(whole) == 1 else []
+    def _match_phrase(self, phrase: str) -> list[str]:
+        """Return the one unit that a phrase means, or the units that it lists by name.
+
+        Return [] if it is not certain.
+        """
+        matches = units_called(phrase, self.units, self.agencies)
+        if matches:
+            return matches if len(matches) == 1 else []
         words = phrase.casefold().split()  # "customs imt-6" may be one unit or two, so only names go without commas
-        named = [units_called(word, dict.fromkeys(self.units, ""), {}) for word in words]
-        is_list = all(len(units) == 1 and not word.isalpha() for word, units in zip(words, named, strict=True))
-        return [units[0] for units in named] if is_list else []
+        matches_by_word = [units_called(word, dict.fromkeys(self.units, ""), {}) for word in words]
+        is_list = all(
+            len(units) == 1 and not word.isalpha() for word, units in zip(words, matches_by_word, strict=True)
+        )
+        return [units[0] for units in matches_by_word] if is_list else []
 
-    def _chosen(self, phrase: str) -> list[str]:
-        fitting = units_called(phrase, self.units, self.agencies)
-        offered = fitting or self._others
-        if len(offered) > _OFFERED_MAX:
-            offered = sorted(get_close_matches(phrase.casefold(), offered, _OFFERED_MAX, 0))
-        question = _("{name} may be several units. Which?") if fitting else _("No unit is called {name}. Which is it?")
-        options = Unranked([*(titled(unit, self.units) for unit in offered), _("type it again")])
-        at = choose(question.format(name=f"«{phrase}»"), options)
-        return [offered[at]] if at < len(offered) else self.meant("")
+    def _ask_which(self, phrase: str) -> list[str]:
+        """Ask which unit a phrase means. The person may type the units again instead."""
+        matches = units_called(phrase, self.units, self.agencies)
+        candidates = matches or self._other_units
+        if len(candidates) > _OFFERED_MAX:
+            candidates = sorted(get_close_matches(phrase.casefold(), candidates, _OFFERED_MAX, 0))
+        question = _("{name} may be several units. Which?") if matches else _("No unit is called {name}. Which is it?")
+        options = Unranked([*(titled(unit, self.units) for unit in candidates), _("type it again")])
+        index = choose(question.format(name=f"«{phrase}»"), options)
+        return [candidates[index]] if index < len(candidates) else self.meant("")
 
 
 def titled(name: str, titles: Mapping[str, str]) -> str:
-    """A unit or an agency in a list to choose from."""
+    """Return the label of a unit or an agency in a list of options: its name, and its title if it has one."""
     return f"{name} ({fit(titles[name], 40)})" if titles.get(name) else name

@@ -1,4 +1,4 @@
-"""The chunks of attached files, in the home or through the running node: for `attach` and `fetch`."""
+"""Attaches files to records and fetches them. Their chunks are in the home, or are reached through the node."""
 
 import mimetypes
 import re
@@ -39,11 +39,11 @@ from protocol.codec import Value
 from protocol.sealed_file import FILE_KEY_BYTES
 
 _POLL_S = 0.2
-_HASH = re.compile("[0-9a-fA-F]{64}")  # a key is as long
+_HASH = re.compile("[0-9a-fA-F]{64}")  # a file's key has the same length
 
 
-class _AtNode(FileStore):
-    """The chunks of a node whose folder is closed to this account: by way of the node."""
+class _NodeChunkStore(FileStore):
+    """A chunk store that goes through the node, for an account that cannot read the node's folder."""
 
     def __init__(self, home: Home, node: Node) -> None:
         super().__init__(home.files_path)
@@ -53,12 +53,12 @@ class _AtNode(FileStore):
         return self.read(known) is not None
 
     def read(self, known: bytes) -> bytes | None:
-        found = send(self._node, ChunkRequest(chunk=known))
-        return found if found is not None and sha256(found).digest() == known else None
+        content = send(self._node, ChunkRequest(chunk=known))
+        return content if content is not None and sha256(content).digest() == known else None
 
     def save_all(self, chunks: Mapping[bytes, bytes]) -> None:
-        for known, content in chunks.items():
-            if send(self._node, ChunkRequest(content=content)) != known:
+        for chunk_hash, content in chunks.items():
+            if send(self._node, ChunkRequest(content=content)) != chunk_hash:
                 raise not_understood()
 
     def pin(self, list_hash: bytes) -> None:
@@ -70,12 +70,12 @@ class _AtNode(FileStore):
 
 @contextmanager
 def open_chunks(home: Home) -> Iterator[FileStore]:
-    """A home's chunk store: direct, or through the node if this account cannot read the folder."""
+    """Open a home's chunk store directly, or through the node if this account cannot read the folder."""
     if not is_closed(home):
         yield FileStore(home.files_path)
         return
     with open_node(home) as node:
-        yield _AtNode(home, node)
+        yield _NodeChunkStore(home, node)
 
 
 def attach_file(session: Session, prefix: str, path: Path, name: str) -> WriteResult:
@@ -85,11 +85,11 @@ def attach_file(session: Session, prefix: str, path: Path, name: str) -> WriteRe
     target = target_of(session, prefix)
     key = None if target.readers is None else system_entropy(FILE_KEY_BYTES)
     with open_chunks(session.home) as store:
-        list_hash, size, whole = store.add_file(path, key)
+        list_hash, size, file_hash = store.add_file(path, key)
     fields: dict[str, Value] = {
         "name": name,
         "size": size,
-        "sha256": whole.hex(),
+        "sha256": file_hash.hex(),
         "chunks": list_hash.hex(),
         "media": mimetypes.guess_type(name)[0] or "application/octet-stream",
         **({"key": key.hex()} if key is not None else {}),
@@ -115,7 +115,7 @@ def transfer_notices(session: Session, size_bytes: int) -> list[Notice]:
 
 @dataclass(slots=True)
 class AttachedFile:
-    """An attachment, and how far it has come. here: its name in a folder."""
+    """An attachment, and the progress of its download. `here` is its safe, unique name in a local folder."""
 
     name: str
     here: str
@@ -123,12 +123,12 @@ class AttachedFile:
     list_hash: bytes
     whole: bytes  # its SHA-256
     size: int
-    key: bytes | None = None  # of a sealed one
-    missing: int = 1  # chunks, of `chunks`; at first the list of them
+    key: bytes | None = None  # of a sealed file
+    missing: int = 1  # how many of `chunks` are not here; at first, only their list is counted
     chunks: int = 1
-    path: Path | None = None  # where it stands now
+    path: Path | None = None  # where it was written
     problem: HamkorError | None = None
-    rate: int = 0  # bytes a second at which it is coming; 0: it is not, or that is not known
+    rate: int = 0  # the download's bytes a second; 0 if it is stalled or unknown
     was_present: bool = False  # the folder had this file already, so it was not written again
 
 
@@ -156,7 +156,7 @@ def fetch_files(session: Session, id_: str, *, folder: Path | None, name: str | 
         files = [file for file in attached_files(record) if name in (None, file.name, file.here)]
         if not files:
             raise UsageError("{id} has no such file", id=id_)
-        _bring(node, store, files, wait_s)
+        _download(node, store, files, wait_s)
         unheard = _unheard_nodes(node) if any(file.missing for file in files) else ()
         for file in files:
             if folder and not file.missing:
@@ -172,7 +172,7 @@ def read_attached(session: Session, id_: str, here: str, wait_s: int) -> bytes:
         file = next((file for file in files if file.here == here), None)
         if file is None:
             raise UsageError("{id} has no such file", id=id_)
-        _bring(node, store, [file], wait_s)
+        _download(node, store, [file], wait_s)
         if file.missing:
             raise file.problem or BusyError("{name} has not come yet; try again later", name=here)
         return b"".join(store.pieces(file.list_hash, file.whole, here, file.key))
@@ -197,49 +197,54 @@ def _unheard_nodes(node: Node) -> Sequence[SilentNode]:
 
 
 def attached_files(record: ShowAnswer) -> list[AttachedFile]:
-    """A record's files, the oldest first, each with a name of its own; one that several attached alike is one."""
+    """Return a record's files, oldest first, each with a unique local name. Identical attachments count as one."""
     rows = [row for row in record.get("files", []) if _is_described(row)]
     rows.sort(key=lambda row: (row["time_ms"], row["sha256"]))
     agency = record["author"]["agency"]
-    named = [Named(row["name"], row["sha256"].lower(), row["by"]["agency"] == agency, row["time_ms"]) for row in rows]
+    attachments = [
+        Named(row["name"], row["sha256"].lower(), row["by"]["agency"] == agency, row["time_ms"]) for row in rows
+    ]
     files: dict[str, AttachedFile] = {}
-    for row, here in zip(rows, names_here(named), strict=True):
-        chunks, whole = bytes.fromhex(row["chunks"]), bytes.fromhex(row["sha256"])
+    for row, local_name in zip(rows, names_here(attachments), strict=True):
+        list_hash, file_hash = bytes.fromhex(row["chunks"]), bytes.fromhex(row["sha256"])
         key = bytes.fromhex(row["key"]) if "key" in row else None
-        files.setdefault(here, AttachedFile(row["name"], here, row["by"]["agency"], chunks, whole, row["size"], key))
+        files.setdefault(
+            local_name,
+            AttachedFile(row["name"], local_name, row["by"]["agency"], list_hash, file_hash, row["size"], key),
+        )
     return list(files.values())
 
 
 def _is_described(row: FileRow) -> bool:
-    """Whether an attachment has the fields needed to fetch it. Any program may have written the step."""
-    whole = row.get("sha256")
-    known = all(isinstance(one, str) and _HASH.fullmatch(one) for one in (whole, row.get("key", whole)))
-    return known and isinstance(row.get("name"), str) and isinstance(row.get("size"), int)
+    """Return whether an attachment has the fields needed to fetch it. Any program may have written the step."""
+    file_hash = row.get("sha256")
+    has_hashes = all(isinstance(text, str) and _HASH.fullmatch(text) for text in (file_hash, row.get("key", file_hash)))
+    return has_hashes and isinstance(row.get("name"), str) and isinstance(row.get("size"), int)
 
 
-def _bring(node: Node, store: FileStore, files: Sequence[AttachedFile], wait_s: int) -> None:
-    """Fetch until all files are here, or nothing has arrived for `wait_s`, or `wait_s` per file has passed."""
-    start = moved = time.perf_counter()
+def _download(node: Node, store: FileStore, files: Sequence[AttachedFile], wait_s: int) -> None:
+    """Download until all files are here, or nothing has arrived for `wait_s`, or `wait_s` per file has passed."""
+    start = last_progress = time.perf_counter()
     last_missing = -1
     with progress(is_shown=node.running) as bar:
         while True:
             polled = time.perf_counter()
             pending = [file for file in files if file.missing and file.problem is None]
             for file in reversed(pending):  # the node downloads first what was requested last
-                _ask(node, store, file)
+                _poll_download(node, store, file)
             missing = sum(file.missing for file in files if file.problem is None)
             now = time.perf_counter()
             if missing != last_missing:
-                last_missing, moved = missing, now
+                last_missing, last_progress = missing, now
             count = sum(file.chunks for file in files)
             bar.count(count - missing, count)
-            if not missing or not node.running or now - moved > wait_s or now - start > wait_s * len(files):
+            if not missing or not node.running or now - last_progress > wait_s or now - start > wait_s * len(files):
                 return
             time.sleep(max(_POLL_S, now - polled))
 
 
-def _ask(node: Node, store: FileStore, file: AttachedFile) -> None:
-    """Want a file, and note how much of it is missing."""
+def _poll_download(node: Node, store: FileStore, file: AttachedFile) -> None:
+    """Have the node download a file, and record in `file` how much of it is missing."""
     try:
         if node.running:
             answer = send(node, FetchRequest(chunks=file.list_hash))

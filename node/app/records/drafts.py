@@ -1,4 +1,4 @@
-"""Save and restore the answers of a form that was not finished."""
+"""Saves and restores the answers of a form that was not finished."""
 
 from collections.abc import Iterator
 from typing import Any, Final
@@ -13,12 +13,12 @@ _DRAFTS_MAX: Final = 20
 
 
 def read_drafts(session: Session) -> dict[str, Value]:
-    """The officer's unsent forms, by the time when each was begun."""
+    """Return the officer's unsent forms, by the time in milliseconds at which each was begun."""
     return read_own(own_file(session, "drafts"))
 
 
 def drafts_of(session: Session, type_name: str) -> Iterator[Answers]:
-    """The unsent forms of one type, the latest first."""
+    """Yield the unsent forms of one record type, the latest first."""
     drafts: dict[str, Any] = read_drafts(session)
     for began, draft in sorted(drafts.items(), reverse=True):
         if isinstance(draft, dict) and draft.get("type") == type_name:
@@ -35,7 +35,7 @@ def drafts_of(session: Session, type_name: str) -> Iterator[Answers]:
 
 
 def keep(session: Session, answers: Answers, *, readers: Readers = None) -> None:
-    """Keep what was typed so far, unless it is to be sealed."""
+    """Save the answers so far as a draft, unless the record is to be sealed. Only the latest 20 drafts are kept."""
     if not answers.kept or not (answers.lines or answers.typed) or is_sealed(answers.given, readers=readers):
         return
     drafts = read_drafts(session)
@@ -54,7 +54,7 @@ def keep(session: Session, answers: Answers, *, readers: Readers = None) -> None
 
 
 def drop(session: Session, answers: Answers) -> None:
-    """Forget a draft: it is in the ledger now, or nobody wants it."""
+    """Delete the draft of these answers, once they are signed or discarded."""
     path, drafts = own_file(session, "drafts"), read_drafts(session)
     if drafts.pop(str(answers.began_ms), None) is not None:
         if drafts:

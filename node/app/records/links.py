@@ -1,4 +1,4 @@
-"""Link records, and declare two seizures to be one event."""
+"""Links records, and declares two seizures to be one event."""
 
 from collections.abc import Sequence
 
@@ -19,7 +19,7 @@ from protocol.frame import Draft
 
 
 def write_link(session: Session, prefix: str, other: str, relation: str, *, remove: bool) -> WriteResult:
-    """Write the step that links two records, or takes the link away."""
+    """Write the step that links the record `prefix` to the record `other`, or removes that link."""
     source = target_of(session, prefix, content=remove)
     refusal = told("{id} is sealed, and this link would reveal it in plain", id=other)
     target = target_of(session, other, sealed="" if source.mine is not None else refusal)

@@ -1,4 +1,4 @@
-"""Accept or decline other agencies' proposals, and settle conflicts."""
+"""Accepts or declines other agencies' proposals, and settles conflicts."""
 
 from keys.errors import UsageError
 from keys.translatable import told
@@ -9,22 +9,25 @@ from protocol.codec import Value
 
 
 def accept(session: Session, *, id_: str, decline: str | None) -> WriteResult:
-    """`accept`: make a proposal count, or decline it."""
+    """Accept a proposal, named by its own id or by its record's.
+
+    If `decline` is not None, decline it for that reason.
+    """
     target = target_of(session, id_, content=True)
-    chosen = [op for op in target.proposals if op == target.named] or list(target.proposals)
-    if not chosen:
+    candidates = [op for op in target.proposals if op == target.named] or list(target.proposals)
+    if not candidates:
         raise UsageError("{id} has no open proposals", id=id_)
-    if len(chosen) > 1:
-        ids = ", ".join(op[:10] for op in chosen)
+    if len(candidates) > 1:
+        ids = ", ".join(op[:10] for op in candidates)
         raise UsageError("{id} has several proposals; name one of: {ids}", id=id_, ids=ids)
     if session.key[1].agency != target.agency:
         raise UsageError("only officers of {agency}, whose record it is, answer proposals", agency=target.agency)
-    proposal = chosen[0]
+    proposal = candidates[0]
     if decline is not None:
         fields: dict[str, Value] = {"proposal": proposal, **({"reason": decline} if decline else {})}
         return write_step(session, target, "decline", fields, target.refs([], proposal))
     changed = target.proposals[proposal]["set"]
-    if not changed:  # to retract it
+    if not changed:  # the proposal is to retract the record
         raise UsageError(
             "this proposes to take the record back", hint=told("do so with hamkor retract, or use --decline")
         )
@@ -32,14 +35,16 @@ def accept(session: Session, *, id_: str, decline: str | None) -> WriteResult:
 
 
 def settle(session: Session, *, id_: str, take: list[str]) -> WriteResult:
-    """`conflicts ID --take FIELD=N`: settle a conflict by choosing one of its values."""
+    """Settle conflicts by keeping one value of each field. Each choice in `take` is FIELD=N, counted from 1."""
     target = target_of(session, id_, content=True)
     changed: dict[str, Value] = {}
     for choice in take:
         name, _equals, number = choice.partition("=")
         values = target.conflicting.get(name, ())
         if not number.isdigit() or not 1 <= int(number) <= len(values):
-            known = ", ".join(f"{field}=1..{len(found)}" for field, found in target.conflicting.items())
-            raise UsageError("{choice} names no value; the choices are: {known}", choice=choice, known=known or "-")
+            valid_choices = ", ".join(f"{field}=1..{len(versions)}" for field, versions in target.conflicting.items())
+            raise UsageError(
+                "{choice} names no value; the choices are: {known}", choice=choice, known=valid_choices or "-"
+            )
         changed[name] = values[int(number) - 1][1]
     return write_changes(session, target, "amend", changed)

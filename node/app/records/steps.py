@@ -1,4 +1,4 @@
-"""Comment on a record, retract it or restore it."""
+"""Comments on a record, retracts it or restores it."""
 
 from typing import Literal
 
@@ -51,9 +51,10 @@ def write_comment(session: Session, target: Target, text: Value) -> WriteResult:
 def retract(
     session: Session, *, id_: str, reason: list[str], undo: bool, hide: bool = False, keep_text: bool = False
 ) -> WriteResult:
-    """`retract`: the record stays and is shown as retracted.
+    """Retract a record, which stays in the ledger and is shown as retracted. With `undo`, restore it.
 
-    A sealed one is also hidden from other agencies. A script must ask for that: released ones send nothing new.
+    The text of a sealed record is also hidden from other agencies, unless `keep_text` is set. A script must ask for
+    that with `hide`, so that released scripts send nothing new.
     """
     target = target_of(session, id_)
     refs = target.refs([RETRACTED])

@@ -38,8 +38,8 @@ from protocol.schema import Problem, record_problems, step_problems, type_names,
 if TYPE_CHECKING:
     from node.client.sealed_access import Mine
 
-_FINDINGS: Final = ("attach", "comment")  # steps whose writer may have no other copy
-_WARNED: Final = "warned of erasure"  # in the officer's file
+_FINDING_STEPS: Final = ("attach", "comment")  # steps whose writer may have no other copy
+_WARNED_KEY: Final = "warned of erasure"  # in the officer's "seen" file
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,13 +49,13 @@ class Target:
     record: EntryId
     type: str
     agency: str
-    marked: str  # what its handling names
-    named: str  # the entry whose digits were given: the record, or a step on it
+    marked: str  # its handling mark; "" if it has none
+    named: str  # the entry whose id prefix was typed: the record, or a step on it
     live: Mapping[str, Sequence[str]]
     values: dict[str, Value]
     conflicting: Mapping[str, Sequence[Sequence[Value]]]
     proposals: Mapping[str, OpenProposal]
-    mine: "Mine | None" = None  # of a sealed record: what the officer's key opens
+    mine: "Mine | None" = None  # for a sealed record: the entries as the officer's key decrypts them
     readers: Definition | None = None  # its readers, for whom steps on it are sealed too
     unit: str = ""  # of its author
     to: Sequence[str] = ()  # the units that it is for
@@ -63,18 +63,18 @@ class Target:
 
     @property
     def is_secret(self) -> bool:
-        """Whether it is sealed or marked: then nothing typed about it is kept on the disk."""
+        """Whether the record is sealed or marked, so that nothing typed about it may be saved on disk."""
         return self.mine is not None or bool(self.marked)
 
     def refs(self, slots: Sequence[str], *more: str) -> tuple[EntryId, ...]:
-        """An operation's refs: the record, and the operations whose values it replaces."""
+        """Return an operation's refs: the record, the operations in `more`, and those that now hold these slots."""
         ids = [bytes.fromhex(op) for slot in slots for op in self.live.get(slot, ())]
         ids = [*(bytes.fromhex(op) for op in more), *ids]
         return tuple(EntryId(ref) for ref in [self.record, *dict.fromkeys(ids)][:REFS_MAX])
 
 
 def check(problems: Sequence[Problem], what: str) -> None:
-    """Tell every problem, then raise UsageError where there is any."""
+    """Show each problem, then raise UsageError if there are any. `what` is a record type, or "TYPE STEP"."""
     for problem in problems:
         notify(notice_of(problem.told))
     if problems:
@@ -89,40 +89,46 @@ def check(problems: Sequence[Problem], what: str) -> None:
 def write_records(
     session: Session, type_name: str, records: Sequence[tuple[Mapping[str, Value], Draft]], *, readers: Readers = None
 ) -> WriteResult:
-    """Write new records, (fields, draft), in plain or sealed as `--to` and their handling say."""
+    """Write new records, each given as (fields, draft). They are sealed if `readers` or their handling say so.
+
+    Seizures are first compared with those of other units. The ids are in the order of `records`.
+    """
     addressed = records if type_name in ADDRESSED else ()
     addressees = frozenset(unit for fields, _draft in addressed for unit in names(fields.get("to")))
     if type_name == "seizure":
-        from node.app.records.duplicates import TwinCheck  # not above: it loads the search index
+        from node.app.records.duplicates import TwinCheck  # imported late: it loads the search index
 
         records = TwinCheck(session, readers=readers).linked(records)
-    sealed = [is_sealed(fields, readers=readers) for fields, _draft in records]
-    if not any(sealed):
+    secrecy = [is_sealed(fields, readers=readers) for fields, _draft in records]
+    if not any(secrecy):
         if session.hit not in ("", "auto"):
             raise UsageError("--hit and --silent go with --to: what is in plain, every agency finds by itself")
         return WriteResult(tuple(session.write("record", [draft for _fields, draft in records])), addressees)
-    from node.app.sealing.seal import write_sealed  # not above: few commands seal
+    from node.app.sealing.seal import write_sealed  # imported late: few commands seal
 
-    hidden = write_sealed(
-        session, type_name, [one for one, closed in zip(records, sealed, strict=True) if closed], readers=readers
+    sealed_result = write_sealed(
+        session,
+        type_name,
+        [record for record, is_secret in zip(records, secrecy, strict=True) if is_secret],
+        readers=readers,
     )
-    plain = [draft for (_fields, draft), closed in zip(records, sealed, strict=True) if not closed]
-    ids = iter(hidden.ids), iter(session.write("record", plain) if plain else [])
-    in_order = tuple(next(ids[0] if closed else ids[1]) for closed in sealed)
-    return replace(hidden, ids=in_order, addressees=addressees | hidden.addressees)
+    plain_drafts = [draft for (_fields, draft), is_secret in zip(records, secrecy, strict=True) if not is_secret]
+    ids = iter(sealed_result.ids), iter(session.write("record", plain_drafts) if plain_drafts else [])
+    in_order = tuple(next(ids[0] if is_secret else ids[1]) for is_secret in secrecy)
+    return replace(sealed_result, ids=in_order, addressees=addressees | sealed_result.addressees)
 
 
 def tell_readers(session: Session, target: Target) -> None:
-    """Say at a terminal, before the officer decides to sign, that every agency reads a step on a plain record."""
+    """Tell a person, before they decide to sign, that every agency reads a step on an unsealed record."""
     if target.mine is None and can_ask() and not session.json:
         session.memory.readers_shown = _("Every agency will read it.")
         notify(Notice(session.memory.readers_shown))
 
 
 def write_steps(session: Session, target: Target, drafts: list[Draft]) -> WriteResult:
-    """Write steps on a record: on a sealed one for its readers."""
+    """Write steps on a record. If the record is sealed, they are sealed for its readers."""
     addressees = frozenset[str]()
-    if target.type in ADDRESSED:  # the sender's word is for the units, and theirs for the sender
+    if target.type in ADDRESSED:  # the sender's steps are for the addressees, and theirs for the sender
         units = target.to if session.key[1].unit == target.unit else [target.unit]
         addressees = frozenset(filter(None, units))
     if target.mine is None or target.readers is None:
@@ -138,8 +144,8 @@ def write_steps(session: Session, target: Target, drafts: list[Draft]) -> WriteR
 def _erasure_warning(session: Session, target: Target, drafts: list[Draft]) -> Iterator[None]:
     """Warn that what an officer adds to another agency's record is erased with it, until one such step is written."""
     is_due = can_ask() and not session.json and session.key[1].agency != target.agency
-    is_due = is_due and any(parse_step(body).step in _FINDINGS for _kind, body, _refs in drafts)
-    is_due = is_due and _WARNED not in read_own(own_file(session, "seen"))
+    is_due = is_due and any(parse_step(body).step in _FINDING_STEPS for _kind, body, _refs in drafts)
+    is_due = is_due and _WARNED_KEY not in read_own(own_file(session, "seen"))
     if is_due:
         risk = _("If {agency} erases this record, your comments, replies and files on it go too.")
         remedy = _("Keep your findings in a record of your own, and link the two.")
@@ -147,13 +153,13 @@ def _erasure_warning(session: Session, target: Target, drafts: list[Draft]) -> I
     yield
     if is_due:
         path = own_file(session, "seen")
-        write_own(path, read_own(path) | {_WARNED: True})
+        write_own(path, read_own(path) | {_WARNED_KEY: True})
 
 
 def write_sealed_step(
     session: Session, target: Target, step: str, fields: Mapping[str, Value], readers: list[str]
 ) -> WriteResult:
-    """Write a step on a plain record that only some can read. It changes nothing in the record (SPEC.md 10.1)."""
+    """Write a step that only `readers` can read on an unsealed record. It does not change the record (SPEC.md 10.1)."""
     from node.app.sealing.seal import write_sealed  # imported late: few commands seal
 
     return write_sealed(session, step, [({}, step_draft(target, step, fields))], readers=readers)
@@ -162,7 +168,7 @@ def write_sealed_step(
 def write_record(
     session: Session, type_name: str, fields: Mapping[str, Value], *, to_units: bool = False, readers: Readers = None
 ) -> WriteResult:
-    """Write one record of a type. to_units: it is refused where a unit that it is for does not exist."""
+    """Fill, check and write one record. An addressee that does not exist is a warning, or with `to_units` an error."""
     filled = whole_ids(session, type_name, fill_record(type_name, fields, session.key[1], wall_ms()))
     return write_filled_record(session, type_name, filled, to_units=to_units, readers=readers)
 
@@ -183,29 +189,31 @@ def write_filled_record(
 def write_step(
     session: Session, target: Target, step: str, fields: Mapping[str, Value], refs: tuple[EntryId, ...] = ()
 ) -> WriteResult:
-    """Write one step on a record."""
+    """Fit, check and write one step on a record. For a handover, a person may be asked which unit they mean."""
     may_ask = can_ask() and not (session.json or session.yes)
     if step == "give" and may_ask and isinstance(to := fields.get("to"), str):
-        fields = {**fields, "to": _receiver(session, to)}
+        fields = {**fields, "to": _resolve_receiver(session, to)}
     written = write_steps(session, target, [step_draft(target, step, fields, refs)])
     if step == "give":
         return replace(written, addressees=written.addressees.union(names(fields.get("to"))))
     return written
 
 
-def _receiver(session: Session, typed: str) -> str:
-    """The unit that a word such as "customs" means, if the person agrees: it may as well be an officer's name."""
-    from node.app.forms.unit_lookup import UnitNames  # not above: programs need none of it
+def _resolve_receiver(session: Session, typed_name: str) -> str:
+    """Return the unit that a word such as "customs" means, if the person agrees: it could also be an officer's name."""
+    from node.app.forms.unit_lookup import UnitNames  # imported late: scripts do not need it
 
     with session.node() as node:
-        units = UnitNames(node).certain(typed)
-    if len(units) != 1 or units[0] == typed:
-        return typed
-    return units[0] if agreed(_("Does {name} mean {unit}?").format(name=f"«{typed}»", unit=units[0])) else typed
+        units = UnitNames(node).certain(typed_name)
+    if len(units) != 1 or units[0] == typed_name:
+        return typed_name
+    return (
+        units[0] if agreed(_("Does {name} mean {unit}?").format(name=f"«{typed_name}»", unit=units[0])) else typed_name
+    )
 
 
 def step_draft(target: Target, step: str, fields: Mapping[str, Value], refs: tuple[EntryId, ...] = ()) -> Draft:
-    """A step that fits its schema, ready to be signed. Raises UsageError."""
+    """Fit a step to its schema and encode it for signing. Raises UsageError."""
     filled = fill_step(target.type, step, fields, wall_ms())
     check(step_problems(target.type, step, filled), f"{target.type} {step}")
     with misuse():
@@ -214,10 +222,11 @@ def step_draft(target: Target, step: str, fields: Mapping[str, Value], refs: tup
 
 
 def target_of(session: Session, prefix: str, *types: str, sealed: str = "", content: bool = False) -> Target:
-    """The record that has this id prefix, or whose step has it. types: the record types allowed.
+    """Return the record whose id, or the id of one of whose steps, begins with `prefix`. Raises HamkorError.
 
-    sealed: the reason to refuse a sealed record; if empty, steps on one are sealed for the same readers.
-    content: the record's content is needed. For a marked record, that is logged as a reading.
+    `types` are the record types that are allowed; by default, all.
+    `sealed` is the message with which to refuse a sealed record. If it is empty, the record is decrypted.
+    `content` asks for the record's fields. For a marked record, that is logged as a reading.
     """
     request = RecordRequest(prefix=digits(prefix))
     with session.node() as node:
@@ -246,7 +255,7 @@ def target_of(session: Session, prefix: str, *types: str, sealed: str = "", cont
 
 
 def shown_target(session: Session, *, id_: str) -> Target:
-    """The record that a command shows before it is changed: a marked one for a purpose, which is asked for."""
+    """Return a record whose content is shown before it is changed. If it is marked, ask for the purpose."""
     target = target_of(session, id_)
     if not target.marked or target.mine is not None:
         return target
@@ -256,7 +265,7 @@ def shown_target(session: Session, *, id_: str) -> Target:
 
 
 def find_target(node: Node, prefix: str) -> Target:
-    """Like `target_of`, with a node at hand; for programs that were written against 0.1."""
+    """Return the unsealed record with this id prefix from an open node. For programs that were written against 0.1."""
     answer = send(node, RecordRequest(prefix=digits(prefix)))
     if answer is None:
         raise LocalError("no entry here begins with {id}", id=prefix, hint=told("look for it with: hamkor find WORDS"))
@@ -294,9 +303,9 @@ def write_changes(
         set_fields = whole_ids(session, target.type, set_fields)
         changed = {**dict.fromkeys(name for name, value in changed.items() if value is None), **set_fields}
         changed = keep_words(target.values, changed)
-        whole = {name: value for name, value in {**target.values, **changed}.items() if value is not None}
-        problems = record_problems(target.type, whole)
-        check([one for one in problems if re.split(r"[.\[]", one.field)[0] in changed], target.type)
+        merged = {name: value for name, value in {**target.values, **changed}.items() if value is not None}
+        problems = record_problems(target.type, merged)
+        check([problem for problem in problems if re.split(r"[.\[]", problem.field)[0] in changed], target.type)
     fields: dict[str, Value] = {"set": dict(changed)} | ({"proposal": proposal} if proposal else {})
     refs = target.refs([FIELD + name for name in changed], *([proposal] if proposal else []))
     with misuse():

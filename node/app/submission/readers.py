@@ -65,7 +65,7 @@ def complete_readers(session: Session, type_name: str, fields: Mapping[str, Valu
     """Return the readers that follow from a record's fields together with those that were named.
 
     The addressees of a sealed record can read it, unless --yes leaves nobody to confirm that. An exhibit of a sealed
-    seizure is sealed for the seizure's readers, since in plain it would reveal the seizure.
+    seizure is sealed for the seizure's readers, since unencrypted it would reveal the seizure.
     """
     if readers and isinstance(readers, list) and type_name in ADDRESSED and not session.yes:
         return [*dict.fromkeys([*names(fields.get("to")), *readers])]

@@ -1,4 +1,4 @@
-"""Keeps an editor's text in a file beside the officer's key until it is in the ledger, whatever fails."""
+"""Lets the person edit fields in their editor. The text is saved beside their key until it is signed."""
 
 import json
 import os
@@ -25,7 +25,7 @@ _BYTES_MAX = 1 << 24
 
 
 class Typed:
-    """One editor text. before: the unsent text from the last time, or ""."""
+    """The file that holds one editor text. `before` is the unsent text from the last time, or ""."""
 
     def __init__(self, path: Path) -> None:
         self.path = path
@@ -34,21 +34,21 @@ class Typed:
             self.before = file.read(_BYTES_MAX)
 
     def edit(self, text: str) -> str:
-        """The text as the editor leaves it. Raises LocalError where that fails."""
+        """Open the editor on a text, and return what was saved. Raises LocalError if the editor fails."""
         editor = os.environ.get("VISUAL") or os.environ.get("EDITOR") or "vi"
         try:
             replace_file(self.path, text.encode())
             status = subprocess.run([*shlex.split(editor), str(self.path)], check=False).returncode
-            found = self.path.read_text(encoding="utf-8")
+            edited_text = self.path.read_text(encoding="utf-8")
         except UnicodeDecodeError:
             raise LocalError("{path} is not UTF-8 text", path=self.path) from None
         except OSError as error:
             raise LocalError("the editor {editor} cannot be run: {why}", editor=editor, why=error) from None
-        if found == text and not self.before:
+        if edited_text == text and not self.before:
             self.forget()
         if status != 0:
             raise LocalError("the editor ended with {status}; nothing was written", status=status)
-        return found
+        return edited_text
 
     def forget(self) -> None:
         """Delete the text, once it is written or abandoned."""
@@ -58,7 +58,7 @@ class Typed:
 
 @contextmanager
 def typed(session: Session, about: str) -> Iterator[Typed]:
-    """The editor text for a type or a record. If the block fails, the text is kept and its path is printed."""
+    """Yield the editor text for a type or a record. If the block fails, the text is kept and its path is printed."""
     text = Typed(own_file(session, f"{about}.json"))
     try:
         yield text
@@ -70,10 +70,10 @@ def typed(session: Session, about: str) -> Iterator[Typed]:
 
 
 def edited_fields(fields: Mapping[str, Value], about: list[str], typed: Typed | None = None) -> dict[str, Value]:
-    """The fields as a person leaves them in $VISUAL or $EDITOR, as JSON. Raises LocalError where they gave up.
+    """Return the fields as the person saves them in $VISUAL or $EDITOR, as JSON. Raises LocalError if they give up.
 
-    about: lines of explanation; lines that begin with '#' are dropped.
-    typed: keeps the text, so that an unsent draft is offered again; None: keep nothing.
+    `about` holds lines of explanation, which are shown as comments: lines that begin with '#' are dropped.
+    `typed` saves the text, so that an unsent one is offered again. With None, nothing is saved.
     Invalid JSON reopens the editor with the mistake named, until it is valid or left unchanged.
     """
     if typed is None:
@@ -81,31 +81,33 @@ def edited_fields(fields: Mapping[str, Value], about: list[str], typed: Typed | 
             return edited_fields(fields, about, Typed(Path(folder) / "fields.json"))
     lines = [json.dumps(fields, ensure_ascii=False, indent=2), "", *(f"# {line}" for line in about)]
     before = "\n".join(lines) + "\n"
-    if again := typed.before:
+    if unsent_text := typed.before:
         message = _("you typed this before and did not send it: save and quit to send it, or empty the file")
-        before = f"# {message}\n" + "\n".join(line for line in again.split("\n") if not line.startswith(f"# {message}"))
+        before = f"# {message}\n" + "\n".join(
+            line for line in unsent_text.split("\n") if not line.startswith(f"# {message}")
+        )
     while True:
         after = typed.edit(before)
         text = "\n".join(line for line in after.split("\n") if not line.lstrip().startswith("#"))
-        if (after == before and not again) or not text.strip():
+        if (after == before and not unsent_text) or not text.strip():
             typed.forget()
             raise LocalError("nothing was changed; nothing was written")
         try:
             value = parse_json(text)
         except json.JSONDecodeError as error:
-            why = told("line {line} is not JSON: {why}; nothing was written", line=error.lineno, why=error.msg)
+            mistake = told("line {line} is not JSON: {why}; nothing was written", line=error.lineno, why=error.msg)
         else:
             if isinstance(value, dict):
                 return value
-            why = told("the fields are one JSON object; nothing was written")
+            mistake = told("the fields are one JSON object; nothing was written")
         if not sys.stdin.isatty():
-            raise UsageError(why)
-        again = ""
-        before = f"# {spoken(why)}\n{text.strip()}\n\n" + "".join(f"# {line}\n" for line in about)
+            raise UsageError(mistake)
+        unsent_text = ""
+        before = f"# {spoken(mistake)}\n{text.strip()}\n\n" + "".join(f"# {line}\n" for line in about)
 
 
 def editor_hints(type_name: str) -> list[str]:
-    """The comment lines that an editor shows above the fields of a type."""
+    """Return the comment lines that explain a type's fields in the editor."""
     schema = type_schema(type_name)
     lines = [_("Lines that begin with # are ignored. Save and quit to write; quit unchanged to cancel.")]
     for name, field in schema["properties"].items():

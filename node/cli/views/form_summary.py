@@ -15,26 +15,36 @@ _LABEL_CHARS_MAX: Final = 24
 
 
 def show_summary(questions: Sequence[Question], answers: Answers, *, with_given: bool) -> list[tuple[Question, int]]:
-    """Print it. Returns for each number from 1 its question and which of its answers; one past the last adds one.
+    """Print the summary. Return, for each of its numbers from 1, the question and the index of the answer.
 
-    with_given: also the fields of the command line, which have no number.
+    An index past the last answer stands for adding one. With `with_given`, the fields of the command line are printed
+    too, without numbers.
     """
-    places = [(one, at) for one in questions for at in range(len(answers.values.get(one.name, ())))]
-    rows = [
-        (str(number), row_label(one.name), one.understood(answers.values[one.name][at]))
-        for number, (one, at) in enumerate(places, 1)
+    targets = [
+        (question, index) for question in questions for index in range(len(answers.values.get(question.name, ())))
     ]
-    given = [name for name in answers.given if with_given and not is_bookkeeping(name)]
-    rows += [("", row_label(name), code_label(name, answers.given[name])) for name in given]
+    rows = [
+        (str(number), row_label(question.name), question.understood(answers.values[question.name][index]))
+        for number, (question, index) in enumerate(targets, 1)
+    ]
+    given_names = [name for name in answers.given if with_given and not is_bookkeeping(name)]
+    rows += [("", row_label(name), code_label(name, answers.given[name])) for name in given_names]
     width = min(max((len(name) for _number, name, _text in rows), default=0), _LABEL_CHARS_MAX)
     note("-" * min(room(), 62))
     for number, name, text in rows:
-        start = f"{number:>3} {name + ':':<{width + 1}} "
-        for part in wrap(short_ids(safe(text)), max(room() - len(start), 20)):
-            note(start + bold(part))
-            start = " " * len(start)
-    free = [one for one in questions if not answers.is_given(one) and (one.many or not answers.values.get(one.name))]
-    words = [f"{number} {row_label(one.name)}".replace(" ", "\xa0") for number, one in enumerate(free, len(places) + 1)]
-    for part in wrap(f"{_('To add:')} {', '.join(words)}", room(), subsequent_indent="  ") if free else ():
+        prefix = f"{number:>3} {name + ':':<{width + 1}} "
+        for part in wrap(short_ids(safe(text)), max(room() - len(prefix), 20)):
+            note(prefix + bold(part))
+            prefix = " " * len(prefix)
+    open_questions = [
+        question
+        for question in questions
+        if not answers.is_given(question) and (question.many or not answers.values.get(question.name))
+    ]
+    choices = [
+        f"{number} {row_label(question.name)}".replace(" ", "\xa0")
+        for number, question in enumerate(open_questions, len(targets) + 1)
+    ]
+    for part in wrap(f"{_('To add:')} {', '.join(choices)}", room(), subsequent_indent="  ") if open_questions else ():
         note(part.replace("\xa0", " "))
-    return places + [(one, len(answers.values.get(one.name, ()))) for one in free]
+    return targets + [(question, len(answers.values.get(question.name, ()))) for question in open_questions]

@@ -1,4 +1,4 @@
-"""Writing a record of any type, and correcting one: the questions and the drafts of `hamkor new` and `hamkor fix`."""
+"""The form that writes a record of any type or corrects one. It shares its questions and drafts with `hamkor new`."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
@@ -33,7 +33,7 @@ from node.web.core.request import PageCall
 from node.web.screens.files import open_uploads
 from protocol.schema import resolve, type_schema
 
-_FIRST: Final = {  # of long forms, what is asked at once; the rest is folded
+_UNFOLDED_FIELDS: Final = {  # what a long form shows at once; the other fields are folded away
     "alert": ("to", "instruction", "targets", "valid_until"),
     "rfi": ("to", "question", "urgency"),
     "intel": ("narrative", "report_no", "source_grade", "info_grade", "vehicles", "phones", "persons"),
@@ -42,21 +42,24 @@ _Lines = Mapping[str, Sequence[FormLine]]
 
 
 def new(call: PageCall) -> Response:
-    """An empty form, or the draft that the address names."""
+    """Show an empty form, or the draft that the address names."""
     type_name = call.part("type")
-    questions = _questions(type_name)
+    questions = _list_questions(type_name)
     drafts = {str(draft.began_ms): draft for draft in drafts_of(call.session, type_name)}
     draft = drafts.pop(call.part("draft"), None)
     if draft is None:
-        began_ms = call.shift.last_draft_ms = max(wall_ms(), call.shift.last_draft_ms + 1)  # exercise clocks may stand
+        began_ms = call.shift.last_draft_ms = max(
+            wall_ms(), call.shift.last_draft_ms + 1
+        )  # an exercise's clock may be stopped
         draft = Answers(type_name, began_ms=began_ms)
-        texts = _usual(call, draft)
+        texts = _default_texts(call, draft)
     else:
-        given = current_answers(type_name, draft.given, questions).lines  # on a command line
+        command_line_texts = current_answers(type_name, draft.given, questions).lines  # on a command line
         texts = {
-            question.name: texts_of(call.session, draft, question) or given[question.name] for question in questions
+            question.name: texts_of(call.session, draft, question) or command_line_texts[question.name]
+            for question in questions
         }
-    return _form(
+    return _render_form(
         call,
         type_name,
         texts,
@@ -72,24 +75,26 @@ def new(call: PageCall) -> Response:
 
 
 def read_line(call: PageCall) -> Response:
-    """What one line means, and what is known of the plate, phone or person in it."""
+    """Answer with what one line means, and with the earlier records of the plate, phone or person in it."""
     type_name = call.part("type")
-    question = next((one for one in _questions(type_name) if one.name == call.field("name")), None)
+    question = next(
+        (candidate for candidate in _list_questions(type_name) if candidate.name == call.field("name")), None
+    )
     if question is None:
         return call.not_found()
     line = read(call.session, Answers(type_name), question, call.field("text"), call.field("chosen"))
     if line.is_open and not call.field("finished"):
         return JSONResponse({"html": ""})
     meanings = [short_ids(question.understood(value)) for _text, value in line.parts]
-    known = {text: known_as(call.session, question.about, text) for text in meanings if question.about}
+    prior_records = {text: known_as(call.session, question.about, text) for text in meanings if question.about}
     remarks = [remark for text, _value in line.parts if (remark := describe_plate_words(type_name, question, text))]
-    html = render("reading", line=line, meaning="; ".join(meanings), known=known)
+    html = render("reading", line=line, meaning="; ".join(meanings), known=prior_records)
     return JSONResponse({"html": html, "remarks": remarks})
 
 
 def keep_draft(call: PageCall) -> Response:
-    """Keep what was typed beside the officer's key. What is to be sealed leaves no draft."""
-    answers, _lines = _typed(call)
+    """Save what was typed beside the officer's key. A record that is or may be sealed leaves no draft."""
+    answers, _lines = _parse_form(call)
     readers = _named_readers(call)
     is_secret = call.field(":sealed") or is_sealed(answers.given, readers=readers)
     if is_secret or must_choose_readers(answers, readers) or call.shift.sent_forms.get(str(answers.began_ms)):
@@ -100,65 +105,68 @@ def keep_draft(call: PageCall) -> Response:
 
 
 def drop_draft(call: PageCall) -> Response:
-    """Throw a draft away."""
+    """Delete a draft."""
     drop(call.session, Answers(call.part("type"), began_ms=call.number(":began")))
     return call.go(call.back())
 
 
 def write(call: PageCall) -> Response:
-    """Sign a new record with its files, and lead to it."""
-    session, (answers, lines) = call.session, _typed(call)
-    questions, record = _questions(answers.type), ""
+    """Sign a new record with its files, and go to its screen."""
+    session, (answers, lines) = call.session, _parse_form(call)
+    questions, record = _list_questions(answers.type), ""
     add_implied_answers(session, questions, answers)  # so that a question which they answer is not reported as open
 
     def sign() -> WriteResult:
         nonlocal record
         with open_uploads(call) as files:
-            written = submit_form(session, questions, answers, readers=_readers(call, answers), files=files).written
+            written = submit_form(
+                session, questions, answers, readers=_require_readers(call, answers), files=files
+            ).written
         record = written.ids[0].hex()
         call.shift.sent_forms.add(record, str(answers.began_ms))  # a draft that is still under way is not kept
         return written
 
-    return _first_open(answers, lines) or call.run(sign, lambda: f"/r/{record}")
+    return _refuse_open_line(answers, lines) or call.run(sign, lambda: f"/r/{record}")
 
 
 def correction(call: PageCall) -> Response:
-    """The form with a record's fields in it."""
+    """Show the form filled with a record's fields."""
     id_ = digits(call.part("id"))
     target = target_of(call.session, id_, content=bool(call.session.why))
     if target.marked and not call.session.why:
         return call.go(f"/r/{id_}")
-    return _form(
+    return _render_form(
         call,
         target.type,
-        current_answers(target.type, target.values, _questions(target.type)).lines,
+        current_answers(target.type, target.values, _list_questions(target.type)).lines,
         target=target,
         token=call.shift.corrections.add(replace(target, mine=None)),
     )
 
 
 def correct(call: PageCall) -> Response:
-    """Sign what differs from the record as the form showed it. So a colleague's change meanwhile is not undone."""
-    seen = call.shift.corrections.get(call.field(":seen"))
-    if seen is None:
+    """Sign what differs from the record as the form showed it, so that a colleague's later change is not undone."""
+    original = call.shift.corrections.get(call.field(":seen"))
+    if original is None:
         raise UsageError("The record has changed meanwhile. Open it again.")
-    questions = _questions(seen.type)
-    before = current_answers(seen.type, seen.values, questions)
-    lines = _read_all(call, before)
+    questions = _list_questions(original.type)
+    before = current_answers(original.type, original.values, questions)
+    lines = _parse_lines(call, before)
     after = answers_from(before, lines)
 
     def sign() -> WriteResult:
         move_plate_words(questions, after)
         changed = differences(before.fields(questions), after.fields(questions))
-        target = replace(target_of(call.session, seen.record.hex()), live=seen.live, values=seen.values)
+        target = replace(target_of(call.session, original.record.hex()), live=original.live, values=original.values)
         return correct_record(call.session, target, changed)
 
-    return _first_open(after, lines) or call.run(sign, lambda: f"/r/{digits(call.part('id'))}")
+    return _refuse_open_line(after, lines) or call.run(sign, lambda: f"/r/{digits(call.part('id'))}")
 
 
-def _form(call: PageCall, type_name: str, texts: Mapping[str, Sequence[str]], **values: object) -> Response:
-    questions = {question.name: question for question in _questions(type_name)}
-    first = [questions.pop(name) for name in _FIRST.get(type_name, [*questions])]
+def _render_form(call: PageCall, type_name: str, texts: Mapping[str, Sequence[str]], **values: object) -> Response:
+    """Render a form whose inputs hold `texts`. `values` are passed on to the template."""
+    questions = {question.name: question for question in _list_questions(type_name)}
+    first = [questions.pop(name) for name in _UNFOLDED_FIELDS.get(type_name, [*questions])]
     rows = send(call.session, UnitsRequest()) if type_name in ADDRESSED else []
     units = {row["unit"]: row["title"] for row in sorted(rows, key=lambda row: row["unit"] == call.shift.owner.unit)}
     return call.screen(
@@ -173,41 +181,45 @@ def _form(call: PageCall, type_name: str, texts: Mapping[str, Sequence[str]], **
     )
 
 
-def _questions(type_name: str) -> list[Question]:
+def _list_questions(type_name: str) -> list[Question]:
+    """Return a type's questions, except that for photos: the page has a file picker instead."""
     return [question for question in questions_of(type_name, wall_ms()) if question.name != "photos"]
 
 
-def _usual(call: PageCall, empty: Answers) -> dict[str, list[str]]:
-    """The answers that an empty form begins with."""
-    usual = {
+def _default_texts(call: PageCall, empty: Answers) -> dict[str, list[str]]:
+    """Return the texts with which an empty form begins."""
+    defaults = {
         "seizure": {"seized_at": _("now")},
         "rfi": {"urgency": "normal"},
         "alert": {"kind": "alert", "status": "exercise" if call.workplace.home.exercise else "actual"},
     }.get(empty.type, {})
-    return {name: [text] for name, text in (implied(call.session, empty) | usual).items()}
+    return {name: [text] for name, text in (implied(call.session, empty) | defaults).items()}
 
 
-def _typed(call: PageCall) -> tuple[Answers, _Lines]:
-    """The form of a new record. Fields of its draft that no question asks for stay."""
+def _parse_form(call: PageCall) -> tuple[Answers, _Lines]:
+    """Parse the posted form of a new record. Fields of its draft that no question covers are kept."""
     type_name, began_ms = call.part("type"), call.number(":began")
-    given = next((draft.given for draft in drafts_of(call.session, type_name) if draft.began_ms == began_ms), {})
-    given = current_answers(type_name, given, _questions(type_name)).given
-    stated = given.pop("handling", None)
-    handling = {**(stated if isinstance(stated, dict) else {}), "tlp": call.field(":tlp")}
+    other_fields = next((draft.given for draft in drafts_of(call.session, type_name) if draft.began_ms == began_ms), {})
+    other_fields = current_answers(type_name, other_fields, _list_questions(type_name)).given
+    draft_handling = other_fields.pop("handling", None)
+    handling = {**(draft_handling if isinstance(draft_handling, dict) else {}), "tlp": call.field(":tlp")}
     if handling := {name: value for name, value in handling.items() if value}:
-        given["handling"] = {**handling}
-    empty = Answers(type_name, given=given, began_ms=began_ms, is_for_everybody=call.field(":choice") == EVERY_AGENCY)
-    lines = _read_all(call, empty)
+        other_fields["handling"] = {**handling}
+    empty = Answers(
+        type_name, given=other_fields, began_ms=began_ms, is_for_everybody=call.field(":choice") == EVERY_AGENCY
+    )
+    lines = _parse_lines(call, empty)
     return answers_from(empty, lines), lines
 
 
-def _read_all(call: PageCall, before: Answers) -> _Lines:
+def _parse_lines(call: PageCall, before: Answers) -> _Lines:
+    """Parse every input of the posted form, by question. A text that is in `before` keeps its value."""
     return {
         question.name: [
             read(call.session, before, question, text, chosen)
             for text, chosen in zip_longest(call.fields(question.name), call.fields(f":{question.name}"), fillvalue="")
         ]
-        for question in _questions(before.type)
+        for question in _list_questions(before.type)
     }
 
 
@@ -217,7 +229,7 @@ def _named_readers(call: PageCall) -> list[str]:
     return [*filter(None, (agency, call.field(":readers")))]
 
 
-def _readers(call: PageCall, answers: Answers) -> Readers:
+def _require_readers(call: PageCall, answers: Answers) -> Readers:
     """Return the readers that the form asks to seal the record for, or None. Raises UsageError if they are missing."""
     readers = _named_readers(call)
     if call.field(":sealed") and not readers and answers.type in ADDRESSED:
@@ -227,9 +239,9 @@ def _readers(call: PageCall, answers: Answers) -> Readers:
     return readers or None
 
 
-def _first_open(answers: Answers, lines: _Lines) -> Response | None:
-    """The first line that keeps the form from being signed."""
-    for question in _questions(answers.type):
+def _refuse_open_line(answers: Answers, lines: _Lines) -> Response | None:
+    """Return a response that points to the first line which prevents signing, or None if there is none."""
+    for question in _list_questions(answers.type):
         open_lines = [(index, line) for index, line in enumerate(lines[question.name]) if line.is_open]
         if question.needed and question.name not in answers.values:
             open_lines.append((0, FormLine("", problem=_("this is needed"))))

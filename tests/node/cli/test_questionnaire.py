@@ -230,7 +230,7 @@ def test_editor_comes_back_with_the_mistake_marked(desk, monkeypatch, tmp_path):
     monkeypatch.setattr(Typed, "edit", lambda _self, before: edit(before))
     monkeypatch.setattr(sys.stdin, "isatty", lambda: True, raising=False)
     owner = KeyOwner(SigningKey.from_seed(bytes(32)).public, "officer", "Tosheva", "scc", "imt-4")
-    assert add._edited("case", {"title": ""}, owner, Typed(tmp_path / "case")) == {"title": "Termiz"}
+    assert add._edit_until_valid("case", {"title": ""}, owner, Typed(tmp_path / "case")) == {"title": "Termiz"}
     assert "not JSON" in seen[1]
     assert '"title": "Termiz",}' in seen[1]
     assert ">>> deadline" in seen[2]

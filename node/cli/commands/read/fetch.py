@@ -13,7 +13,6 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `fetch`."""
     runs(parser, fetch, "hamkor fetch 3fa9c1d -o .")
     add_id(parser)
     parser.add_argument(

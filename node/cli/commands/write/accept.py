@@ -6,7 +6,6 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `accept`."""
     runs(parser, accept, "hamkor accept 3fa9c1d")
     parser.add_argument("id", help=_("the proposal, or the record where it has only one"))
     parser.add_argument("--decline", nargs="?", const="", metavar="REASON", help=_("let it lapse"))

@@ -28,11 +28,10 @@ from protocol.codec import Value
 from protocol.frame import Draft
 from protocol.schema import record_problems, type_schema
 
-_TABLES: Final = (".csv", ".tsv", ".xlsx", ".xls", ".ods")
+_TABLE_SUFFIXES: Final = (".csv", ".tsv", ".xlsx", ".xls", ".ods")
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `add`."""
     runs(
         parser,
         add,
@@ -59,9 +58,9 @@ def declare(parser: Parser) -> None:
 def add(
     session: Session, *, type_: str | None, fields: list[str], readers: Readers = None, file: str | None, edit: bool
 ) -> int | WriteResult:
-    """`add`: one record, or many from a file; nothing is written when any is wrong."""
+    """Write one record, or many from a file. If any of them is invalid, nothing is written."""
     if can_ask() or type_ is None:
-        from node.cli.commands.write.new import chosen_type, new  # not above: programs call `add` many times
+        from node.cli.commands.write.new import chosen_type, new  # imported late: scripts call `add` many times
 
         type_, fields = chosen_type(type_, fields)
         if not (file or edit or fields == ["-"] or session.json) and _lacks_fields(session, type_, fields):
@@ -71,46 +70,46 @@ def add(
     if _is_table(file=file, fields=fields):
         return _add_table(session, readers=readers, file=file, type_=type_)
     if edit:
-        template = _template(type_=type_, fields=fields, file=file)
+        template = _build_template(type_=type_, fields=fields, file=file)
         refuse_editor(sealed=is_sealed(template, readers=readers))
         with typed(session, type_) as text:
-            return write_record(session, type_, _edited(type_, template, owner, text), readers=readers)
+            return write_record(session, type_, _edit_until_valid(type_, template, owner, text), readers=readers)
     now_ms = wall_ms()
     records: list[tuple[Mapping[str, Value], Draft]] = []
-    for where, values in given_fields(empty=False, fields=fields, file=file):
-        filled = whole_ids(session, type_, fill_record(type_, values, owner, now_ms, typed=not where))
+    for position, values in given_fields(empty=False, fields=fields, file=file):
+        filled = whole_ids(session, type_, fill_record(type_, values, owner, now_ms, typed=not position))
         problems = record_problems(type_, filled)
-        if problems and where:
-            note(f"{where}:")
+        if problems and position:
+            note(f"{position}:")
         check(problems, type_)
         try:
             records.append((filled, ("record", encode_record(type_, filled), ())))
         except FormatError as error:
-            if not where:
+            if not position:
                 raise UsageError(error.told) from None
-            raise FormatError("{where}: {why}; nothing was written", where=where, why=error) from None
-    from node.app.reading.prior_records import tell_known  # it asks as a reader does
+            raise FormatError("{where}: {why}; nothing was written", where=position, why=error) from None
+    from node.app.reading.prior_records import tell_known  # imported late: it loads the code for reading
 
     tell_known(session, [values for values, _draft in records])
     return write_records(session, type_, records, readers=readers)
 
 
 def _lacks_fields(session: Session, type_name: str, words: list[str]) -> bool:
-    """Whether the command line leaves out a required field that the program cannot fill in."""
-    there = {*parse_fields(words), *fill_record(type_name, {}, session.key[1], 0)}
-    return not there.issuperset(type_schema(type_name)["required"])
+    """Return whether the command line leaves out a required field that the program cannot fill in."""
+    present_names = {*parse_fields(words), *fill_record(type_name, {}, session.key[1], 0)}
+    return not present_names.issuperset(type_schema(type_name)["required"])
 
 
 def _is_table(*, fields: list[str], file: str | None) -> bool:
-    """Whether the fields come as a table. Peeks at standard input without consuming it."""
+    """Return whether the fields come as a table. Peeks at standard input without consuming it."""
     if file == "-" or (file is None and fields == ["-"]):
         start = cast("BufferedReader", sys.stdin.buffer).peek().lstrip(b"\xef\xbb\xbf\xff\xfe\x00 \t\r\n")
         return start[:1] not in (b"", b"{", b"[")
-    return file is not None and Path(file).suffix.lower() in _TABLES
+    return file is not None and Path(file).suffix.lower() in _TABLE_SUFFIXES
 
 
 def _add_table(session: Session, *, type_: str, readers: Readers = None, file: str | None) -> int:
-    """`add TYPE --file TABLE`, which is `import TABLE --type TYPE`."""
+    """Run `add TYPE --file TABLE` as `import TABLE --type TYPE`."""
     from node.app.tables.import_rows import ImportOptions
     from node.cli.commands.import_export.import_ import import_file  # few files are tables
 
@@ -119,7 +118,7 @@ def _add_table(session: Session, *, type_: str, readers: Readers = None, file: s
     return import_file(session, file=Path(file or "-"), undo=None, options=ImportOptions(type=type_))
 
 
-def _edited(type_name: str, fields: dict[str, Value], owner: KeyOwner, text: Typed) -> dict[str, Value]:
+def _edit_until_valid(type_name: str, fields: dict[str, Value], owner: KeyOwner, text: Typed) -> dict[str, Value]:
     """Get the fields from an editor, reopening it with the mistakes named until they are valid."""
     mistakes: list[str] = []
     while True:
@@ -128,11 +127,11 @@ def _edited(type_name: str, fields: dict[str, Value], owner: KeyOwner, text: Typ
         problems = record_problems(type_name, fill_record(type_name, fields, owner, wall_ms()))
         if not problems or not sys.stdin.isatty():
             return fields
-        mistakes = [">>> " + _(one.template).format(**one.values) for one in problems]
+        mistakes = [">>> " + _(problem.template).format(**problem.values) for problem in problems]
 
 
-def _template(*, type_: str, fields: list[str], file: str | None) -> dict[str, Value]:
-    """The editor's initial content: the given fields, then the required ones, empty."""
-    given = given_fields(empty=True, fields=fields, file=file)[0][1]
+def _build_template(*, type_: str, fields: list[str], file: str | None) -> dict[str, Value]:
+    """Return the editor's initial fields: those of the command line, then the missing required ones, empty."""
+    typed_fields = given_fields(empty=True, fields=fields, file=file)[0][1]
     required: list[str] = type_schema(type_)["required"]
-    return given | {name: "" for name in required if name not in given and name != "counting_agency"}
+    return typed_fields | {name: "" for name in required if name not in typed_fields and name != "counting_agency"}

@@ -18,7 +18,6 @@ from protocol.schema import type_names
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `amend`."""
     runs(parser, amend, "hamkor amend 3fa9c1d 'items[0].amount=24.410' place='Sariosiyo posti'")
     add_id(parser)
     list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_("as for hamkor add"))
@@ -29,14 +28,14 @@ def declare(parser: Parser) -> None:
 
 
 def amend(session: Session, *, id_: str, fields: list[str], unset: list[str] | None, edit: bool) -> WriteResult:
-    """`amend`: change fields. By an officer of another agency it is a proposal."""
+    """Change a record's fields. From an officer of another agency, the change is a proposal."""
     target = shown_target(session, id_=id_) if edit else target_of(session, id_, content=True)
     if edit:
         refuse_editor(sealed=target.mine is not None)
-        stands = sha256(json.dumps(target.values, sort_keys=True, default=str).encode()).hexdigest()[:8]
+        version = sha256(json.dumps(target.values, sort_keys=True, default=str).encode()).hexdigest()[:8]
         with typed(
-            session, f"{target.record.hex()[:10]}-{stands}"
-        ) as text:  # it is of no use where others changed that
+            session, f"{target.record.hex()[:10]}-{version}"
+        ) as text:  # an unsent text is offered only for the same version of the record
             edited = edited_fields(
                 target.values, editor_hints(target.type) if target.type in type_names() else [], text
             )

@@ -12,7 +12,6 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `attach`."""
     runs(parser, attach, "hamkor attach 3fa9c1d foto.jpg")
     add_id(parser)
     parser.add_argument("file", type=Path, metavar="FILE")
@@ -21,7 +20,7 @@ def declare(parser: Parser) -> None:
 
 
 def attach(session: Session, *, id_: str, file: Path, name: str | None) -> WriteResult:
-    """`attach`: keep the file here, and name it in a step on the record."""
+    """Store the file at this node, and name it in a step on the record."""
     written = attach_file(session, id_, file, name or file.name)
     if sys.stderr.isatty():
         with suppress(OSError):  # the file has gone meanwhile: it is attached all the same

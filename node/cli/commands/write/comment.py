@@ -11,7 +11,6 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `comment`."""
     runs(parser, comment, "hamkor comment 3fa9c1d 'Two more packages in the spare wheel'")
     add_id(parser)
     list_of(parser, "text", str, "WORD", nargs="*")

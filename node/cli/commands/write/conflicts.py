@@ -20,7 +20,6 @@ from node.text.labels import in_words
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `conflicts`."""
     runs(parser, conflicts, "hamkor conflicts 3fa9c1d --take place=2")
     parser.add_argument("id", nargs="?", help=_("the first digits of its id"))
     parser.add_argument("--take", action="append", metavar="FIELD=N", help=_("the value to keep"))
@@ -29,7 +28,7 @@ def declare(parser: Parser) -> None:
 
 
 def conflicts(session: Session, *, id_: str | None, take: list[str] | None) -> int | WriteResult:
-    """`conflicts`: list conflicts and proposals, or settle one with --take. Exit 1 if there are none."""
+    """List conflicts and proposals, or settle one with --take. Exits with 1 if there are none."""
     if take:
         if id_ is None:
             raise UsageError("which record? give the first digits of its id")
@@ -46,10 +45,10 @@ def conflicts(session: Session, *, id_: str | None, take: list[str] | None) -> i
         return 0 if rows else 1
     for row in rows:
         say_row(f"{row['short']}  {type_shown(row)}  {row['agency']}  {masked_text(row) or in_words(row['summary'])}")
-        for name, values in row["conflicts"].items():
-            for number, said in enumerate(values, 1):
-                value = _("removed") if said.get("removed") else value_shown(name, said.get("value"))
-                say_row(f"    {name}={number}: {value}  ({who_of(said)}, {when(said['time_ms'])})")
+        for name, versions in row["conflicts"].items():
+            for number, version in enumerate(versions, 1):
+                value = _("removed") if version.get("removed") else value_shown(name, version.get("value"))
+                say_row(f"    {name}={number}: {value}  ({who_of(version)}, {when(version['time_ms'])})")
         for proposal in row["proposals"]:
             say(
                 "    "

@@ -27,11 +27,10 @@ from node.text.labels import value_text
 from protocol.codec import Value
 from protocol.schema import resolve, type_names, type_schema
 
-_LIST: Final = re.compile(r"([A-Za-z_]\w*)([+-])=(.*)", re.DOTALL)
+_LIST_EDIT: Final = re.compile(r"([A-Za-z_]\w*)([+-])=(.*)", re.DOTALL)
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `fix`."""
     runs(parser, fix, "hamkor fix 3fa9c1d 'suspects+=Karimov Olim' 'items[0].amount=24.41'")
     parser.add_argument("id", help=_("the first digits of its id"))
     list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_("as for hamkor add; without any it is asked for"))
@@ -42,15 +41,18 @@ def declare(parser: Parser) -> None:
 
 
 def fix(session: Session, *, id_: str, fields: list[str], unset: list[str] | None, edit: bool) -> WriteResult:
-    """`fix`: as `amend`, with `suspects+=NAME` and `suspects-=NAME`; without fields it asks."""
+    """Correct a record like `amend`, but also with `suspects+=NAME` and `suspects-=NAME`.
+
+    Without fields, show a form.
+    """
     if edit:
         return amend(session, edit=edit, id_=id_, fields=fields, unset=unset)
     target = shown_target(session, id_=id_)
     if fields or unset:
         changed = changes(target.type, fields, target.values) | dict.fromkeys(unset or [])
         if can_ask() and target.type in type_names():
-            weighed = {name: changed[name] for name in ("items", "net_mass_g") if changed.get(name) is not None}
-            changed |= fit(type_schema(target.type), weighed, wall_ms())
+            amount_fields = {name: changed[name] for name in ("items", "net_mass_g") if changed.get(name) is not None}
+            changed |= fit(type_schema(target.type), amount_fields, wall_ms())
     elif can_ask() and target.type in type_names():
         return _fix_by_questions(session, target)
     else:
@@ -59,9 +61,9 @@ def fix(session: Session, *, id_: str, fields: list[str], unset: list[str] | Non
 
 
 def _fix_by_questions(session: Session, target: Target) -> WriteResult:
-    """Ask for the changes, or go on with those that were not signed the last time."""
-    about = target.record.hex()
-    changed = unsigned(session, about)
+    """Ask for the changes, or offer those that were not signed the last time, and sign them."""
+    record_id = target.record.hex()
+    changed = unsigned(session, record_id)
     if isinstance(changed, dict):
         show_changes(target, changed)
         tell_readers(session, target)
@@ -70,63 +72,70 @@ def _fix_by_questions(session: Session, target: Target) -> WriteResult:
         and agreed(_("This correction was not sent. Send it now?"))
         and leaps_are_meant(target.values, changed)
     ):
-        keep_unsigned(session, about, None)
+        keep_unsigned(session, record_id, None)
         changed = _ask_changes(session, target)
-    with kept_until_signed(session, about, changed, secret=target.is_secret or not changed):
+    with kept_until_signed(session, record_id, changed, secret=target.is_secret or not changed):
         return correct_record(session, target, changed, is_reviewed=True)
 
 
 def changes(type_name: str, words: Sequence[str], now: Mapping[str, Value]) -> dict[str, Value]:
-    """The changed fields, each whole. Raises UsageError if an item to remove is not there."""
+    """Apply `name=`, `name+=` and `name-=` words to the fields `now`, and return the complete fields that change.
+
+    Raises UsageError if an item to remove is not there.
+    """
     changed: dict[str, Value] = {}
     for word in words:
-        found = _LIST.fullmatch(word)
-        known = {**now, **changed}
-        if found is None:
-            changed |= amended_fields([word], known)
+        match = _LIST_EDIT.fullmatch(word)
+        current_fields = {**now, **changed}
+        if match is None:
+            changed |= amended_fields([word], current_fields)
             continue
-        name, sign, text = found.groups()
-        stands = known.get(name)
-        listed = list(stands) if isinstance(stands, list) else []
-        if sign == "+" and not isinstance(stands, list) and not _is_list(type_name, name):
-            changed[name] = f"{stands}\n{text}" if stands else text
+        name, sign, text = match.groups()
+        current_value = current_fields.get(name)
+        elements = list(current_value) if isinstance(current_value, list) else []
+        if sign == "+" and not isinstance(current_value, list) and not _is_list(type_name, name):
+            changed[name] = f"{current_value}\n{text}" if current_value else text
         elif sign == "+":
-            changed[name] = [*listed, text]
+            changed[name] = [*elements, text]
         else:
-            changed[name] = _without(type_name, name, listed, text) or None
+            changed[name] = _remove_from_list(type_name, name, elements, text) or None
     return changed
 
 
-def _without(type_name: str, name: str, listed: Sequence[Value], text: str) -> list[Value]:
-    """The items without those that equal or contain `text`, such as a name or a drug. Raises UsageError."""
-    meant = _as_stored(type_name, name, text)
-    left = [item for item in listed if item != meant and fold(value_text(item)) != fold(text)]
-    if len(left) < len(listed):
-        return left
-    left = [item for item in listed if not (isinstance(item, dict) and _has(item, text))]
-    values = "; ".join(map(value_text, listed)) or "-"
-    if len(left) == len(listed):
-        raise UsageError("{name} has no {text}; it has: {values}", name=name, text=repr(text), values=values)
-    if len(left) < len(listed) - 1:
+def _remove_from_list(type_name: str, name: str, elements: Sequence[Value], text: str) -> list[Value]:
+    """Return the list without the elements that equal `text`, or else without the one that has it as a part.
+
+    A part is, for example, a person's name or a drug. Raises UsageError if it matches no element, or several.
+    """
+    stored_form = _to_stored_form(type_name, name, text)
+    remaining = [element for element in elements if element != stored_form and fold(value_text(element)) != fold(text)]
+    if len(remaining) < len(elements):
+        return remaining
+    remaining = [element for element in elements if not (isinstance(element, dict) and _has_part(element, text))]
+    listing = "; ".join(map(value_text, elements)) or "-"
+    if len(remaining) == len(elements):
+        raise UsageError("{name} has no {text}; it has: {values}", name=name, text=repr(text), values=listing)
+    if len(remaining) < len(elements) - 1:
         raise UsageError(
-            "{name}: {text} may mean several of these: {values}", name=name, text=repr(text), values=values
+            "{name}: {text} may mean several of these: {values}", name=name, text=repr(text), values=listing
         )
-    return left
+    return remaining
 
 
-def _as_stored(type_name: str, name: str, text: str) -> Value:
-    """The stored form of a list item: a plate without spaces, a phone with its country."""
+def _to_stored_form(type_name: str, name: str, text: str) -> Value:
+    """Return the stored form of a list item: a plate without spaces, or a phone number with its country code."""
     if not _is_list(type_name, name):
         return text
     try:
-        found = fit(type_schema(type_name), {name: [text]}, 0)[name]
+        fitted = fit(type_schema(type_name), {name: [text]}, 0)[name]
     except UsageError:  # only part of an item, such as the name of a drug
         return text
-    return found[0] if isinstance(found, list) else text
+    return fitted[0] if isinstance(fitted, list) else text
 
 
-def _has(item: Mapping[str, Value], text: str) -> bool:
-    return any(fold(str(part)) == fold(text) or part == substance_of(text) for part in item.values())
+def _has_part(element: Mapping[str, Value], text: str) -> bool:
+    """Return whether one of an object's values equals `text`, or is the code of the drug that `text` names."""
+    return any(fold(str(part)) == fold(text) or part == substance_of(text) for part in element.values())
 
 
 def _is_list(type_name: str, name: str) -> bool:
@@ -136,25 +145,25 @@ def _is_list(type_name: str, name: str) -> bool:
 
 def _ask_changes(session: Session, target: Target) -> dict[str, Value]:
     """Let the user edit the current answers, and return the changed fields."""
-    type_name, now = target.type, target.values
+    type_name, current_fields = target.type, target.values
     questions = [question for question in questions_of(type_name, wall_ms()) if question.name != "photos"]
-    answers = current_answers(type_name, now, questions)
+    answers = current_answers(type_name, current_fields, questions)
 
-    def tell() -> None:
-        if so_far := differences(now, answers.fields(questions)):
-            show_changes(target, so_far)
+    def show_pending_changes() -> None:
+        if pending := differences(current_fields, answers.fields(questions)):
+            show_changes(target, pending)
         else:
             note(_("Type the number of the line that you want to correct. The earlier text stays in the history."))
         note(_("Attached files stay."))
         tell_readers(session, target)
 
     try:
-        review(session, questions, answers, tell, is_new=False)
-        while not leaps_are_meant(now, answers.fields(questions)):
-            review(session, questions, answers, tell, is_new=False)
+        review(session, questions, answers, show_pending_changes, is_new=False)
+        while not leaps_are_meant(current_fields, answers.fields(questions)):
+            review(session, questions, answers, show_pending_changes, is_new=False)
     except (KeyboardInterrupt, EOFError):
-        so_far = differences(now, answers.fields(questions))
-        with kept_until_signed(session, target.record.hex(), so_far, secret=target.is_secret or not so_far):
+        pending = differences(current_fields, answers.fields(questions))
+        with kept_until_signed(session, target.record.hex(), pending, secret=target.is_secret or not pending):
             note("")
             raise KeyboardInterrupt from None
-    return differences(now, answers.fields(questions))
+    return differences(current_fields, answers.fields(questions))

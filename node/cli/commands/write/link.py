@@ -8,7 +8,6 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `link`."""
     runs(parser, link, "hamkor link 3fa9c1d 77be012 --relation part_of")
     add_id(parser)
     add_id(parser, "to")
@@ -18,5 +17,5 @@ def declare(parser: Parser) -> None:
 
 
 def link(session: Session, *, id_: str, to: str, relation: str, remove: bool) -> WriteResult:
-    """`link`."""
+    """Link a record to another, or remove that link."""
     return write_link(session, id_, to, relation, remove=remove)

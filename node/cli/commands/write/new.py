@@ -31,11 +31,19 @@ from node.text.i18n import _, spoken
 from node.text.labels import type_label
 from protocol.schema import record_problems, type_names
 
-_USUAL: Final = ("intel", "seizure", "person", "vehicle", "phone", "document", "location", "evidence")  # offered first
+_COMMON_TYPES: Final = (
+    "intel",
+    "seizure",
+    "person",
+    "vehicle",
+    "phone",
+    "document",
+    "location",
+    "evidence",
+)  # offered first
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `new`."""
     runs(parser, new, "hamkor new person")
     nargs = "?" if can_ask() else None
     parser.add_argument("type", nargs=nargs, help=_("such as person, vehicle, intel; see: hamkor types"))
@@ -55,9 +63,9 @@ def declare(parser: Parser) -> None:
 
 
 def _resume_draft(session: Session, questions: Sequence[Question], *, type_: str) -> Answers | None:
-    """The last draft of this type that was not sent, where the officer wants to go on with it."""
+    """Offer the unsent drafts of this type, the latest first. Return the one that the officer continues, or None."""
     for answers in drafts_of(session, type_):
-        _note_whole(
+        _print_wrapped(
             _("Not sent, from {time}: {text}").format(time=when(answers.began_ms), text=told(answers, questions) or "-")
         )
         if agreed(_("Go on with it?")):
@@ -68,11 +76,11 @@ def _resume_draft(session: Session, questions: Sequence[Question], *, type_: str
 
 
 def chosen_type(type_name: str | None, fields: list[str]) -> tuple[str, list[str]]:
-    """(type, fields) of a command line. At a terminal, a type that is missing is asked for."""
+    """Return (type, fields) of a command line. At a terminal, ask for the type if it is missing."""
     if type_name is not None and "=" in type_name and can_ask():
         fields, type_name = [type_name, *fields], None
     if type_name is None:
-        names = list(dict.fromkeys([*_USUAL, *type_names()]))
+        names = list(dict.fromkeys([*_COMMON_TYPES, *type_names()]))
         type_name = names[choose(_("What do you want to write?"), Unranked(map(type_label, names)))]
     return type_name, fields
 
@@ -80,15 +88,15 @@ def chosen_type(type_name: str | None, fields: list[str]) -> tuple[str, list[str
 def new(
     session: Session, *, fields: list[str], photo: list[Path], type_: str | None, readers: Readers = None
 ) -> int | WriteResult:
-    """`seizure`, `new`: ask, show what was understood, sign and send. Fields on the line are not asked for."""
+    """Write a record through its form, for `new` and `seizure`. If the command line is complete, nothing is asked."""
     owner, now_ms = session.key[1], wall_ms()
     type_, fields = chosen_type(type_, fields)
-    given = parse_fields(fields)
-    filled = fill_record(type_, given, owner, now_ms)
-    if not can_ask() or (given and not record_problems(type_, filled)):
+    typed_fields = parse_fields(fields)
+    filled = fill_record(type_, typed_fields, owner, now_ms)
+    if not can_ask() or (typed_fields and not record_problems(type_, filled)):
         files = _to_form_files([path.resolve() for path in photo])
         return _to_outcome(session, submit_fields(session, type_, filled, readers=readers, files=files))
-    answers = Answers(type_, given=filled if given else {}, began_ms=now_ms)
+    answers = Answers(type_, given=filled if typed_fields else {}, began_ms=now_ms)
     if photo:
         answers.lines["photos"] = [str(path) for path in photo]
         answers.values["photos"] = [photo_of(str(path)) for path in photo]
@@ -96,21 +104,26 @@ def new(
 
 
 def write_form(session: Session, answers: Answers, *, readers: Readers = None) -> int | WriteResult:
-    """Ask for what these answers lack, show all, sign and send. Where nothing is given yet, a draft is offered."""
+    """Ask for the missing answers, show the summary, and sign. If nothing is answered yet, offer to continue a draft.
+
+    Returns the written record, or an exit status: 130 if the officer stops, or that of a file that was not attached.
+    """
     type_, questions = answers.type, questions_of(answers.type, answers.began_ms)
-    wrong = record_problems(type_, answers.given)
-    check([one for one in wrong if re.split(r"[.\[]", one.field)[0] in answers.given], type_)  # no question mends it
-    is_open = not is_sealed(answers.given, readers=readers)
-    may_resume = is_open and not answers.given and "record" not in answers.values
+    problems = record_problems(type_, answers.given)
+    check(
+        [problem for problem in problems if re.split(r"[.\[]", problem.field)[0] in answers.given], type_
+    )  # no answer could fix these
+    is_plain = not is_sealed(answers.given, readers=readers)
+    may_resume = is_plain and not answers.given and "record" not in answers.values
     if may_resume and (draft := _resume_draft(session, questions, type_=type_)):
         answers = replace(draft, lines=draft.lines | answers.lines, values=draft.values | answers.values)
     readers = choose_readers(session, answers, readers)
     answers.given = {name: value for name, value in answers.given.items() if name != "counting_agency"}
     is_secret = is_sealed(answers.given, readers=readers)
     who_reads = describe_readers(session, type_, answers.given, readers)  # a wrong name shows before anything is typed
-    hint = _("For some only: Ctrl-C, then hamkor {command} --to WHO").format(command=_again(session, answers))
+    hint = _("For some only: Ctrl-C, then hamkor {command} --to WHO").format(command=_resume_command(session, answers))
     note(who_reads if is_secret or type_ == "intel" else f"{who_reads}\n{hint}")
-    _note_whole(
+    _print_wrapped(
         _("Enter: what is in [ ], else nothing.  =: what is in ( ).  <: back.  Ctrl-C: stop; a sealed one is not kept.")
         if is_secret
         else _("Enter: what is in [ ], else nothing.  =: what is in ( ).  <: back.  Ctrl-C: stop; it is kept.")
@@ -127,7 +140,7 @@ def write_form(session: Session, answers: Answers, *, readers: Readers = None) -
         note("")
         keep(session, answers, readers=readers)
         if answers.kept and (answers.lines or answers.typed) and not is_secret:
-            note(_("Kept; to go on: hamkor {command}").format(command=_again(session, answers)))
+            note(_("Kept; to go on: hamkor {command}").format(command=_resume_command(session, answers)))
         return 130
 
 
@@ -138,7 +151,7 @@ def _review_until_valid(session: Session, questions: Sequence[Question], answers
         fields = answers.fields(questions)
         all_readers = complete_readers(session, answers.type, fields, readers)
         session.memory.readers_shown = describe_readers(session, answers.type, fields, all_readers)
-        _note_whole(session.memory.readers_shown)
+        _print_wrapped(session.memory.readers_shown)
 
     while True:
         review(session, questions, answers, show_readers, readers=readers)
@@ -148,14 +161,14 @@ def _review_until_valid(session: Session, questions: Sequence[Question], answers
             alarm(spoken(error.told))
 
 
-def _note_whole(text: str) -> None:
-    """Text for the person, on as many lines as it needs."""
+def _print_wrapped(text: str) -> None:
+    """Print a text on standard error, with short ids and wrapped to the terminal's width."""
     for part in wrap(short_ids(text), room()):
         note(part)
 
 
-def _again(session: Session, answers: Answers) -> str:
-    """The command that goes on with a form."""
+def _resume_command(session: Session, answers: Answers) -> str:
+    """Return the command that continues a form, without "hamkor"."""
     return "seizure" if session.command == "seizure" else f"new {answers.type}"
 
 
@@ -172,7 +185,7 @@ def _submit_with_retries(
                 raise KeyboardInterrupt from None
         except HamkorError:
             if not is_sealed(answers.given, readers=readers):
-                command = _again(session, answers)
+                command = _resume_command(session, answers)
                 note(_("It is kept, and was not sent; to go on: hamkor {command}").format(command=command))
             raise
 

@@ -6,7 +6,6 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `retract`."""
     runs(parser, retract, "hamkor retract 3fa9c1d 'entered twice'")
     add_id(parser)
     list_of(parser, "reason", str, "WORD", nargs="*")

@@ -12,7 +12,6 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `same`."""
     runs(parser, same, "hamkor same 3fa9c1d 77be012")
     parser.add_argument("id", nargs="?", help=_("without ids it asks about each open pair of your agency"))
     parser.add_argument("other", nargs="?", help=_("the first digits of its id"))

@@ -9,7 +9,6 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `seizure`."""
     runs(parser, new, "hamkor seizure")
     parser.set_defaults(type="seizure")
     list_of(

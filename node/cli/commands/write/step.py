@@ -17,7 +17,6 @@ from protocol.schema import step_problems
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `step`."""
     runs(parser, step, "hamkor step 3fa9c1d grade source_grade=A info_grade=1 reason='two more sources'")
     add_id(parser)
     parser.add_argument("step", help=_("such as reply, ack, comment; see: hamkor types TYPE"))
@@ -26,21 +25,21 @@ def declare(parser: Parser) -> None:
 
 
 def step(session: Session, *, id_: str, step: str, fields: list[str], file: str | None) -> WriteResult:
-    """`step`: any step that the record's type has."""
+    """Write any step that the record's type has, or many from a file."""
     target = target_of(session, id_)
     if step in ("amend", "accept", "tag", "link", "retract", "attach", "tell"):
         raise UsageError("this step has its own command: hamkor {step} --help", step=step)
     if (target.type, step) == ("evidence", "give"):
         check_holder(session, target)
-    given = given_fields(empty=True, fields=fields, file=file)
-    if len(given) == 1:
-        return write_step(session, target, step, given[0][1])
+    entries = given_fields(empty=True, fields=fields, file=file)
+    if len(entries) == 1:
+        return write_step(session, target, step, entries[0][1])
     drafts: list[Draft] = []
-    for where, values in given:
+    for position, values in entries:
         filled = fill_step(target.type, step, values, wall_ms())
         problems = step_problems(target.type, step, filled)
         if problems:
-            note(f"{where}:")
+            note(f"{position}:")
         check(problems, f"{target.type} {step}")
         drafts.append(("step", encode_step(target.record, step, filled), (target.record,)))
     return write_steps(session, target, drafts)

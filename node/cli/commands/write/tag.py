@@ -11,7 +11,6 @@ from protocol.codec import Value
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `tag`."""
     runs(parser, tag, "hamkor tag 3fa9c1d konvoy sariosiyo --remove unclear")
     add_id(parser)
     list_of(parser, "tags", str, "WORD", nargs="*")
@@ -20,7 +19,7 @@ def declare(parser: Parser) -> None:
 
 
 def tag(session: Session, *, id_: str, tags: list[str], remove: list[str] | None) -> WriteResult:
-    """`tag`."""
+    """Add or remove a record's tags."""
     removed: list[str] = remove or []
     target = target_of(session, id_, content=bool(removed))
     if not tags and not removed:
