@@ -158,7 +158,6 @@ def item_of(text: str, choose: Choose, *, earlier: Sequence[Value] = ()) -> dict
     forms = {forms_by_word[fold(word)] for word in other_words if fold(word) in forms_by_word}
     name = " ".join(word for word in other_words if fold(word) not in forms_by_word).strip(" ,;:-")
     substance = _parse_substance(name, text, choose)
-    form = forms.pop() if len(forms) == 1 else _FORM_OF_UNIT.get(unit, "") if not forms else ""
     earlier_forms = {
         str(old_item.get("form"))
         for old_item in earlier
@@ -167,7 +166,14 @@ def item_of(text: str, choose: Choose, *, earlier: Sequence[Value] = ()) -> dict
     amount = number[0].replace(" ", "") if had_two_units else number_written(number[0], unit, choose)
     if amount is None:
         raise UsageError("{number} is no number; write 24.35 or 1250", number=number[0])
-    form = form or (earlier_forms.pop() if len(earlier_forms) == 1 and not forms else _ask_form(substance, choose))
+    if len(forms) == 1:
+        form = forms.pop()
+    elif not forms and unit in _FORM_OF_UNIT:
+        form = _FORM_OF_UNIT[unit]
+    elif not forms and len(earlier_forms) == 1:
+        form = earlier_forms.pop()
+    else:
+        form = _ask_form(substance, choose)
     return {"substance": substance, "form": form, "amount": amount, "unit": unit}
 
 
@@ -339,7 +345,9 @@ def date_written(text: str, choose: Choose, now_ms: int | None = None, tense: Te
     match = _PARTIAL_DATE.fullmatch(" ".join(text.split()))
     if match is not None:
         year, month = match["year"], match["month"]
-        return f"{year}-{int(month):02}" if month and 1 <= int(month) <= 12 else None if month else year
+        if not month:
+            return year
+        return f"{year}-{int(month):02}" if 1 <= int(month) <= 12 else None
     day = time_written(text, choose, now_ms, tense)
     return None if day is None else day[:10]
 

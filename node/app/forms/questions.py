@@ -279,9 +279,9 @@ def told(answers: Answers, questions: Sequence[Question]) -> str:
     for question in questions:
         values = answers.values.get(question.name, [])
         if question.name == "photos":
-            parts += (
-                [_("files: {names}").format(names=", ".join(path.name for path in answers.photos()))] if values else []
-            )
+            if values:
+                file_names = ", ".join(path.name for path in answers.photos())
+                parts.append(_("files: {names}").format(names=file_names))
         elif values:
             parts.append(", ".join(map(question.show, values)))
     return "; ".join(parts)

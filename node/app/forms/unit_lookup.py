@@ -46,16 +46,16 @@ class UnitNames:
             return " ".join(words), []
         end = 1
         while True:
-            next_unit_words = (
-                1 if words[end - 1].endswith(",") else 2 if words[end:] and words[end].casefold() in AND else 0
-            )
-            if (
-                not next_unit_words
-                or end + next_unit_words > len(words)
-                or not self.certain(words[end + next_unit_words - 1])
-            ):
-                return " ".join(words[:end]), [*words[end:]]
-            end += next_unit_words
+            if words[end - 1].endswith(","):
+                next_unit = end
+            elif end < len(words) and words[end].casefold() in AND:
+                next_unit = end + 1
+            else:
+                break
+            if next_unit >= len(words) or not self.certain(words[next_unit]):
+                break
+            end = next_unit + 1
+        return " ".join(words[:end]), [*words[end:]]
 
     def _match_phrase(self, phrase: str) -> list[str]:
         """Return the one unit that a phrase means, or the units that it lists by name.

@@ -1,9 +1,10 @@
 """Writes records and steps. Each is checked against its type's schema before it is signed."""
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
+from itertools import compress
 from typing import TYPE_CHECKING, Final, cast
 
 from keys.errors import LocalError, UsageError
@@ -86,6 +87,12 @@ def check(problems: Sequence[Problem], what: str) -> None:
         )
 
 
+def check_named_fields(type_name: str, fields: Mapping[str, Value], field_names: Container[str]) -> None:
+    """Check a record's fields like `check`, but ignore the problems outside the top-level fields that are named."""
+    problems = record_problems(type_name, fields)
+    check([problem for problem in problems if re.split(r"[.\[]", problem.field)[0] in field_names], type_name)
+
+
 def write_records(
     session: Session, type_name: str, records: Sequence[tuple[Mapping[str, Value], Draft]], *, readers: Readers = None
 ) -> WriteResult:
@@ -106,15 +113,12 @@ def write_records(
         return WriteResult(tuple(session.write("record", [draft for _fields, draft in records])), addressees)
     from node.app.sealing.seal import write_sealed  # imported late: few commands seal
 
-    sealed_result = write_sealed(
-        session,
-        type_name,
-        [record for record, is_secret in zip(records, secrecy, strict=True) if is_secret],
-        readers=readers,
-    )
+    secret_records = list(compress(records, secrecy))
     plain_drafts = [draft for (_fields, draft), is_secret in zip(records, secrecy, strict=True) if not is_secret]
-    ids = iter(sealed_result.ids), iter(session.write("record", plain_drafts) if plain_drafts else [])
-    in_order = tuple(next(ids[0] if is_secret else ids[1]) for is_secret in secrecy)
+    sealed_result = write_sealed(session, type_name, secret_records, readers=readers)
+    sealed_ids = iter(sealed_result.ids)
+    plain_ids = iter(session.write("record", plain_drafts) if plain_drafts else [])
+    in_order = tuple(next(sealed_ids if is_secret else plain_ids) for is_secret in secrecy)
     return replace(sealed_result, ids=in_order, addressees=addressees | sealed_result.addressees)
 
 
@@ -304,8 +308,7 @@ def write_changes(
         changed = {**dict.fromkeys(name for name, value in changed.items() if value is None), **set_fields}
         changed = keep_words(target.values, changed)
         merged = {name: value for name, value in {**target.values, **changed}.items() if value is not None}
-        problems = record_problems(target.type, merged)
-        check([problem for problem in problems if re.split(r"[.\[]", problem.field)[0] in changed], target.type)
+        check_named_fields(target.type, merged, changed)
     fields: dict[str, Value] = {"set": dict(changed)} | ({"proposal": proposal} if proposal else {})
     refs = target.refs([FIELD + name for name in changed], *([proposal] if proposal else []))
     with misuse():

@@ -141,43 +141,31 @@ def _ask_question(
     old_lines, old_values = answers.lines.get(question.name, []), answers.values.get(question.name, [])
     lines: list[str] = []
     new_values: list[Value] = []
-    pending_lines, rejected_text = list(old_lines), ""  # earlier lines to review; a line that was not understood
-    if question.name == answers.unfinished and answers.typed:
-        pending_lines.append(answers.typed)
+    pending_lines, rejected_text = _lines_to_review(question, answers), ""  # the latter was not understood
     picks = menu(session, question, answers)
     has_menu = _show_menu(question, picks)
     while True:
         initial_text = rejected_text or (pending_lines.pop(0) if pending_lines else "")
         hint = _format_hint(question, offer) if not lines and not old_lines else ""
-        prompt_text = (
-            _format_repeat_question(question)
-            if lines and initial_text == rejected_text
-            else ""
-            if has_menu
-            else _format_title(question) + hint
-        )
-        reply = _read_line(
-            prompt_text,
-            code_label(question.name, initial_text) if question.allowed and not rejected_text else initial_text,
-        )
+        if lines and initial_text == rejected_text:
+            prompt_text = _format_repeat_question(question)
+        else:
+            prompt_text = "" if has_menu else _format_title(question) + hint
+        is_code = bool(question.allowed) and not rejected_text
+        reply = _read_line(prompt_text, code_label(question.name, initial_text) if is_code else initial_text)
         if reply == BACK:
             return False
         reply = offer if (not reply and hint and question.needed) or (reply == _TAKE_OFFER and offer) else reply
-        if not reply and initial_text and question.many and (pending_lines or not (rejected_text or once)):
-            rejected_text = ""
+        more_may_follow, rejected_text = question.many and (pending_lines or not (rejected_text or once)), ""
+        if not reply and initial_text and more_may_follow:
             continue  # this line was deleted; the others stay
-        rejected_text = ""
+        if not reply and (lines or not question.needed):
+            break
         if not reply:
-            if lines or not question.needed:
-                break
             alarm("  " + _("this is needed"))
             continue
         answers.unfinished, answers.typed = question.name, reply  # save it: splitting may ask a question
-        parts = [
-            _resolve_pick(part, picks)
-            for part in ([reply] if reply in old_lines else split_line(question, reply))
-            if part
-        ]
+        parts = _split_reply(question, reply, old_lines, picks)
         for index, part in enumerate(parts):
             answers.unfinished, answers.typed = question.name, "; ".join(parts[index:])  # parsing may ask a question
             try:
@@ -188,19 +176,16 @@ def _ask_question(
                     else read_answer(session, answers.type, question, part, old_values)
                 )
             except HamkorError as error:
-                alarm("  " + spoken(error.told))
-                note("  " + _("Edit the line, then Enter. Ctrl-U empties it."))
+                _print_rejection(error)
                 rejected_text = "; ".join(parts[index:])  # keep the rest of the line too
                 break
             lines.append(str(value) if question.allowed else short_ids(part) if picks else part)
             new_values.append(value)
             if question.many:  # save each line at once, with the earlier ones that are still to be reviewed
                 unreviewed = [old_line for old_line in pending_lines if old_line in old_lines]
+                unreviewed_values = [old_values[old_lines.index(old_line)] for old_line in unreviewed]
                 answers.lines[question.name] = [*lines, *unreviewed]
-                answers.values[question.name] = [
-                    *new_values,
-                    *(old_values[old_lines.index(old_line)] for old_line in unreviewed),
-                ]
+                answers.values[question.name] = [*new_values, *unreviewed_values]
                 answers.typed = "; ".join(parts[index + 1 :])
                 keep(session, answers, readers=readers)
             _print_understood(session, question, answers, value, reply if picks else part, is_new=not is_unchanged)
@@ -209,6 +194,25 @@ def _ask_question(
     answers.lines[question.name], answers.values[question.name] = lines, new_values
     answers.unfinished = answers.typed = ""
     return True
+
+
+def _lines_to_review(question: Question, answers: Answers) -> list[str]:
+    """Return the earlier lines of a question, followed by the one at which the officer stopped, if any."""
+    lines = answers.lines.get(question.name, [])
+    return [*lines, answers.typed] if question.name == answers.unfinished and answers.typed else [*lines]
+
+
+def _split_reply(
+    question: Question, reply: str, old_lines: Sequence[str], picks: Sequence[tuple[str, str]]
+) -> list[str]:
+    """Split a reply into its answers, with menu numbers resolved. An unchanged earlier line is not split again."""
+    parts = [reply] if reply in old_lines else split_line(question, reply)
+    return [_resolve_pick(part, picks) for part in parts if part]
+
+
+def _print_rejection(error: HamkorError) -> None:
+    alarm("  " + spoken(error.told))
+    note("  " + _("Edit the line, then Enter. Ctrl-U empties it."))
 
 
 def _format_title(question: Question) -> str:

@@ -64,18 +64,18 @@ def _fix_by_questions(session: Session, target: Target) -> WriteResult:
     """Ask for the changes, or offer those that were not signed the last time, and sign them."""
     record_id = target.record.hex()
     changed = unsigned(session, record_id)
-    if isinstance(changed, dict):
-        show_changes(target, changed)
-        tell_readers(session, target)
-    if not (
-        isinstance(changed, dict)
-        and agreed(_("This correction was not sent. Send it now?"))
-        and leaps_are_meant(target.values, changed)
-    ):
+    if not isinstance(changed, dict) or not _confirm_unsent(session, target, changed):
         keep_unsigned(session, record_id, None)
         changed = _ask_changes(session, target)
     with kept_until_signed(session, record_id, changed, secret=target.is_secret or not changed):
         return correct_record(session, target, changed, is_reviewed=True)
+
+
+def _confirm_unsent(session: Session, target: Target, changed: Mapping[str, Value]) -> bool:
+    """Show a correction that was not signed the last time, and return whether the officer wants to send it now."""
+    show_changes(target, changed)
+    tell_readers(session, target)
+    return agreed(_("This correction was not sent. Send it now?")) and leaps_are_meant(target.values, changed)
 
 
 def changes(type_name: str, words: Sequence[str], now: Mapping[str, Value]) -> dict[str, Value]:

@@ -1,6 +1,5 @@
 """`hamkor new`: write any record, question by question."""
 
-import re
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -16,7 +15,7 @@ from node.app.forms.fields import parse_fields
 from node.app.forms.normalize import fill_record
 from node.app.forms.questions import Answers, Question, photo_of, questions_of, told
 from node.app.records.drafts import drafts_of, drop, keep
-from node.app.records.write import check
+from node.app.records.write import check_named_fields
 from node.app.submission.readers import choose_readers, complete_readers, describe_readers
 from node.app.submission.submit import FormFile, SubmittedRecord, check_form, submit_fields, submit_form
 from node.cli.parsing.arguments import Parser, add_key, list_of, runs
@@ -109,10 +108,7 @@ def write_form(session: Session, answers: Answers, *, readers: Readers = None) -
     Returns the written record, or an exit status: 130 if the officer stops, or that of a file that was not attached.
     """
     type_, questions = answers.type, questions_of(answers.type, answers.began_ms)
-    problems = record_problems(type_, answers.given)
-    check(
-        [problem for problem in problems if re.split(r"[.\[]", problem.field)[0] in answers.given], type_
-    )  # no answer could fix these
+    check_named_fields(type_, answers.given, answers.given)  # no answer could fix these
     is_plain = not is_sealed(answers.given, readers=readers)
     may_resume = is_plain and not answers.given and "record" not in answers.values
     if may_resume and (draft := _resume_draft(session, questions, type_=type_)):
