@@ -12,7 +12,6 @@ from html import escape
 from itertools import groupby
 from typing import Any, Final, NamedTuple
 
-from node.cli.terminal.output import say
 from node.reports.audit_desks import hit_sections
 from node.text.formatting import safe, when
 from node.text.i18n import _, language, noted, spoken
@@ -52,7 +51,6 @@ KINDS: Final = {  # in the order in which they should worry the reader
     "erased": noted("body erased or withheld"),
     "resumed": noted("changed since the interruption"),
 }
-_LISTED: Final = 5  # of each kind on the terminal
 _COLUMNS: Final = ("source", "class", "kind", "owner", "agency", "key", "seq", "id", "found", "expected", "means")
 _SAID: Final = ("found", "expected", "means")  # in words
 _STYLE: Final = """
@@ -73,49 +71,11 @@ footer { margin-top: 2rem; border-top: 1px solid #888; font-size: .82rem; color:
 """
 
 
-class _Part(NamedTuple):
+class AuditPart(NamedTuple):
     """The findings for one source, or for the comparison of all (name None)."""
 
     name: str | None
     report: Mapping[str, Any]
-
-
-def print_audit(found: Mapping[str, Any], network: str) -> None:
-    """The summary: the verdict, what was checked, and findings by kind, the worst first."""
-    for part in _parts(found):
-        if part.name is not None:
-            say(f"{part.name}: {_verdict(part.report)}")
-            for label, value in _facts(part.report, network):
-                say(f"  {label + ':':<12} {value}")
-            if "damaged" in part.report:
-                say("  " + spoken(part.report["damaged"]))
-                say()
-                continue
-            _print_some(_compartment_lines(part.report))
-            for title, rows in hit_sections(part.report):
-                say(f"  {title}:")
-                _print_some(rows)
-        elif part.report["faults"] or part.report["notes"]:
-            say(_("Side by side:"))
-        for title, items, count in _findings(part.report):
-            say(f"\n{title}: {count}")
-            for kind, group in _by_kind(items):
-                say(f"  {_(KINDS.get(kind, kind))} ({kind}): {len(group)}")
-                for item in group[:_LISTED]:
-                    say(f"    {_where(item)}{spoken(item['detail'])}")
-                if len(group) > _LISTED:
-                    message = _("and {count} more: --json, --csv and --html list them")
-                    say("    " + message.format(count=len(group) - _LISTED))
-        say()
-    if "sources" in found:
-        say(f"{_('all together')}: {_verdict(found)}")
-
-
-def _print_some(rows: Sequence[str]) -> None:
-    for line in rows[:_LISTED]:
-        say(f"    {safe(line)}")
-    if len(rows) > _LISTED:
-        say("    " + _("and {count} more: --json and --html list them").format(count=len(rows) - _LISTED))
 
 
 def audit_csv(found: Mapping[str, Any]) -> bytes:
@@ -124,7 +84,7 @@ def audit_csv(found: Mapping[str, Any]) -> bytes:
     out.write("\ufeff")
     writer = csv.writer(out)
     writer.writerow(_COLUMNS)
-    for part in _parts(found):
+    for part in audit_parts(found):
         if "damaged" in part.report:
             told = {"class": "fault", "kind": "container", "source": part.name, "found": spoken(part.report["damaged"])}
             writer.writerow([_cell(told.get(column)) for column in _COLUMNS])
@@ -139,7 +99,7 @@ def audit_csv(found: Mapping[str, Any]) -> bytes:
 
 def audit_page(found: Mapping[str, Any], network: str) -> bytes:
     """The page. Cost: O(findings)."""
-    parts = [_section(part, network) for part in _parts(found)]
+    parts = [_section(part, network) for part in audit_parts(found)]
     title = _("Audit of {network}").format(network=network)
     made = _("Made by hamkor audit, which recomputes everything and believes only the charter.")
     body = [
@@ -158,14 +118,14 @@ def audit_page(found: Mapping[str, Any], network: str) -> bytes:
     ).encode("utf-8", "replace")
 
 
-def _parts(found: Mapping[str, Any]) -> list[_Part]:
+def audit_parts(found: Mapping[str, Any]) -> list[AuditPart]:
     """The findings of each source, then those of their comparison."""
     if "sources" not in found:
-        return [_Part(str(found["source"]), found)]
-    return [*(_Part(str(report["source"]), report) for report in found["sources"]), _Part(None, found)]
+        return [AuditPart(str(found["source"]), found)]
+    return [*(AuditPart(str(report["source"]), report) for report in found["sources"]), AuditPart(None, found)]
 
 
-def _verdict(report: Mapping[str, Any]) -> str:
+def verdict_text(report: Mapping[str, Any]) -> str:
     if "damaged" in report or _only_damaged(report):
         return _("DAMAGED")
     if _is_behind(report):
@@ -193,10 +153,10 @@ def _summary(found: Mapping[str, Any]) -> str:
     damaged = [str(one["source"]) for one in sources if "damaged" in one]
     told = [f"{_('faults')}: {faults}"] if faults else [] if damaged else [_("No fault was found.")]
     told += [_("damaged in transit, get them again: {names}").format(names=", ".join(damaged))] if damaged else []
-    return f"<strong>{_text(_verdict(found))}</strong> · {_text('; '.join(told))}"
+    return f"<strong>{_text(verdict_text(found))}</strong> · {_text('; '.join(told))}"
 
 
-def _facts(report: Mapping[str, Any], network: str) -> Iterator[tuple[str, str]]:
+def audit_facts(report: Mapping[str, Any], network: str) -> Iterator[tuple[str, str]]:
     yield _("network"), f"{network}, {report['network']}"
     checked = _("{signatures} signatures on {entries} entries in {logs} logs; {checkpoints} checkpoints agree")
     yield _("checked"), checked.format(**{name: report[name] for name in _CHECKED})
@@ -207,7 +167,7 @@ def _facts(report: Mapping[str, Any], network: str) -> Iterator[tuple[str, str]]
         yield _("sealed"), message.format(entries=sealed["entries"], count=len(sealed["compartments"]))
 
 
-def _compartment_lines(report: Mapping[str, Any]) -> list[str]:
+def compartment_lines(report: Mapping[str, Any]) -> list[str]:
     """A line for each compartment: its entries, readers and former readers, and who defined it when."""
     lines = []
     for item in report.get("sealed", {}).get("compartments", ()):
@@ -235,13 +195,13 @@ def _compartment_lines(report: Mapping[str, Any]) -> list[str]:
 _CHECKED: Final = ("signatures", "entries", "logs", "checkpoints")
 
 
-def _findings(report: Mapping[str, Any]) -> Iterator[tuple[str, Sequence[Mapping[str, Any]], int]]:
+def faults_and_notes(report: Mapping[str, Any]) -> Iterator[tuple[str, Sequence[Mapping[str, Any]], int]]:
     for title, of, count in ((_("faults"), "faults", "fault_count"), (_("notes"), "notes", "note_count")):
         if report[of]:
             yield title, report[of], int(report[count])
 
 
-def _by_kind(items: Sequence[Mapping[str, Any]]) -> list[tuple[str, list[Mapping[str, Any]]]]:
+def group_by_kind(items: Sequence[Mapping[str, Any]]) -> list[tuple[str, list[Mapping[str, Any]]]]:
     order = {kind: at for at, kind in enumerate(KINDS)}
 
     def rank(item: Mapping[str, Any]) -> tuple[int, str]:
@@ -250,16 +210,6 @@ def _by_kind(items: Sequence[Mapping[str, Any]]) -> list[tuple[str, list[Mapping
     return [
         (str(group[0]["kind"]), group) for _, found in groupby(sorted(items, key=rank), rank) for group in [[*found]]
     ]
-
-
-def _where(item: Mapping[str, Any]) -> str:
-    """The log and entry of a finding, as a prefix for its text."""
-    owner = item["owner"] or (str(item["key"])[:12] if item["key"] else "")
-    who = f"{owner} ({item['agency']})" if item["agency"] else owner
-    place = "" if item["seq"] is None else f"seq {item['seq']}"
-    known = str(item["id"])[:12] if item["id"] else ""
-    text = ", ".join(part for part in (" ".join(safe(who).split()), place, known) if part)
-    return f"{text}: " if text else ""
 
 
 def _cell(value: object) -> object:
@@ -274,15 +224,15 @@ def _text(value: object) -> str:
     return escape(safe("" if value is None else str(value)))
 
 
-def _section(part: _Part, network: str) -> str:
+def _section(part: AuditPart, network: str) -> str:
     rows: list[str] = []
     if part.name is not None:
-        rows.append(f"<section><h2>{_text(part.name)}: {_text(_verdict(part.report))}</h2>")
+        rows.append(f"<section><h2>{_text(part.name)}: {_text(verdict_text(part.report))}</h2>")
         facts = "".join(
-            f"<dt>{_text(name)}</dt><dd>{_text(value)}</dd>" for name, value in _facts(part.report, network)
+            f"<dt>{_text(name)}</dt><dd>{_text(value)}</dd>" for name, value in audit_facts(part.report, network)
         )
         rows.append(f"<dl>{facts}</dl>")
-        sealed = "".join(f"<li>{_text(line)}</li>" for line in _compartment_lines(part.report))
+        sealed = "".join(f"<li>{_text(line)}</li>" for line in compartment_lines(part.report))
         rows.append(f"<ul>{sealed}</ul>" if sealed else "")
         for title, lines in hit_sections(part.report):
             rows.append(f"<h3>{_text(title)}</h3><ul>{''.join(f'<li>{_text(line)}</li>' for line in lines)}</ul>")
@@ -292,7 +242,7 @@ def _section(part: _Part, network: str) -> str:
         rows.append(f"<section><h2>{_text(_('Side by side:').rstrip(':'))}</h2>")
     else:
         return ""
-    for title, items, count in _findings(part.report):
+    for title, items, count in faults_and_notes(part.report):
         rows.append(f"<h3>{_text(title)}: {count}</h3>")
         rows.append(_table(items))
     if part.name is not None and not part.report["faults"]:
@@ -304,7 +254,7 @@ def _table(items: Sequence[Mapping[str, Any]]) -> str:
     heads = (_("kind"), _("whose log"), "seq", "id", _("found"), _("expected"), _("what it means"))
     head = "".join(f"<th>{_text(name)}</th>" for name in heads)
     rows = []
-    for kind, group in _by_kind(items):
+    for kind, group in group_by_kind(items):
         for item in group:
             owner = _text(item["owner"])
             agency = f" ({_text(item['agency'])})" if item["agency"] else ""

@@ -3,11 +3,12 @@
 It has no ids, codes or words about nodes. `seizures.py` has the working page, which shows those.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from datetime import datetime, time, timedelta
 from decimal import Decimal
-from typing import Any, Final
+from typing import Final
 
+from node.reports.content import ReportContent, ReportTotals
 from node.reports.html import escaped, marked_words, section, table, whole_page
 from node.reports.seizures import map_figure, month_figure, record_time, warning_not_searched
 from node.text.double_counting import uncounted_notes
@@ -25,7 +26,7 @@ h2 { margin: 1rem 0 .3rem; } p.period { font-size: 1.15rem; margin: 0; } svg.map
 """
 
 
-def render_paper(report: Mapping[str, Any]) -> str:
+def render_paper(report: ReportContent) -> str:
     """The page, in the language in use. report: what `hamkor report` gathers."""
     title, period = _("Report on drug seizures"), period_text(report["since_ms"], report["until_ms"], report["made_ms"])
     records = section(_("Records"), _records(report)) if report["records"] else ""
@@ -40,10 +41,10 @@ def render_paper(report: Mapping[str, Any]) -> str:
         parts.append(f'<section class="rows"><h1>{escaped(_("Annex"))}</h1>\n{months}\n{records}</section>')
     sealed = _("SEALED, only for: {readers}").format(readers=report["readers"]) if report["sealed"] else ""
     mark = " · ".join(filter(None, (sealed, marked_words(report["marked"], sealed=False, translate=_))))
-    return whole_page(f"{title}. {period}", language(), parts, mark, str(report["network"]), style=_STYLE)
+    return whole_page(f"{title}. {period}", language(), parts, mark, report["network"], style=_STYLE)
 
 
-def paper_lines(report: Mapping[str, Any]) -> list[str]:
+def paper_lines(report: ReportContent) -> list[str]:
     """What the paper says, for the screen: its period, its totals, and what they leave out."""
     agencies = report["agencies"]
     lines = [_("Report on drug seizures"), period_text(report["since_ms"], report["until_ms"], report["made_ms"])]
@@ -56,7 +57,7 @@ def paper_lines(report: Mapping[str, Any]) -> list[str]:
     return [*lines, *_notes(report)]
 
 
-def nothing_fits(report: Mapping[str, Any]) -> str:
+def nothing_fits(report: ReportContent) -> str:
     """A warning where the words of a query, not the period, may be why a paper has no seizure; else ""."""
     if report["agencies"] or not report["selection"]:
         return ""
@@ -82,7 +83,7 @@ def _day_text(day: datetime) -> str:
     return _("{day} {month} {year}").format(day=day.day, month=months[day.month - 1], year=day.year)
 
 
-def _figures(report: Mapping[str, Any]) -> str:
+def _figures(report: ReportContent) -> str:
     agencies = report["agencies"]
     if warning := nothing_fits(report):
         return f'<div class="warning" role="note"><strong>{escaped(warning)}</strong></div>'
@@ -94,15 +95,17 @@ def _figures(report: Mapping[str, Any]) -> str:
     return f'<ul class="figures">{items}</ul>\n<div class="pair">{tables}</div>\n{map_figure(report, _)}'
 
 
-def _totals(rows: Sequence[Mapping[str, Any]]) -> str:
+def _totals(rows: Sequence[ReportTotals]) -> str:
     named = rows if len(rows) <= _ROWS_MAX else rows[: _ROWS_MAX - 1]
-    cells = [(escaped(row["name"]), row["count"], escaped("\n".join(_amounts([row])))) for row in named]
+    cells: list[tuple[object, ...]] = [
+        (escaped(row["name"]), row["count"], escaped("\n".join(_amounts([row])))) for row in named
+    ]
     if rest := rows[len(named) :]:  # no count: one seizure may have several of these substances
         cells.append((escaped(_("and {count} more").format(count=len(rest))), "", escaped("\n".join(_amounts(rest)))))
     return table(("", _("seizures"), _("amount")), cells, ("", "n", "n"))
 
 
-def _amounts(rows: Sequence[Mapping[str, Any]]) -> list[str]:
+def _amounts(rows: Sequence[ReportTotals]) -> list[str]:
     """The exact mass of some rows together, then what they have in other units."""
     grams = sum((Decimal(row["mass_g"]) for row in rows), Decimal(0))
     sums = {"kg": grams / 1000} if grams >= 1000 else {"g": grams}
@@ -116,7 +119,7 @@ def _number(amount: Decimal) -> str:
     return text if language() == "en" else text.replace(".", ",")
 
 
-def _notes(report: Mapping[str, Any]) -> list[str]:
+def _notes(report: ReportContent) -> list[str]:
     """What the figures leave out, or may count twice."""
     double = report["double"]
     counts = (
@@ -126,12 +129,12 @@ def _notes(report: Mapping[str, Any]) -> list[str]:
         (_("Restricted records that are left out: {count}."), report["marked_left_out"]),
     )
     notes = [text.format(count=count) for text, count in counts if count] + uncounted_notes(double)
-    if silent := ", ".join(str(node.get("name") or "?") for node in report["not_heard"]):
+    if silent := ", ".join(node.get("name") or "?" for node in report["not_heard"]):
         notes.append(_("The latest reports of these units may be missing: {units}.").format(units=silent))
     return notes if report["with_sealed"] else [*notes, _("Sealed records are not included.")]
 
 
-def _signature(report: Mapping[str, Any]) -> str:
+def _signature(report: ReportContent) -> str:
     made, blank = local(report["made_ms"]), "_" * 22
     lines = (
         _("Prepared by: {name}, {time}").format(name=report["maker"] or blank, time=f"{_day_text(made)} {made:%H:%M}"),
@@ -140,7 +143,7 @@ def _signature(report: Mapping[str, Any]) -> str:
     return f'<div class="sign">{"".join(f"<p>{escaped(line)}</p>" for line in lines)}</div>'
 
 
-def _records(report: Mapping[str, Any]) -> str:
+def _records(report: ReportContent) -> str:
     """A numbered list, in the order in which things happened."""
     cells = []
     for number, row in enumerate(sorted(report["records"], key=record_time), 1):

@@ -11,6 +11,18 @@ from decimal import Decimal, InvalidOperation
 from html import escape
 from typing import Any, Final
 
+from node.api.calls.rows import FieldValue, SilentNode
+from node.reports.content import (
+    AgencyTotals,
+    DoubleCounts,
+    MonthTotals,
+    ReportConflict,
+    ReportContent,
+    ReportRecord,
+    ReportRfi,
+    ReportTotals,
+    SubstanceTotals,
+)
 from node.reports.html import MS_MAX, cleaned, escaped, marked_words, section, table, when_of, whole_page, zone_of
 from node.reports.map import MAP_REGIONS, Region, region_map
 from node.text.double_counting import uncounted_lines
@@ -28,7 +40,7 @@ _UNITS: Final = (noted("tablet"), noted("plant"), noted("package"), noted("ml"),
 Translate = Callable[[str], str]
 
 
-def render_report(report: Mapping[str, Any], translate: Translate, lang: str) -> str:
+def render_report(report: ReportContent, translate: Translate, lang: str) -> str:
     """The page. report: what `hamkor report` gathers; masses are grams as decimal text, times ms since 1970 UTC.
 
     Cost: O(records). Nothing missing in `report` is an error.
@@ -41,7 +53,7 @@ def render_report(report: Mapping[str, Any], translate: Translate, lang: str) ->
         (_("Seizures by region"), map_figure(report, _)),
         (_("Seizures by month"), month_figure(report.get("months") or (), _)),
         (_("Substances"), _substances(report.get("substances") or (), _)),
-        (_("Agencies"), _agencies(report.get("agencies") or (), report.get("double") or {}, _)),
+        (_("Agencies"), _agencies(report.get("agencies") or (), report.get("double"), _)),
         (_("Open conflicts"), _conflicts(report.get("conflicts") or (), _)),
         (_("Unanswered requests"), _requests(report.get("requests") or (), _)),
     )
@@ -52,11 +64,11 @@ def render_report(report: Mapping[str, Any], translate: Translate, lang: str) ->
     return whole_page(title, lang, parts, _how_marked(report, _), str(report.get("network") or ""))
 
 
-def _how_marked(row: Mapping[str, Any], _: Translate) -> str:
+def _how_marked(row: ReportContent | ReportRecord, _: Translate) -> str:
     return marked_words(str(row.get("marked") or ""), sealed=bool(row.get("sealed")), translate=_)
 
 
-def _head(report: Mapping[str, Any], _: Translate) -> str:
+def _head(report: ReportContent, _: Translate) -> str:
     title = ": ".join([_("Report"), str(report.get("query") or _("everything"))])
     made = _("made {time} on node {node} of network {network}, which holds {entries} entries").format(
         time=when_of(report.get("made_ms")) or "?",
@@ -67,12 +79,12 @@ def _head(report: Mapping[str, Any], _: Translate) -> str:
     return f'<h1>{escaped(title)}</h1>\n<p class="made">{escaped(made)}</p>'
 
 
-def _last_heard(item: Mapping[str, Any], _: Translate) -> str:
+def _last_heard(item: SilentNode, _: Translate) -> str:
     time = when_of(item.get("heard_ms")) or _("never")
     return _("{name} last heard {time}").format(name=item.get("name") or "?", time=time)
 
 
-def warning_not_searched(report: Mapping[str, Any], _: Translate) -> str:
+def warning_not_searched(report: ReportContent, _: Translate) -> str:
     """A box that says how many entries the search index lacks; empty if it lacks none."""
     if not report.get("not_searched"):
         return ""
@@ -81,7 +93,7 @@ def warning_not_searched(report: Mapping[str, Any], _: Translate) -> str:
     return f'<div class="warning" role="note"><strong>{said}</strong></div>'
 
 
-def _left_out(report: Mapping[str, Any], _: Translate) -> str:
+def _left_out(report: ReportContent, _: Translate) -> str:
     if not report.get("marked_left_out"):
         return ""
     message = _("Marked records left out of this page: {count}. Give a purpose (--why) to include them.")
@@ -96,9 +108,9 @@ def _warning(missing: Sequence[str], _: Translate) -> str:
     return f'<div class="warning" role="note"><strong>{escape(message)}</strong><ul>{rows}</ul></div>'
 
 
-def _figures(report: Mapping[str, Any], _: Translate) -> str:
+def _figures(report: ReportContent, _: Translate) -> str:
     """The sums in a row: by agency, as every seizure has one and not every seizure a region on the map."""
-    rows = report.get("agencies") or list((report.get("regions") or {}).values())
+    rows: Sequence[ReportTotals] = report.get("agencies") or list((report.get("regions") or {}).values())
     requests = report.get("requests") or ()
     late = sum(row.get("state") == "overdue" for row in requests)
     unanswered = "; ".join([_("Unanswered requests"), *([_("OVERDUE") + f": {late}"] if late else [])])
@@ -115,7 +127,7 @@ def _figures(report: Mapping[str, Any], _: Translate) -> str:
     return f'<ul class="figures">{items}</ul>'
 
 
-def _foot(report: Mapping[str, Any], _: Translate) -> str:
+def _foot(report: ReportContent, _: Translate) -> str:
     made = _("Made from what this node holds. A joint seizure counts once when both agencies have said that it is one.")
     zone = _("Times are in the zone {zone}.").format(zone=zone_of(report.get("made_ms")))
     return f'<footer><p class="note">{escaped(made)} {escaped(zone)}</p></footer>'
@@ -131,7 +143,7 @@ def _none(missing: Sequence[str], _: Translate) -> str:
 # -- pictures -----------------------------------------------------------------------------------------
 
 
-def map_figure(report: Mapping[str, Any], _: Translate) -> str:
+def map_figure(report: ReportContent, _: Translate) -> str:
     """The map of regions with its caption."""
     given = report.get("regions") or {}
     regions = {code: map_region(code, given.get(code) or {}, _) for code in MAP_REGIONS}
@@ -146,12 +158,12 @@ def map_figure(report: Mapping[str, Any], _: Translate) -> str:
 
 def map_region(code: str, row: Mapping[str, Any], _: Translate) -> Region:
     """A region for the map, from its row of statistics with its name."""
-    name, count, mass = cleaned(row.get("name") or code), _count(row), _grams(row.get("mass_g"))
+    name, count, mass = cleaned(row.get("name") or code), int(row.get("count") or 0), _grams(row.get("mass_g"))
     message = _("{count} seizures").format(count=count)
     return Region(name, count, mass, f"{name}: {message}, {mass_text(mass, _)} ({_exact(mass, _)})")
 
 
-def month_figure(rows: Sequence[Mapping[str, Any]], _: Translate) -> str:
+def month_figure(rows: Sequence[MonthTotals], _: Translate) -> str:
     """A bar for each month by count, with the count above and the mass beneath; empty where there are no rows."""
     if not rows:
         return ""
@@ -172,31 +184,31 @@ def _is_month(month: object) -> bool:
     return isinstance(month, str) and re.fullmatch(r"[0-9]{4}-(0[1-9]|1[0-2])", month) is not None
 
 
-def _slots(rows: Iterable[Mapping[str, Any]]) -> list[tuple[str, Mapping[str, Any]]]:
+def _slots(rows: Iterable[MonthTotals]) -> list[tuple[str, ReportTotals | None]]:
     """(month, row) in order; short gaps are filled with empty rows, a long one is a single slot without a month."""
-    slots: list[tuple[str, Mapping[str, Any]]] = []
+    slots: list[tuple[str, ReportTotals | None]] = []
     before = None
     for row in sorted((row for row in rows if _is_month(row.get("month"))), key=lambda row: str(row["month"])):
         year, month = map(int, row["month"].split("-"))
         number = year * 12 + month - 1
         gap = range(number if before is None else before + 1, number)
         if len(gap) > _GAP_MONTHS_MAX:
-            slots.append(("", {}))
+            slots.append(("", None))
         else:
-            slots += [(f"{empty // 12:04}-{empty % 12 + 1:02}", {}) for empty in gap]
+            slots += [(f"{empty // 12:04}-{empty % 12 + 1:02}", None) for empty in gap]
         slots.append((row["month"], row))
         before = number
     return slots
 
 
-def _bars(slots: Sequence[tuple[str, Mapping[str, Any]]], _: Translate) -> str:
+def _bars(slots: Sequence[tuple[str, ReportTotals | None]], _: Translate) -> str:
     wide = min(76, _CHART_PX // len(slots))
     upright = wide < 62  # too narrow for a mass in one line
     base = _BAR_PX + 24
     most = max(_count(row) for _month, row in slots) or 1
     parts, year = [], ""
     for at, (month, row) in enumerate(slots):
-        left, middle, count, mass = at * wide, at * wide + wide / 2, _count(row), _grams(row.get("mass_g"))
+        left, middle, count, mass = at * wide, at * wide + wide / 2, _count(row), _grams(row and row.get("mass_g"))
         if not month:
             parts.append(f'<text x="{middle:g}" y="{base - 6}" font-size="14" text-anchor="middle">…</text>')
             continue
@@ -249,22 +261,22 @@ def _bar(mass: Decimal, most: Decimal) -> str:
 # -- tables -------------------------------------------------------------------------------------------
 
 
-def _substances(rows: Sequence[Mapping[str, Any]], _: Translate) -> str:
+def _substances(rows: Sequence[SubstanceTotals], _: Translate) -> str:
     return _amounts(_("substance"), [(str(row.get("name") or row.get("substance") or "?"), row) for row in rows], _)
 
 
-def _agencies(rows: Sequence[Mapping[str, Any]], double: Mapping[str, Any], _: Translate) -> str:
+def _agencies(rows: Sequence[AgencyTotals], double: DoubleCounts | None, _: Translate) -> str:
     notes = []
-    if double.get("same"):
+    if double and double.get("same"):
         notes.append(_("{count} reports left out: the same event is counted once").format(count=double["same"]))
-    notes += uncounted_lines(double)
-    if double.get("possibly"):
+    notes += uncounted_lines(double) if double else []
+    if double and double.get("possibly"):
         notes.append(_("{count} pairs are possibly the same, and counted twice").format(count=double["possibly"]))
     message = "".join(f'<p class="note">{escaped(text)}</p>' for text in notes)
     return _amounts(_("agency"), [(str(row.get("agency") or "?"), row) for row in rows], _) + message
 
 
-def _amounts(title: str, rows: Sequence[tuple[str, Mapping[str, Any]]], _: Translate) -> str:
+def _amounts(title: str, rows: Sequence[tuple[str, ReportTotals]], _: Translate) -> str:
     """A line for each name: its mass as a bar and in figures, what has no mass beside it, the count."""
     most = max((_grams(row.get("mass_g")) for _name, row in rows), default=Decimal(0))
     cells = []
@@ -277,7 +289,7 @@ def _amounts(title: str, rows: Sequence[tuple[str, Mapping[str, Any]]], _: Trans
     return table(head, cells, ("name", "bar", "n", "beside", "n"), "chart") if cells else ""
 
 
-def _conflicts(rows: Sequence[Mapping[str, Any]], _: Translate) -> str:
+def _conflicts(rows: Sequence[ReportConflict], _: Translate) -> str:
     cells = []
     for row in rows:
         values = "".join(
@@ -290,7 +302,7 @@ def _conflicts(rows: Sequence[Mapping[str, Any]], _: Translate) -> str:
     return table(("id", _("type"), _("field"), _("values")), cells, ("s", "s", "", "w")) if cells else ""
 
 
-def _requests(rows: Iterable[Mapping[str, Any]], _: Translate) -> str:
+def _requests(rows: Iterable[ReportRfi], _: Translate) -> str:
     """The overdue first, then by the time that is left."""
     cells = []
     for row in sorted(rows, key=_pressing):
@@ -312,12 +324,12 @@ def _requests(rows: Iterable[Mapping[str, Any]], _: Translate) -> str:
     return table(head, cells, ("s", "", "", "w", "s", "s", "s")) if cells else ""
 
 
-def _pressing(row: Mapping[str, Any]) -> tuple[bool, int]:
+def _pressing(row: ReportRfi) -> tuple[bool, int]:
     due_ms = row.get("due_ms")
     return row.get("state") != "overdue", due_ms if isinstance(due_ms, int) else MS_MAX
 
 
-def _records(report: Mapping[str, Any], _: Translate) -> str:
+def _records(report: ReportContent, _: Translate) -> str:
     """The newest first."""
     moments = sorted(((*record_time(row), at, row) for at, row in enumerate(report.get("records") or ())), reverse=True)
     cells = []
@@ -340,11 +352,11 @@ def _records(report: Mapping[str, Any], _: Translate) -> str:
     return note + table(head, cells, ("s", "s", "s", "p", "", "w"))
 
 
-def _total(report: Mapping[str, Any]) -> int:
+def _total(report: ReportContent) -> int:
     return max(int(report.get("records_total") or 0), len(report.get("records") or ()))
 
 
-def record_time(row: Mapping[str, Any]) -> tuple[int, str]:
+def record_time(row: ReportRecord) -> tuple[int, str]:
     """(ms since 1970, text): when it happened, else when it was written. A time that cannot be read stays as it is."""
     given = str(row.get("time") or "")
     try:
@@ -354,16 +366,16 @@ def record_time(row: Mapping[str, Any]) -> tuple[int, str]:
             return at_ms, when_of(at_ms)
     except (ValueError, OverflowError):
         pass
-    written_ms = row.get("time_ms")
+    written_ms: object = row.get("time_ms")
     return written_ms if isinstance(written_ms, int) else 0, given or when_of(written_ms)
 
 
-def _id(row: Mapping[str, Any]) -> str:
+def _id(row: ReportRecord | ReportConflict | ReportRfi) -> str:
     whole = row.get("id") or row.get("short")
     return f'<code title="{escaped(whole)}">{escaped(row.get("short") or str(whole or "?")[:7])}</code>'
 
 
-def _type(row: Mapping[str, Any]) -> str:
+def _type(row: ReportRecord | ReportConflict) -> str:
     return escaped(type_label(str(row.get("type") or "")))
 
 
@@ -376,7 +388,7 @@ def _unit(name: object) -> str:
 # -- words --------------------------------------------------------------------------------------------
 
 
-def _plain(field: object, value: Any, _: Translate) -> str:
+def _plain(field: object, value: FieldValue, _: Translate) -> str:
     return _("removed") if value is None else page_lines(str(field), value)
 
 
@@ -385,8 +397,8 @@ def _told_code(code: object, _: Translate) -> str:
     return _(str(code)) if code else ""
 
 
-def _count(row: Mapping[str, Any]) -> int:
-    return int(row.get("count") or 0)
+def _count(row: ReportTotals | None) -> int:
+    return int(row.get("count") or 0) if row else 0
 
 
 def _grams(value: object) -> Decimal:

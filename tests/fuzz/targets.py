@@ -33,8 +33,8 @@ from ledger.entries.ledger import Ledger, create
 from ledger.search.sqlite.projection import Projection
 from node.api.framing import MessageReader, framed
 from node.api.submit import pending_runs, read_run
+from node.app.reading.bundles import HEADS_BYTES_MAX, read_heads
 from node.app.tables.sheet import is_workbook, sheet_of
-from node.cli.commands.admin.heads import HEADS_BYTES_MAX, read_heads
 from node.daemon.control.server import REQUEST_BYTES_MAX, Request, _receive_request
 from node.requests.handlers.router import Desk
 from protocol.acts import Certify, encode_act, parse_act

@@ -1,71 +1,122 @@
-"""Bundles that enter or leave a home: what `import`, `join`, `export` and `copy` share."""
+"""Imports and exports bundles, and the heads files with which a node says what a bundle for it may leave out."""
 
 from collections.abc import Mapping
+from dataclasses import dataclass
 from pathlib import Path
+from typing import Final, cast
 
-from keys.errors import LocalError, StorageError
+from keys.errors import FormatError, LocalError, NetworkMismatchError, StorageError
 from keys.signing import PublicKey
-from node.app.core.files import check_own
+from keys.translatable import told
+from node.api.calls.imports import ImportAnswer, ImportRequest
+from node.api.calls.readings import ConsultRequest
+from node.api.request import send
+from node.app.core.file_input import read_file
+from node.app.core.files import check_own, rewrite
+from node.app.core.interaction import notify
 from node.app.core.session import Session
 from node.app.reading.purpose import ask
-from node.app.reading.store import open_reader
-from node.cli.terminal.output import note, print_json, say
+from node.app.reading.store import damage_notices, open_reader, write_bundle_file
 from node.client import open_node
 from node.client.offline import up_to_date
+from node.home import Home
 from node.home.lost_store import renew
 from node.text.i18n import _, spoken
-from protocol.codec import Value
+from node.text.notices import Notice
+from protocol.container import pack_file, unpack_file
 from protocol.limits import CONSULTED_MAX
 
-
-def write_down(session: Session, logs: Mapping[PublicKey, int]) -> None:
-    """Log that marked records leave in a bundle: their number, and the ids of the latest.
-
-    Anybody with the file can read them. Naming all would add a tenth to a ledger that is often carried by hand.
-    """
-    home = session.home
-    try:
-        with open_reader(home) as ledger:
-            marked = up_to_date(home, ledger).marked_in(logs)
-        if marked:
-            said = _("a bundle; marked records in it: {count}").format(count=len(marked))
-            why = session.purpose().get("why")
-            asked = session.purpose(f"{said}: {why}" if why else said)
-            with open_node(home) as node:
-                ask(session, node, "consult", {"records": [*marked[:CONSULTED_MAX]], **asked})
-    except StorageError as error:  # what can be saved of a damaged home is saved all the same
-        note(_("the export of this bundle was not logged: {why}").format(why=spoken(error.told)))
+HEADS_BYTES_MAX: Final = 64 * 1024 * 1024
+_HEAD_BYTES: Final = 40  # a log's key (32) and its size (u64, big-endian)
 
 
-def import_bundle(session: Session, *, file: Path) -> int:
-    """`import`."""
+@dataclass(frozen=True, slots=True)
+class BundleExport:
+    """What went into an exported bundle."""
+
+    entries: int
+    size_bytes: int
+    root: bytes  # of the whole ledger
+    damage: str  # why part of the store could not be read; "" if all could
+    warnings: tuple[Notice, ...]
+
+
+def admit_bundle(session: Session, file: Path) -> ImportAnswer:
+    """Have the node admit the entries in a bundle. If the node's store was lost, a new one is created first."""
     if not file.is_file():
         raise LocalError("there is no bundle {file}", file=file)
     home = session.home
     check_own(home)
     renew(home)
     with open_node(home) as node:
-        answer = node.ask("import", path=str(file.resolve()))
-    if session.json:
-        print_json(answer)
-    else:
-        say_imported(answer)
-    return 0
+        return send(node, ImportRequest(path=str(file.resolve())))
 
 
-def say_imported(answer: Value) -> None:
-    """Print what a bundle brought."""
+def export_bundle(session: Session, file: Path, *, heads_file: Path | None, is_for_0_1: bool) -> BundleExport:
+    """Write the ledger to a bundle; with a heads file, only the entries that its node lacks.
+
+    With `is_for_0_1`, each log ends before the first entry whose text is missing, which version 0.1 would refuse.
+    """
+    home = session.home
+    with open_reader(home) as ledger:
+        peer_sizes = read_heads(heads_file, ledger.network_id) if heads_file else {}
+        first_seqs = {head.key: peer_sizes.get(head.key, 0) for head in ledger.heads}
+    log_marked_export(session, first_seqs)
+    with open_reader(home, settled=True) as ledger:
+        count = write_bundle_file(ledger, file, first_seqs, whole=is_for_0_1)
+        warnings = tuple(damage_notices(ledger.damage, file))
+        return BundleExport(count, file.stat().st_size, ledger.root(), ledger.damage, warnings)
+
+
+def log_marked_export(session: Session, logs: Mapping[PublicKey, int]) -> None:
+    """Log how many marked records are about to leave in a bundle or copy, and the ids of the latest.
+
+    `logs` has the first exported seq of each log. Anybody with the file can read those records. Naming all of them
+    would add a tenth to a ledger that is often carried by hand.
+    """
+    home = session.home
+    try:
+        with open_reader(home) as ledger:
+            marked = up_to_date(home, ledger).marked_in(logs)
+        if marked:
+            summary = _("a bundle; marked records in it: {count}").format(count=len(marked))
+            why = session.purpose().get("why")
+            purpose = session.purpose(f"{summary}: {why}" if why else summary)
+            request = ConsultRequest(records=marked[:CONSULTED_MAX], **purpose)
+            with open_node(home) as node:
+                ask(session, node, request.op, request.fields())
+    except StorageError as error:  # the export goes on, to save what is left of a damaged home
+        notify(Notice(_("the export of this bundle was not logged: {why}").format(why=spoken(error.told))))
+
+
+def write_heads(home: Home, path: Path) -> int:
+    """Write a heads file with the size of each log in this home, and return the number of logs."""
+    with open_reader(home) as ledger:
+        heads = [head.key + head.size.to_bytes(8, "big") for head in ledger.heads]
+        rewrite(path, pack_file("heads", {"heads": b"".join(heads), "network": ledger.network_id}))
+    return len(heads)
+
+
+def read_heads(path: Path, network_id: bytes) -> Mapping[PublicKey, int]:
+    """Return the size of each log in a heads file. Raises FormatError or NetworkMismatchError."""
+    match unpack_file(read_file(path, HEADS_BYTES_MAX, "a heads file"), "heads", size_max=HEADS_BYTES_MAX):
+        case {"heads": bytes() as packed, "network": bytes() as network} if len(packed) % _HEAD_BYTES == 0:
+            if network != network_id:
+                raise NetworkMismatchError(
+                    "{path} is of network {network}, this home is of {network_id}",
+                    path=path,
+                    network=network.hex()[:12],
+                    network_id=network_id.hex()[:12],
+                )
+            heads = [packed[start : start + _HEAD_BYTES] for start in range(0, len(packed), _HEAD_BYTES)]
+            return {PublicKey(head[:32]): int.from_bytes(head[32:], "big") for head in heads}
+        case _:
+            raise FormatError("{path} is damaged", hint=told("write it again with: hamkor heads -o FILE"), path=path)
+
+
+def say_imported(answer: object) -> None:
+    """Print the answer to an import. New code calls `print_admitted`."""
+    from node.cli.views.bundles import print_admitted
+
     if isinstance(answer, dict):
-        new = _("{fresh} entries are new, {known} were here already")
-        say(new.format(fresh=answer["admitted"], known=answer["duplicates"]))
-        if answer.get("bodies"):  # a node of version 0.1 does not say it
-            say(_("{count} of these were here without their text, and have it now").format(count=answer["bodies"]))
-        aside = answer["set_aside"]
-        if isinstance(aside, dict) and aside:
-            waits = _("set aside: {counts} (runs whose certificates or earlier entries are not here yet)")
-            say(waits.format(counts=counts_text(aside)))
-
-
-def counts_text(value: Value) -> str:
-    """Counts by name, in one line."""
-    return ", ".join(f"{name} {count}" for name, count in value.items()) if isinstance(value, dict) else ""
+        print_admitted(cast("ImportAnswer", answer))

@@ -8,12 +8,15 @@ from typing import Any, Final
 
 from keys.errors import HamkorError, UsageError
 from keys.mark import mark_path
+from node.api.calls.erasures import GoneRequest
+from node.api.request import send
+from node.app.core.interaction import notify
 from node.app.core.officer_files import officer_of, own_file, read_own, write_own
 from node.app.core.session import Session
-from node.cli.terminal.output import note
 from node.client import Node
 from node.home import Home
-from node.text.i18n import _, spoken
+from node.text.i18n import _
+from node.text.notices import Notice, notice_of
 from protocol.codec import Value
 
 _SUBJECTS: Final = "searches.about"  # name of a saved search -> ids
@@ -52,7 +55,7 @@ def clean_mark(session: Session, node: Node) -> None:
     except UsageError:
         return  # a node that was not started again since the upgrade
     except HamkorError as error:
-        note(spoken(error.told))
+        notify(notice_of(error))
 
 
 def drop_leftovers(session: Session, node: Node) -> None:
@@ -70,7 +73,7 @@ def drop_leftovers(session: Session, node: Node) -> None:
         )
         forget_subjects(home, *gone)
         text = _("saved searches were dropped, because the records with those names were erased: {names}")
-        note(text.format(names=", ".join(f"@{name}" for name in sorted(gone))))
+        notify(Notice(text.format(names=", ".join(f"@{name}" for name in sorted(gone)))))
 
 
 def forget_subjects(home: Home, *names: str) -> None:
@@ -84,7 +87,7 @@ def _are_erased(node: Node, noted: Value) -> bool:
     if not isinstance(noted, list) or not noted:
         return False
     try:
-        ids: list[Value] = [bytes.fromhex(str(known)) for known in noted[:_IDS_MAX]]
+        ids = [bytes.fromhex(str(known)) for known in noted[:_IDS_MAX]]
     except ValueError:
         return False
-    return node.ask("gone", ids=ids) == ids
+    return send(node, GoneRequest(ids=ids)) == ids

@@ -10,10 +10,10 @@ from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger, load
 from node.app.core.files import check_own, check_target
 from node.app.reading.settled_store import settled_view
-from node.cli.terminal.output import note
 from node.client.offline import check_network
 from node.home import Home
 from node.text.i18n import _, spoken
+from node.text.notices import Notice
 from protocol.bundle import BundleWriter
 from protocol.frame import encode_frame
 from protocol.message import Frame
@@ -36,12 +36,10 @@ def open_reader(home: Home, *, settled: bool = False) -> Iterator[Ledger]:
         storage.close()
 
 
-def told_damage(ledger: Ledger, file: Path) -> int:
-    """Warn if a file was written from a damaged store. Returns the exit status for that, or 0."""
-    if not ledger.damage:
-        return 0
-    note(_("{file} holds only what could be read: {why}").format(file=file, why=spoken(ledger.damage)))
-    return StorageError.exit_code
+def damage_notices(damage: str, file: Path | None) -> list[Notice]:
+    """Warn that a file is incomplete if it was written from a damaged store. `damage` is `Ledger.damage`."""
+    text = _("{file} holds only what could be read: {why}")
+    return [Notice(text.format(file=file, why=spoken(damage)))] if damage else []
 
 
 def write_bundle(

@@ -1,230 +1,248 @@
-"""Collect the contents of the report on a period's seizures."""
+"""Gathers the content of the report on a period's seizures."""
 
 import re
-from collections.abc import Callable, Mapping
-from typing import Any, Final
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Final
 
-from ledger.records.field_values import names
 from ledger.records.handling import strictest
-from ledger.search.language.gazetteer import (
-    centroid,
-    region_codes,
-    region_name,
-    region_of,
-    substance_name,
-    substance_of,
-)
+from ledger.search.language.gazetteer import region_codes, region_name, region_of, substance_name, substance_of
 from ledger.search.query import parse_query, split_query, with_period
 from node.api.arguments import COUNTED_MAX
+from node.api.calls.records import ShowRequest
+from node.api.calls.rows import Fields
+from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
+from node.api.calls.seizures import StatsAnswer, StatsRequest, StatsRow
+from node.api.calls.status import StatusRequest
+from node.api.calls.teamwork import RfiRow, RfisRequest
+from node.api.calls.upkeep import ConflictRow, ConflictsRequest
+from node.api.request import Purpose, send
 from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
-from node.app.reading.reader import agency_titles, answer_map, answer_rows, open_reading
+from node.app.reading.reader import agency_titles, open_reading
 from node.client import Node
+from node.reports.content import ReportConflict, ReportContent, ReportRecord, ReportRfi, ReportTotals
 from node.system.clock import wall_ms
 from node.text.formatting import fit, masked_text
 from node.text.i18n import _, language
 from node.text.labels import gist, label, type_label
 from node.text.record_state import message, state_word
-from protocol.codec import Value
 from protocol.schema import happened
 
 COUNTED_BY: Final = ("region", "substance", "month", "agency")
 _REPORT_ROWS_MAX: Final = 1000
-_TOLD_CHARS_MAX: Final = 600
+_SUMMARY_CHARS_MAX: Final = 600
+_NO_DEADLINE_MS: Final = 2**53
 
 
-def gather_report(session: Session, words: str, *, sealed: bool, full: bool) -> dict[str, Any]:
-    """What the pages show. sealed: with sealed records. full: with all that only the working page shows."""
+def gather_report(session: Session, words: str, *, sealed: bool, full: bool) -> ReportContent:
+    """Return the figures and records that match the query `words`.
+
+    `sealed` includes sealed records. `full` is for the working page: it adds conflicts and open requests, and lists
+    every matching record, not only the seizures that count.
+    """
     words = with_period(words, wall_ms())
-    scope: dict[str, Value] = session.purpose() | ({} if sealed else {"plain": True})
+    query = parse_query(words, wall_ms())
+    scope: Purpose = session.purpose() | ({} if sealed else {"plain": True})
     with open_reading(session) as node:
-        status, titles = answer_map(node.ask("status")), agency_titles(node)
-        listed = answer_map(node.ask("find", words=words or "since:1970", limit=_REPORT_ROWS_MAX, total=True, **scope))
-        counted: dict[str, Any] = {
-            by: node.ask("stats", words=words, by=by, twins=by == "region", **scope) for by in COUNTED_BY
-        }
-        conflicts = answer_rows(node.ask("conflicts", **scope)) if full else []
-        requests = answer_rows(answer_map(node.ask("requests", due=True, **scope))["rows"]) if full else []
-        doubles = {"repeated": [], "alike": [], "compared": 0} | counted["region"]  # an older node has none of them
-        every, repeated = answer_rows(listed["hits"]), set(doubles["repeated"])
-        found = len(every) if full else sum(_counts(hit) and hit["id"] not in repeated for hit in every)
-        if not full and not parse_query(words, wall_ms()).types:
-            listed = _seizures_among(listed, node, words, scope)
-            every = answer_rows(listed["hits"])
-        hits = every if full else [hit for hit in every if _counts(hit) and hit["id"] not in repeated]
-        seconds = tuple(row["report"] for row in doubles.get("uncounted", ()))
-        quoted = hits + [hit for hit in every if hit["id"].startswith(seconds)]  # their marks apply to the paper, too
-        readers = {hit["id"]: _readers(node, hit["id"], titles) for hit in quoted if hit.get("sealed")}
-    content = _report(words, status, hits, counted, conflicts, requests)
-    pairs = [*doubles["possibly"], *doubles["alike"]]
-    doubtful = tuple(short for pair in pairs for short in pair)
-    for row in content["records"]:
-        row["readers"], row["doubtful"] = readers.get(row["id"], ""), row["id"].startswith(doubtful)
-        row["agency_name"] = titles.get(row["agency"], row["agency"])
-    for row in content["agencies"]:
-        row["name"] = titles.get(row["agency"], row["agency"])
-    for name in ("not_searched", "marked_left_out"):
-        content[name] = max(int(str(answer.get(name) or 0)) for answer in (listed, *counted.values()))
-    shown = [row for row in (*quoted, *conflicts, *requests) if not row.get("masked")]
-    total, query = int(str(listed.get("total", len(every)))), parse_query(words, wall_ms())
-    cut = _("The list has the newest {shown} of {total} records. The figures count all.")
-    cut = cut.format(shown=len(every), total=f"{total}{'+' * (total >= COUNTED_MAX)}") if total > len(every) else ""
+        status, titles = send(node, StatusRequest()), agency_titles(node)
+        search = _find(node, words or "since:1970", scope)
+        stats = {by: send(node, StatsRequest(words=words, by=by, twins=by == "region", **scope)) for by in COUNTED_BY}
+        conflicts = send(node, ConflictsRequest(**scope)) if full else []
+        rfis = send(node, RfisRequest(due=True, **scope))["rows"] if full else []
+        doubles = stats["region"]  # an older node sends none of the keys that `twins` adds
+        repeated_ids = set(doubles.get("repeated", ()))
+        found_count = len(search["hits"] if full else _counted_matches(search["hits"], repeated_ids))
+        if not full and not query.types:
+            search = _only_seizures(search, node, words, scope)
+        matches = search["hits"]
+        listed = matches if full else _counted_matches(matches, repeated_ids)
+        # The paper names the drugs of these second reports, so their marks apply to it, too.
+        second_reports = tuple(row["report"] for row in doubles.get("uncounted", ()))
+        quoted = listed + [match for match in matches if match["id"].startswith(second_reports)]
+        readers = {match["id"]: _readers_text(node, match["id"], titles) for match in quoted if match.get("sealed")}
+    doubtful_pairs = [*doubles["possibly"], *doubles.get("alike", ())]
+    doubtful_ids = tuple(short for pair in doubtful_pairs for short in pair)
+    disclosed: list[SearchMatch | ConflictRow | RfiRow] = [*quoted, *conflicts, *rfis]
+    disclosed = [row for row in disclosed if not row.get("masked")]
+    answers: list[FindAnswer | StatsAnswer] = [search, *stats.values()]
+    total = search.get("total", len(matches))
+    cut = _cut_sentence(len(matches), total)
     officer = officer_of(session)
-    return content | {
-        "marked": strictest(*(row["marked"] for row in shown)),
-        "masked": [hit for hit in every if hit.get("masked")],
-        "sealed": any(row.get("sealed") for row in shown) or (sealed and bool(cut)),
-        "with_sealed": sealed,
-        "readers": _common_readers(set(readers.values()), cut=bool(cut)),
-        "records_total": total,
-        "cut": cut,
-        "found": found,
+    return {
+        "query": words,
+        "selection": _describe_selection(words, titles),
         "since_ms": query.since_ms,
         "until_ms": query.until_ms,
-        "selection": _selection(words, titles),
+        "made_ms": wall_ms(),
         "maker": f"{officer[1].name}, {titles.get(officer[1].agency, officer[1].agency)}" if officer else "",
-        "double": {"same": len(repeated), "possibly": len(pairs), "compared": doubles["compared"]}
-        | {name: doubles[name] for name in ("uncounted", "uncompared") if doubles.get(name)},
+        "network": status["network"],
+        "node": own_node["name"] if (own_node := status.get("node")) else "",
+        "entries": status["entries"],
+        "records": [_record_row(match, titles, readers, doubtful_ids) for match in listed],
+        "records_total": total,
+        "found": found_count,
+        "cut": cut,
+        "regions": _region_totals(stats["region"]["rows"]),
+        "substances": [
+            {**row, "substance": row["key"], "name": substance_name(row["key"], language())}
+            for row in stats["substance"]["rows"]
+        ],
+        "months": [{**row, "month": row["key"], "name": row["key"]} for row in stats["month"]["rows"]],
+        "agencies": [
+            {**row, "agency": row["key"], "name": titles.get(row["key"], row["key"])} for row in stats["agency"]["rows"]
+        ],
+        "double": {
+            "same": len(repeated_ids),
+            "possibly": len(doubtful_pairs),
+            "compared": doubles.get("compared", 0),
+            "uncounted": doubles.get("uncounted", []),
+            "uncompared": doubles.get("uncompared", 0),
+        },
+        "conflicts": [_conflict_row(row, field) for row in conflicts for field in row["conflicts"]],
+        "requests": [_rfi_row(row) for row in rfis],
+        "not_heard": status.get("not_heard") or [],
+        "not_searched": max(answer.get("not_searched") or 0 for answer in answers),
+        "marked_left_out": max(answer.get("marked_left_out") or 0 for answer in answers),
+        "masked": [match for match in matches if match.get("masked")],
+        "marked": strictest(*(row["marked"] for row in disclosed)),
+        "with_sealed": sealed,
+        "sealed": any(row.get("sealed") for row in disclosed) or (sealed and bool(cut)),
+        "readers": _common_readers(set(readers.values()), is_cut=bool(cut)),
     }
 
 
-def _seizures_among(listed: dict[str, Value], node: Node, words: str, scope: Mapping[str, Value]) -> dict[str, Value]:
-    """A search's answer without other records. If it was cut, these may have pushed seizures out: it is asked again."""
-    hits = answer_rows(listed["hits"])
-    if int(str(listed.get("total", len(hits)))) > len(hits):
-        return answer_map(node.ask("find", words=f"type:seizure {words}", limit=_REPORT_ROWS_MAX, total=True, **scope))
-    seizures: list[Value] = [hit for hit in hits if hit["type"] == "seizure"]
-    return listed | {"hits": seizures, "total": len(seizures)}
+def _find(node: Node, words: str, scope: Purpose) -> FindAnswer:
+    return send(node, FindRequest(words=words, limit=_REPORT_ROWS_MAX, total=True, **scope))
 
 
-def _counts(hit: Mapping[str, Any]) -> bool:
-    """Whether a record belongs on the paper. The figures, too, leave out what only sounds like the query."""
-    return hit["status"] == "ok" and not any(hit.get(flaw) for flaw in ("retracted", "masked", "alike"))
+def _only_seizures(search: FindAnswer, node: Node, words: str, scope: Purpose) -> FindAnswer:
+    """Return only the seizures of a search. If its list was cut, some may be missing, so search again."""
+    if search.get("total", 0) > len(search["hits"]):
+        return _find(node, f"type:seizure {words}", scope)
+    seizures = [match for match in search["hits"] if match["type"] == "seizure"]
+    return {**search, "hits": seizures, "total": len(seizures)}
 
 
-def _readers(node: Node, record: str, titles: Mapping[str, Value]) -> str:
-    """For whom a record is sealed."""
-    compartment = answer_map(node.ask("show", prefix=record)).get("sealed")
-    rows = answer_rows(compartment["readers"]) if isinstance(compartment, dict) else []
-    names_ = [re.split("[/ ]", row["reader"], maxsplit=1) for row in rows]
-    return "; ".join(", ".join([str(titles.get(agency, agency)), *rest]) for agency, *rest in names_) or "?"
+def _counted_matches(matches: Iterable[SearchMatch], repeated_ids: set[str]) -> list[SearchMatch]:
+    """Return the matches that the figures count: no second report, and none that only sounds like the query."""
+    return [
+        match
+        for match in matches
+        if match["status"] == "ok"
+        and match["id"] not in repeated_ids
+        and not (match.get("retracted") or match.get("masked") or match.get("alike"))
+    ]
 
 
-def _common_readers(lists: set[str], *, cut: bool) -> str:
-    """For whom the whole paper is. A reader of one record need not be a reader of the others."""
-    return lists.pop() if len(lists) == 1 and not cut else _("those who may read every sealed record in it")
+def _cut_sentence(listed_count: int, total: int) -> str:
+    """Return a sentence that says that the list is incomplete, or "" if it is complete."""
+    text = _("The list has the newest {shown} of {total} records. The figures count all.")
+    total_text = f"{total}+" if total >= COUNTED_MAX else str(total)
+    return text.format(shown=listed_count, total=total_text) if total > listed_count else ""
 
 
-def _selection(words: str, titles: Mapping[str, Value]) -> str:
-    """What a query asks for besides its period, with names in place of codes."""
-    typed, selectors = split_query(words)
-    parts = [f"«{' '.join(word for word, _phrase in typed)}»"] if typed else []
-    named: dict[str, Callable[[str], str]] = {
+def _readers_text(node: Node, record_id: str, titles: Mapping[str, str]) -> str:
+    """Return the readers of a sealed record, with agencies by their titles; "?" if they are not known."""
+    record = send(node, ShowRequest(prefix=record_id))
+    access = record.get("sealed") if record else None
+    rows = access["readers"] if isinstance(access, dict) else []
+    readers = [re.split("[/ ]", row["reader"], maxsplit=1) for row in rows]
+    return "; ".join(", ".join([titles.get(agency, agency), *rest]) for agency, *rest in readers) or "?"
+
+
+def _common_readers(reader_lists: set[str], *, is_cut: bool) -> str:
+    """Return who may read the whole paper. A reader of one record need not be a reader of the others."""
+    if len(reader_lists) == 1 and not is_cut:
+        return reader_lists.pop()
+    return _("those who may read every sealed record in it")
+
+
+def _describe_selection(words: str, titles: Mapping[str, str]) -> str:
+    """Describe what a query asks for besides its period, with names in place of codes."""
+    terms, selectors = split_query(words)
+    parts = [f"«{' '.join(word for word, _phrase in terms)}»"] if terms else []
+    name_functions: dict[str, Callable[[str], str]] = {
         "type": type_label,
-        "agency": lambda code: str(titles.get(code.casefold(), code)),
+        "agency": lambda code: titles.get(code.casefold(), code),
         "region": lambda name: region_name(region_of(name) or name, language()),
         "substance": lambda name: substance_name(substance_of(name) or name, language()),
     }
     for name, values in selectors:
-        if name in named:
-            parts.append(", ".join(map(named[name], values.split(","))))
+        if name in name_functions:
+            parts.append(", ".join(map(name_functions[name], values.split(","))))
         elif name not in ("since", "until"):
             parts.append(f"{label(name)} {values}")
     return "; ".join(parts)
 
 
-def _report(
-    words: str,
-    status: Mapping[str, Value],
-    hits: list[dict[str, Any]],
-    counted: Mapping[str, Mapping[str, Value]],
-    conflicts: list[dict[str, Any]],
-    requests: list[dict[str, Any]],
-) -> dict[str, Any]:
-    """The content of the page."""
-    by = {name: answer_rows(answer["rows"]) for name, answer in counted.items()}
-    lang = language()
-    regions = {row["key"]: row for row in by["region"]}
-    node = status.get("node")
+def _region_totals(rows: Sequence[StatsRow]) -> dict[str, ReportTotals]:
+    """Return the totals of every region, including those without a seizure."""
+    rows_by_code = {row["key"]: row for row in rows}
+    totals: dict[str, ReportTotals] = {}
+    for code in region_codes():
+        row = rows_by_code.get(code) or StatsRow(key=code, count=0, mass_g="0", other={})
+        totals[code] = {**row, "name": region_name(code, language())}
+    return totals
+
+
+def _record_row(
+    match: SearchMatch, titles: Mapping[str, str], readers: Mapping[str, str], doubtful_ids: tuple[str, ...]
+) -> ReportRecord:
+    """Return a record's row. `readers` is by record id; `doubtful_ids` are short ids of possible double reports."""
+    fields = match.get("fields") or {}
+    text = message(match) or gist(fields | {"place": ""}) or _narrative_summary(fields)
+    author = match["author"]
     return {
-        "query": words,
-        "made_ms": wall_ms(),
-        "network": status["network"],
-        "entries": status["entries"],
-        "node": node.get("name", "") if isinstance(node, dict) else "",
-        "not_heard": status.get("not_heard") or [],
-        "records": [_report_row(hit) for hit in hits],
-        "regions": {
-            code: {
-                "name": region_name(code, lang),
-                "centroid": centroid(code),
-                "count": regions.get(code, {}).get("count", 0),
-                "mass_g": regions.get(code, {}).get("mass_g", "0"),
-            }
-            for code in region_codes()
-        },
-        "substances": [
-            {"substance": row["key"], "name": substance_name(row["key"], lang), **row} for row in by["substance"]
-        ],
-        "months": [{"month": row["key"], **row} for row in by["month"]],
-        "agencies": [{"agency": row["key"], **row} for row in by["agency"]],
-        "conflicts": [
-            {
-                "id": row["id"],
-                "short": row["short"],
-                "type": row["type"],
-                "field": field,
-                "values": [
-                    {"value": said.get("value"), "who": said["author"]["name"], "time_ms": said["time_ms"]}
-                    for said in values
-                ],
-            }
-            for row in conflicts
-            for field, values in row["conflicts"].items()
-        ],
-        "requests": [
-            {
-                "id": row["id"],
-                "short": row["short"],
-                "question": masked_text(row) or row["question"],
-                "from": row["author"]["unit"],
-                "to": names(row["to"]),
-                "urgency": row["urgency"],
-                "due_ms": row["due_ms"] if row["due_ms"] != 2**53 else None,
-                "state": "overdue"
-                if row["late"]
-                else next((unit["state"] for unit in row["units"] if unit["state"] not in ("replied", "refused")), ""),
-            }
-            for row in requests
-        ],
-    }
-
-
-def _own_text(fields: Mapping[str, Value]) -> str:
-    """A report's own text, shortened to fit the page."""
-    parts = [str(fields[name]) for name in ("report_no", "synopsis", "narrative") if fields.get(name)]
-    return fit(", ".join(parts), _TOLD_CHARS_MAX)
-
-
-def _report_row(hit: dict[str, Any]) -> dict[str, Any]:
-    fields = hit.get("fields") or {}
-    text = message(hit) or gist(fields | {"place": ""}) or _own_text(fields)
-    author = hit["author"]
-    return {
-        "id": hit["id"],
-        "short": hit["short"],
-        "type": hit["type"],
-        "time_ms": hit["time_ms"],
+        "id": match["id"],
+        "short": match["short"],
+        "type": match["type"],
+        "time_ms": match["time_ms"],
         "time": happened(fields) or "",
         "region": region_name(str(fields.get("region") or ""), language()),
         "place": fields.get("place", ""),
         "agency": author["agency"],
+        "agency_name": titles.get(author["agency"], author["agency"]),
         "unit": author["unit"],
         "author": author["name"],
-        "summary": masked_text(hit) or text or hit.get("summary", ""),
-        "conflicts": len(hit.get("conflicts") or {}),
-        "state": state_word(hit),
-        "status": hit["status"],
-        "marked": "" if hit.get("masked") else hit["marked"],
-        "sealed": bool(hit.get("sealed")),
+        "summary": masked_text(match) or text or match.get("summary", ""),
+        "conflicts": len(match.get("conflicts") or {}),
+        "state": state_word(match),
+        "status": match["status"],
+        "marked": "" if match.get("masked") else match["marked"],
+        "sealed": bool(match.get("sealed")),
+        "readers": readers.get(match["id"], ""),
+        "doubtful": match["id"].startswith(doubtful_ids),
+    }
+
+
+def _narrative_summary(fields: Fields) -> str:
+    """Return the number, synopsis and narrative of a record, shortened to fit the page."""
+    parts = [str(fields[name]) for name in ("report_no", "synopsis", "narrative") if fields.get(name)]
+    return fit(", ".join(parts), _SUMMARY_CHARS_MAX)
+
+
+def _conflict_row(record: ConflictRow, field: str) -> ReportConflict:
+    return {
+        "id": record["id"],
+        "short": record["short"],
+        "type": record["type"],
+        "field": field,
+        "values": [
+            {"value": version.get("value"), "who": version["author"]["name"], "time_ms": version["time_ms"]}
+            for version in record["conflicts"][field]
+        ],
+    }
+
+
+def _rfi_row(rfi: RfiRow) -> ReportRfi:
+    open_states = (unit["state"] for unit in rfi["units"] if unit["state"] not in ("replied", "refused"))
+    return {
+        "id": rfi["id"],
+        "short": rfi["short"],
+        "question": masked_text(rfi) or rfi["question"],
+        "from": rfi["author"]["unit"],
+        "to": rfi["to"],
+        "urgency": rfi["urgency"],
+        "due_ms": None if rfi["due_ms"] == _NO_DEADLINE_MS else rfi["due_ms"],
+        "state": "overdue" if rfi["late"] else next(open_states, ""),
     }

@@ -10,12 +10,14 @@ from dataclasses import dataclass, field
 from hashlib import sha256
 from itertools import chain
 from pathlib import Path
-from typing import Any, Final, cast
+from typing import Final
 
 from keys.errors import FormatError, HamkorError, LocalError, RemoteError, StorageError
 from keys.files import owned_file
 from keys.translatable import told
 from ledger.entries.ledger import Ledger
+from node.api.calls.imports import ImportRequest
+from node.api.request import send
 from node.app.stick.attached import Attached
 from node.app.stick.statements import KnownWords
 from node.client import Node
@@ -95,7 +97,7 @@ def _hand_in(intake: Intake, home: Home, node: Node, network_id: bytes, messages
             if file.tell() >= _BUNDLE_BYTES:
                 break
         bundle.close()
-    answer = cast("dict[str, Any]", node.ask("import", path=str(home.intake_path.resolve())))
+    answer = send(node, ImportRequest(path=str(home.intake_path.resolve())))
     intake.entries += answer["admitted"]
     intake.left_out.update(reason for reason in _FOR_OTHERS if answer["set_aside"].get(reason))
 

@@ -8,6 +8,8 @@ from keys.signing import PublicKey, SigningKey
 from ledger.entries.causal_past import acts_to_name
 from ledger.entries.clock_check import doubt
 from ledger.entries.ledger import Ledger
+from node.api.calls.imports import StickRequest
+from node.api.calls.status import StatusRequest
 from node.api.submit import BATCH_MAX, naming, pending_runs, sign_batch, submit_answer
 from node.app.stick.statements import KnownWords
 from node.client.offline import open_direct
@@ -18,7 +20,6 @@ from node.requests.views.boards import receipts_due
 from node.system.clock import wall_ms
 from node.text.clock_warnings import told
 from protocol.body import encode_step
-from protocol.codec import Value
 from protocol.entry import Place
 from protocol.frame import Draft, Run, dated
 from protocol.stick_word import Word
@@ -35,13 +36,14 @@ def has_met(ledger: Ledger, me: PublicKey, words: KnownWords, new: Iterable[Word
     )
 
 
-def words_request(ledger: Ledger, words: Mapping[PublicKey, Word]) -> dict[str, Value]:
+def words_request(ledger: Ledger, words: Mapping[PublicKey, Word], *, met: bool) -> StickRequest:
     """What a node is told of others' words: when each was heard, and how far any holds the logs that are here."""
     held: dict[PublicKey, int] = {}
     for word in words.values():
         for key, (size, _) in word.holding().items():
             held[key] = max(held.get(key, 0), min(size, ledger.heads.get(key).size))
-    return {"heard": _packed({node: word.time_ms for node, word in words.items()}), "held": _packed(held)}
+    heard_ms = {node: word.time_ms for node, word in words.items()}
+    return StickRequest(met=met, heard=_packed(heard_ms), held=_packed(held))
 
 
 def _packed(numbers: Mapping[PublicKey, int]) -> bytes:
@@ -57,7 +59,7 @@ def write_receipts(home: Home, signer: SigningKey) -> None:
         ledger, me = direct.ledger, signer.public
         complete(home)
         leave_met_note(home)
-        direct.answer({"op": "status"})  # fills the index
+        direct.answer(StatusRequest().as_map())  # fills the index
         unit = ledger.authority.unit_of(me)
         due = receipts_due(ledger, direct.desk.index, me, -1)[0] if ledger.authority.is_node(me) else []
         drafts: list[Draft] = [("step", encode_step(record, "receipt", {"unit": unit}), (record,)) for record in due]

@@ -17,7 +17,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
-from typing import Any, BinaryIO, Final, cast
+from typing import BinaryIO, Final
 
 from keys.entropy import system_entropy
 from keys.errors import BusyError, HamkorError, LocalError, StorageError, UsageError
@@ -25,7 +25,10 @@ from keys.keyfile import read_owner
 from keys.signing import PublicKey, SigningKey
 from keys.translatable import told
 from ledger.entries.ledger import Ledger
-from node.api.calls.imports import StickKeyRequest
+from node.api.calls.imports import StickKeyRequest, StickRequest
+from node.api.calls.writing import SentRequest
+from node.api.errors import not_understood
+from node.api.request import send
 from node.app.reading.store import open_reader
 from node.app.stick.attached import Attached, attached_files, note_holders
 from node.app.stick.fill import Load, Loader
@@ -41,12 +44,12 @@ from node.home import Home
 from node.home.blocked_agencies import load_unlinked
 from node.home.lost_store import is_awaited, renew
 from node.home.peer_versions import load_hellos, programs
-from node.requests.handlers.stick import has_met_note, use_key
+from node.requests.handlers.stick import has_met_note
 from node.requests.views.boards import RECEIPTED
 from node.system.clock import wall_ms
-from protocol.codec import Value
 from protocol.limits import STICK_BYTES_MIN
-from protocol.stick import PartKind, StickWriter, open_stick
+from protocol.stick import PartKind, StickWriter, box_pad, open_stick
+from protocol.stick_word import word_signature
 from protocol.version import STICK
 
 _URGENT_MS: Final = 7 * 86_400_000  # as on a link
@@ -110,11 +113,21 @@ class Stop:
                 self._report.failure = error
         return self._report
 
-    def _use_key(self, name: str, value: bytes) -> Any:
+    def _box_pad(self, ephemeral: bytes) -> bytes | None:
+        """Return the pad of this node's box in a file with this ephemeral key; None if that is not a valid key."""
         if self._key is not None:
-            return use_key(self._key, self._network_id, StickKeyRequest.parse({name: value}))
+            return box_pad(self._key, self._network_id, ephemeral)
         with open_node(self._home) as node:
-            return node.ask("stick_key", **{name: value})
+            return send(node, StickKeyRequest(ephemeral=ephemeral))
+
+    def _sign_word(self, digest: bytes) -> bytes:
+        if self._key is not None:
+            return word_signature(self._key, self._network_id, digest)
+        with open_node(self._home) as node:
+            signature = send(node, StickKeyRequest(digest=digest))
+        if signature is None:
+            raise not_understood()
+        return signature
 
     # -- taking in --------------------------------------------------------------------------------
 
@@ -130,7 +143,7 @@ class Stop:
                     self._spent.append(path)
                     continue
                 file = files.enter_context(path.open("rb"))
-                opened = open_stick(file, partial(self._use_key, "ephemeral"))
+                opened = open_stick(file, self._box_pad)
             except OSError as error:
                 if has_our_name(path):
                     self._report.damaged[path] = told("it cannot be read: {strerror}", strerror=error)
@@ -164,8 +177,8 @@ class Stop:
             report.heard = {ledger.authority.standings[word.node].name: word.time_ms for word in new}
             report.is_behind = words.own_log_size() > ledger.heads.get(self._me).size
             met = has_met(ledger, self._me, words, new, awaited=is_awaited(home))
-            request = words_request(ledger, words.others())
-        self._tell_node(request, met=met)
+            request = words_request(ledger, words.others(), met=met)
+        self._tell_node(request)
         return words
 
     def _show_read(self, file: BinaryIO) -> None:
@@ -193,14 +206,14 @@ class Stop:
         else:
             report.kept[intake.path] = intake.left_out
 
-    def _tell_node(self, request: dict[str, Value], *, met: bool) -> None:
+    def _tell_node(self, request: StickRequest) -> None:
         """Let the node note the words and write its receipts. If it cannot, what people wrote leaves all the same."""
         home, report = self._home, self._report
         try:
             with open_node(home) as node:
-                self._linked = {peer["name"] for peer in cast("dict[str, Any]", node.ask("sent"))["linked"]}
-                node.ask("stick", met=met, **request)
-            met = met or (has_met_note(home) and not (report.is_behind or is_awaited(home)))
+                self._linked = {peer["name"] for peer in send(node, SentRequest())["linked"]}
+                send(node, request)
+            met = request.met or (has_met_note(home) and not (report.is_behind or is_awaited(home)))
             if met and not node.running and self._key is not None:
                 write_receipts(home, self._key)
         except UsageError:
@@ -217,7 +230,7 @@ class Stop:
         with open_reader(home) as ledger:
             words.forget_ended(ledger)
             attached = attached_files(ledger)
-            words.speak(ledger, self._store, attached, wall_ms(), partial(self._use_key, "digest"))
+            words.speak(ledger, self._store, attached, wall_ms(), self._sign_word)
             with suppress(OSError):  # on a full disk, the stick alone has them
                 words.save()
             authority, unlinked = ledger.authority, load_unlinked(home)

@@ -3,7 +3,7 @@
 import csv
 import json
 from collections.abc import Container, Iterator
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import IO, Any, Final, TextIO
 
@@ -17,31 +17,43 @@ from ledger.search.query import Query, parse_query, wanted_authors
 from ledger.search.sqlite.sqlite_index import Search
 from node.app.core.files import check_target
 from node.app.core.session import Session
+from node.app.reading.gaps import left_out_notices
 from node.app.reading.purpose import consult
-from node.app.reading.store import open_reader, told_damage
+from node.app.reading.store import damage_notices, open_reader
 from node.app.tables.cells import cell_text
 from node.app.tables.write_workbook import HEAD, columned, text_into, write_excel, write_i2, write_i2_xlsx, write_xlsx
-from node.cli.terminal.output import note, print_json, say
-from node.cli.views.gaps import tell_left_out
 from node.client.offline import up_to_date
 from node.system.clock import wall_ms
 from node.text.formatting import bytes_as_hex
 from node.text.i18n import _
+from node.text.notices import Notice
 from protocol.entry import EntryId
 
 ROWS_MAX: Final = 1_000_000
 
 
-def export_table(session: Session, *, file: Path, words: list[str], format_: str) -> int:
-    """`export --format` for tables: the current state of the records that match the query.
+@dataclass(frozen=True, slots=True)
+class TableExport:
+    """What went into an exported file."""
 
-    Marked records have no content unless a purpose is given. With one, the node first logs the reading.
+    records: int
+    without_position: int  # records that a map leaves out
+    notices: tuple[Notice, ...]  # about records that were left out on purpose
+    warnings: tuple[Notice, ...]  # the file is incomplete: there are too many records, or the store is damaged
+    is_store_damaged: bool
+
+
+def export_records(session: Session, file: Path, query_text: str, format_: str) -> TableExport:
+    """Write the current state of the records that match a query, or of all records if it is empty.
+
+    `format_` is "csv", "jsonl", "geojson", "xlsx", "excel" or "i2". Marked records have no content unless a purpose is
+    given. With one, the node first logs the reading.
     """
     home = session.home
     check_target(file)
     write = write_i2_xlsx if (format_, file.suffix.lower()) == ("i2", ".xlsx") else _WRITERS[format_]
-    text, now_ms = " ".join(words), wall_ms()
-    query = replace(parse_query(text, now_ms), marked=bool(session.purpose())) if text.strip() else None
+    now_ms = wall_ms()
+    query = replace(parse_query(query_text, now_ms), marked=bool(session.purpose())) if query_text.strip() else None
     with open_reader(home) as ledger:
         search = up_to_date(home, ledger)
         marked = _marked(ledger, search, _matching_records(ledger, search, query, now_ms)) if session.purpose() else []
@@ -54,16 +66,15 @@ def export_table(session: Session, *, file: Path, words: list[str], format_: str
                 count, left_out = write(rows, stream, file.resolve().parent)
         except OSError as error:
             raise LocalError("{file} cannot be written: {why}", file=file, why=error) from None
+    notices, warnings = [], []
+    if left_out:
+        notices.append(Notice(_("{count} records without a position are not on the map").format(count=left_out)))
+    notices += left_out_notices(closed)
     if count + left_out >= ROWS_MAX:
-        note(_("only the newest {count} records were taken; export the others with until:").format(count=ROWS_MAX))
-    if session.json:
-        print_json({"file": str(file), "records": count, "left_out": left_out})
-    else:
-        say(_("{file}: {count} records").format(file=file, count=count))
-        if left_out:
-            note(_("{count} records without a position are not on the map").format(count=left_out))
-        tell_left_out({"marked_left_out": closed})
-    return told_damage(ledger, file) or (0 if count else 1)
+        text = _("only the newest {count} records were taken; export the others with until:")
+        warnings.append(Notice(text.format(count=ROWS_MAX)))
+    warnings += damage_notices(ledger.damage, file)
+    return TableExport(count, left_out, tuple(notices), tuple(warnings), is_store_damaged=bool(ledger.damage))
 
 
 def _matching_records(ledger: Ledger, search: Search, query: Query | None, now_ms: int) -> list[EntryId]:

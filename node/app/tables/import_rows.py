@@ -1,17 +1,15 @@
-"""Files become records: signed in parts, so that memory does not grow with the file, and each row only once.
+"""Checks the rows of an imported file, and signs a record for each row that was not imported before.
 
-A row is identified by its key, or by its file and cells (`table_rows.py`). Two agencies that import the
-same table have each written theirs, and a retracted row can be imported again.
+Rows are signed in batches, so memory does not grow with the file. A row is identified by its key, or else by its file
+and cells (`table_rows.py`). Two agencies that import the same table each get their own records, and a row whose record
+was retracted can be imported again.
 """
 
 import csv
 import json
-import shutil
-import sys
-import tempfile
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, replace
 from functools import cache, partial
 from hashlib import sha256
 from itertools import islice
@@ -21,8 +19,10 @@ from typing import Final, NamedTuple, TextIO
 from keys.errors import FormatError, HamkorError, LocalError, UsageError
 from keys.files import written_file
 from keys.keyfile import KeyOwner
+from node.api.calls.imports import ImportedByOldVersionRequest, ImportedRequest
+from node.api.request import send
 from node.app.core.files import check_target
-from node.app.core.interaction import can_ask, choose
+from node.app.core.interaction import can_ask, choose, notify, progress
 from node.app.core.plain_text_rules import never_plain
 from node.app.core.session import Session
 from node.app.forms.normalize import AS_WRITTEN, record_filler
@@ -30,316 +30,306 @@ from node.app.reading.prior_records import LOOKED_UP_MAX, tell_known
 from node.app.reading.purpose import to_write
 from node.app.records.duplicates import TwinCheck
 from node.app.tables.cells import guarded, unguarded, workbook_rows
+from node.app.tables.column_maps import Map
 from node.app.tables.export_table import ROWS_MAX
 from node.app.tables.sheet import Sheet
 from node.app.tables.table_rows import FROM, WHY, Brought, quoted
 from node.app.tables.write_workbook import text_into
-from node.cli.terminal.output import note, print_json, say
-from node.cli.terminal.progress import ProgressBar
 from node.client.writing import resubmit
 from node.system.clock import wall_ms
 from node.text.field_lines import lines_of
 from node.text.i18n import _, spoken
 from node.text.labels import is_bookkeeping, label, page_lines
+from node.text.notices import Notice, notice_of
 from protocol.body import encode_record
 from protocol.codec import Value
-from protocol.entry import EntryId
 from protocol.frame import Draft
 from protocol.schema import record_problems
 
-_TOGETHER: Final = 5000  # records that are compared with the ledger, signed and handed in at once
-_ASK_AT_ONCE: Final = 2000
-_TOLD_MAX: Final = 1000  # refused rows listed in JSON
-_ABOVE_MAX: Final = 100  # rows that are no records: a title, the header
-_SHOWN: Final = 3  # records that are shown before anything is signed
+BATCH_ROWS: Final = 5000  # records that are compared with the ledger, signed and submitted at once
+_IDS_PER_REQUEST: Final = 2000
+_PROBLEMS_MAX: Final = 1000  # refused rows that a result lists
+_PROBLEM_NOTICES_MAX: Final = 20
+_TITLE_ROWS_MAX: Final = 100  # rows that are not records, such as a title and the header
+_PREVIEW_ROWS: Final = 3  # records that are shown before anything is signed
 
 
-@dataclass
+@dataclass(frozen=True)
 class ImportOptions:
-    """How a file is to be imported. `type` is filled in once the columns have shown it."""
+    """How a file is to be imported."""
 
-    type: str | None = None
-    map: Path | None = None
+    type: str | None = None  # of its records; None: detect it from the columns
+    map: Path | None = None  # a column map that the person wrote
     dry_run: bool = False
-    refused: Path | None = None
+    refused: Path | None = None  # the file that gets the refused rows
 
 
-@dataclass(slots=True)
-class _Counts:
-    """The counts of an import."""
+@dataclass(frozen=True, slots=True)
+class ImportResult:
+    """How many rows of a file had each outcome. It lists no ids, because there may be a million."""
 
     rows: int = 0
-    fresh: int = 0
-    written: int = 0
-    known: int = 0
+    new: int = 0  # valid, and not imported before
+    written: int = 0  # equal to `new`, except in a dry run
+    duplicates: int = 0  # imported before
     refused: int = 0
-    problems: list[tuple[int, str]] = field(default_factory=list)
+    problems: tuple[tuple[int, str], ...] = ()  # the line and reason of the first refused rows
+    notices: tuple[Notice, ...] = ()
+    declined_map: Map | None = None  # the person stopped at this proposed map, so nothing was signed
+
+    def summary(self, *, is_dry_run: bool) -> str:
+        """Return the counts as a sentence."""
+        if is_dry_run:
+            text = _("{rows} rows: {fresh} would be written, {known} are here already, {refused} are refused")
+        else:
+            text = _("{rows} rows: {written} written, {known} were here already, {refused} refused")
+        return text.format(
+            rows=self.rows, fresh=self.new, written=self.written, known=self.duplicates, refused=self.refused
+        )
 
 
-class _Ready(NamedTuple):
-    """A record that can be signed."""
+class _ValidRecord(NamedTuple):
+    """A record that is ready to be signed."""
 
-    ids: tuple[str, ...]  # by any of which it would be here already
+    ids: tuple[str, ...]  # it was imported before if the node knows any of these
     draft: Draft
     fields: Mapping[str, Value]
 
 
-def check_rows(sheet: Sheet) -> None:
-    """Raise UsageError on a text of over ROWS_MAX rows, before anything is made of it. Cost: 2 us a row."""
-    if not sheet.sheet and next(islice(sheet.rows(), ROWS_MAX + _ABOVE_MAX, None), None) is not None:
-        raise _too_many(sheet.name)
-
-
-def _too_many(name: str) -> UsageError:
-    return UsageError("{file} has over {count} rows; cut it into parts", file=name, count=ROWS_MAX)
-
-
-@contextmanager
-def named_file(path: Path) -> Iterator[tuple[Path, str]]:
-    """(a file that can be read again, its name); "-" is standard input."""
-    if str(path) != "-":
-        yield path, path.name
-        return
-    with tempfile.NamedTemporaryFile(prefix="hamkor-") as file:
-        shutil.copyfileobj(sys.stdin.buffer, file)
-        file.flush()
-        yield Path(file.name), _("standard input")
-
-
-def has_rows_of_0_1(session: Session) -> bool:
-    """Whether rows must also be looked for by the ids that version 0.1 gave them."""
-    try:
-        return session.ask("imported_by_0_1") is not False
-    except HamkorError:  # an older node; any other trouble is told when rows are handed in, after the table's own
-        return True
-
-
-def take(
+def import_rows(
     session: Session,
-    brought: Iterable[Brought],
-    header: Sequence[str],
-    rows: int,
-    name: str,
-    *,
-    left_out: int = 0,
+    rows: Iterable[Brought],
+    file_name: str,
     options: ImportOptions,
-) -> int:
-    """Write a record for each that is brought and not here yet. rows: how many there are; left_out: a total's line."""
-    if rows > ROWS_MAX:
-        raise _too_many(name)
-    counts = _Counts()
-    preview = _SHOWN if options.dry_run and not session.json else 0
-    taking = _Taking(session, name, counts, preview=preview, options=options)
-    waiting: list[_Ready] = []
-    with _refused_rows(options.refused, header) as refuse, ProgressBar(_("rows")) as bar:
-        for one in brought:
-            counts.rows += 1
-            ready = taking.ready(one)
-            if isinstance(ready, str):
-                counts.refused += 1
-                counts.problems += [(one.line, ready)] if counts.refused <= _TOLD_MAX else []
-                refuse(one, ready)
+    *,
+    row_count: int,
+    header: Sequence[str] = (),
+    total_line: int = 0,
+) -> ImportResult:
+    """Sign a record for each valid row that was not imported before.
+
+    `header` is for the table of refused rows. `total_line` is the line of a row of totals that was skipped, or 0.
+    """
+    if row_count > ROWS_MAX:
+        raise _too_many_rows(file_name)
+    preview_count = _PREVIEW_ROWS if options.dry_run and not session.json else 0
+    importer = _Importer(session, file_name, options, preview_count)
+    batch: list[_ValidRecord] = []
+    problems: list[tuple[int, Notice]] = []
+    rows_read = refused = 0
+    with _open_refused_rows(options.refused, header) as write_refused, progress(_("rows")) as bar:
+        for rows_read, row in enumerate(rows, 1):
+            record_or_reason = importer.check(row)
+            if isinstance(record_or_reason, Notice):
+                refused += 1
+                if refused <= _PROBLEMS_MAX:
+                    problems.append((row.line, record_or_reason))
+                write_refused(row, record_or_reason.with_advice())
             else:
-                waiting.append(ready)
-            if len(waiting) == _TOGETHER:
+                batch.append(record_or_reason)
+            if len(batch) == BATCH_ROWS:
                 bar.clear()
-                taking.hand_in(waiting)
-                waiting = []
-            if counts.rows % 500 == 0:
-                bar.count(counts.rows, rows)
+                importer.write(batch)
+                batch = []
+            if rows_read % 500 == 0:
+                bar.count(rows_read, row_count)
         bar.clear()
-        taking.hand_in(waiting)
-    _tell(session, counts, left_out, options=options)
-    return 1 if counts.refused else 0
+        importer.write(batch)
+    notices = _refusal_notices(problems, refused, options.refused)
+    if total_line:
+        notices.append(Notice(_("line {line} is a total of the others, and was left out").format(line=total_line)))
+    return ImportResult(
+        rows=rows_read,
+        new=importer.new_count,
+        written=0 if options.dry_run else importer.new_count,
+        duplicates=rows_read - refused - importer.new_count,
+        refused=refused,
+        problems=tuple((line, reason.with_advice()) for line, reason in problems),
+        notices=tuple(notices),
+    )
 
 
 def show_first(session: Session, brought: Iterable[Brought], name: str, *, options: ImportOptions) -> None:
-    """Preview the first records as they would be signed, and the faults of those that are refused."""
-    preview = 1 if can_ask() else _SHOWN  # more would push the columns off the screen
-    taking = _Taking(session, name, _Counts(), preview=preview, options=options)
-    for one in islice(brought, _SHOWN):
-        if isinstance(ready := taking.ready(one), str):
-            note(_("line {line}: {reason}").format(line=one.line, reason=ready))
+    """Preview the first records of the file `name` as they would be signed, or say why they would be refused."""
+    preview_count = 1 if can_ask() else _PREVIEW_ROWS  # more would push the columns off the screen
+    importer = _Importer(session, name, options, preview_count)
+    for row in islice(brought, _PREVIEW_ROWS):
+        if isinstance(reason := importer.check(row), Notice):
+            notify(_problem_notice(row.line, reason))
 
 
-class _Taking:
-    """The shared state of one file's import. preview: how many of its first records are shown."""
+def check_rows(sheet: Sheet) -> None:
+    """Raise UsageError if a CSV file has over ROWS_MAX rows, before any slower work is done. Cost: 2 us a row."""
+    if not sheet.sheet and next(islice(sheet.rows(), ROWS_MAX + _TITLE_ROWS_MAX, None), None) is not None:
+        raise _too_many_rows(sheet.name)
 
-    def __init__(self, session: Session, name: str, counts: _Counts, *, preview: int, options: ImportOptions) -> None:
-        self._options = options
-        self._session, self._name, self._counts = session, name, counts
+
+def _too_many_rows(file_name: str) -> UsageError:
+    return UsageError("{file} has over {count} rows; cut it into parts", file=file_name, count=ROWS_MAX)
+
+
+def has_rows_of_0_1(session: Session) -> bool:
+    """Return whether rows must also be looked up by the import ids that version 0.1 gave them."""
+    try:
+        return send(session, ImportedByOldVersionRequest())
+    except HamkorError:  # an older node; any other error comes up again later, after the table's own errors
+        return True
+
+
+class _Importer:
+    """Turns the rows of one file into records and signs them. It shows the first `preview_count` valid records."""
+
+    def __init__(self, session: Session, file_name: str, options: ImportOptions, preview_count: int) -> None:
+        self.new_count = 0  # valid rows that were not imported before
+        self._session, self._file_name, self._options = session, file_name, options
         self._key_path, self._owner = session.key
-        filler = partial(record_filler, owner=self._owner, now_ms=wall_ms(), choose=self._choose, typed=False)
-        self._filler = cache(filler)  # by type
-        self._said = session.memory.choices
-        self._own_row = f'["row", {quoted(name)},'  # how the ids of this file's rows begin
-        self._begun = False
-        self._twins = TwinCheck(session, ask=not options.dry_run)
-        self._look_up = LOOKED_UP_MAX
-        self._to_show = preview
+        filler = partial(record_filler, owner=self._owner, now_ms=wall_ms(), choose=self._choose_once, typed=False)
+        self._filler_of_type = cache(filler)
+        self._row_id_prefix = f'["row", {quoted(file_name)},'
+        self._has_resubmitted = False
+        self._twin_check = TwinCheck(session, ask=not options.dry_run)
+        self._lookups_left = LOOKED_UP_MAX
+        self._previews_left = preview_count
 
-    def ready(self, one: Brought) -> _Ready | str:
-        """The record, or why it cannot be one."""
-        if one.problem:
-            return one.problem
-        type_name = one.type or self._options.type or ""
-        import_id = _import_id(self._owner, type_name, one)
+    def check(self, row: Brought) -> _ValidRecord | Notice:
+        """Return the record for a row, or the reason why the row is refused."""
+        if row.problem:
+            return Notice(row.problem)
+        type_name = row.type or self._options.type or ""
+        import_id = _import_id(self._owner, type_name, row)
         try:
-            filled = self._filler(type_name)(one.fields)
-            filled |= {"import_id": import_id, "import_file": self._file_of(one)}
-            if tlp := never_plain(filled):
-                return _("TLP {tlp} is not written in plain: write it with hamkor add").format(tlp=tlp)
-            if problems := record_problems(type_name, filled):
-                return "; ".join(spoken(problem.told) for problem in problems)
-            draft: Draft = ("record", encode_record(type_name, filled), ())
+            fields = self._filler_of_type(type_name)(row.fields)
+            fields |= {"import_id": import_id, "import_file": self._source_file(row)}
+            if tlp := never_plain(fields):
+                return Notice(_("TLP {tlp} is not written in plain:").format(tlp=tlp), _("write it with hamkor add"))
+            if problems := record_problems(type_name, fields):
+                return Notice("; ".join(spoken(problem.told) for problem in problems))
+            draft: Draft = ("record", encode_record(type_name, fields), ())
         except (UsageError, FormatError) as error:
-            return spoken(error.told)
-        if self._to_show:
-            self._to_show -= 1
-            note(_("line {line} would be signed as:").format(line=one.line))
-            for name, text in _preview(filled):
-                note(f"    {name}: {text}")
-        return _Ready(tuple(filter(None, (import_id, one.before, one.record))), draft, filled)
+            return notice_of(error)
+        if self._previews_left:
+            self._previews_left -= 1
+            notify(Notice(_("line {line} would be signed as:").format(line=row.line)))
+            for name, text in _preview_lines(fields):
+                notify(Notice(f"    {name}: {text}"))
+        return _ValidRecord(tuple(filter(None, (import_id, row.before, row.record))), draft, fields)
 
-    def _file_of(self, one: Brought) -> str:
-        """This file, or the one that a row stood in when it was refused."""
-        if one.known_as.startswith(self._own_row):
-            return self._name
+    def _source_file(self, row: Brought) -> str:
+        """Return this file's name; for a row that was refused earlier and then fixed, the name of its first file."""
+        if row.known_as.startswith(self._row_id_prefix):
+            return self._file_name
         try:
-            said = json.loads(one.known_as or "0")
-        except ValueError:  # somebody changed it
-            return self._name
-        return (str(said[1]) if isinstance(said, list) and len(said) == 4 else "") or self._name
+            row_id = json.loads(row.known_as or "0")
+        except ValueError:  # somebody edited the cell
+            return self._file_name
+        return (str(row_id[1]) if isinstance(row_id, list) and len(row_id) == 4 else "") or self._file_name
 
-    def _choose(self, question: str, options: Sequence[str]) -> int:
-        """Ask the user, and reuse the answer whenever the same question comes again."""
-        asked = question, tuple(options)
-        if asked not in self._said:
-            self._said[asked] = choose(question, options)
-        return self._said[asked]
+    def _choose_once(self, question: str, options: Sequence[str]) -> int:
+        """Ask the person, and reuse the answer whenever the same question comes again."""
+        choices, key = self._session.memory.choices, (question, tuple(options))
+        if key not in choices:
+            choices[key] = choose(question, options)
+        return choices[key]
 
-    def hand_in(self, waiting: Sequence[_Ready]) -> None:
-        """Sign and write those that are not here."""
-        if not waiting:
+    def write(self, batch: Sequence[_ValidRecord]) -> None:
+        """Sign and submit the records that were not imported before. A dry run only counts them."""
+        if not batch:
             return
+        imported_ids = self._imported_ids([import_id for record in batch for import_id in record.ids])
+        new_records = [(record.fields, record.draft) for record in batch if imported_ids.isdisjoint(record.ids)]
+        self._lookups_left = tell_known(self._session, [fields for fields, _draft in new_records], self._lookups_left)
+        drafts = [draft for _fields, draft in self._twin_check.linked(new_records)]
+        self.new_count += len(drafts)
+        if drafts and not self._options.dry_run:
+            self._session.write("record", drafts, show_progress=False)
+
+    def _imported_ids(self, import_ids: Sequence[str]) -> set[str]:
+        """Return those of the ids that the officer's agency has imported already."""
+        imported_ids: set[str] = set()
         with self._session.node() as node:
-            if not self._options.dry_run and not self._begun:  # rows signed before a crash count as imported
+            if not self._options.dry_run and not self._has_resubmitted:  # rows signed before a crash count as imported
                 resubmit(node, self._owner.public, self._key_path, "record")
-                self._begun = True
-            known: set[str] = set()
-            ids = [known_as for one in waiting for known_as in one.ids]
-            for start in range(0, len(ids), _ASK_AT_ONCE):
-                part: list[Value] = list(ids[start : start + _ASK_AT_ONCE])
-                answer = node.ask("imported", ids=part, agency=self._owner.agency, **to_write(self._session))
-                known.update(str(item) for item in (answer if isinstance(answer, list) else []))
-        new = [one for one in waiting if known.isdisjoint(one.ids)]
-        self._look_up = tell_known(self._session, [one.fields for one in new], self._look_up)
-        fresh = [draft for _fields, draft in self._twins.linked([(one.fields, one.draft) for one in new])]
-        self._counts.known += len(waiting) - len(fresh)
-        self._counts.fresh += len(fresh)
-        if fresh and not self._options.dry_run:
-            self._counts.written += len(write_all(self._session, "record", fresh))
+                self._has_resubmitted = True
+            for start in range(0, len(import_ids), _IDS_PER_REQUEST):
+                request = ImportedRequest(ids=import_ids[start : start + _IDS_PER_REQUEST], agency=self._owner.agency)
+                answer = send(node, request.with_purpose(to_write(self._session)))
+                imported_ids.update(answer)
+        return imported_ids
 
 
-def _preview(fields: dict[str, Value]) -> list[tuple[str, str]]:
-    """(name, value) of what would be signed: in words for a person who is asked, else as a map names it."""
-    if can_ask():
-        shown = [name for name in fields if not is_bookkeeping(name)]
-        texts = {name: page_lines(name, fields[name]).replace("\n", "; ") for name in shown}
-        return [
-            (label(name), text.removesuffix(" 00:00") if name + AS_WRITTEN in fields else text)  # no hour is known
-            for name, text in texts.items()
-        ]
-    return [(name, text) for name, text in lines_of(fields, "") if not name.startswith("import_")]
+def _preview_lines(fields: dict[str, Value]) -> list[tuple[str, str]]:
+    """Return the name and text of each field: with labels for a person, else with the names that a map uses."""
+    if not can_ask():
+        return [(name, text) for name, text in lines_of(fields, "") if not name.startswith("import_")]
+    texts = {name: page_lines(name, fields[name]).replace("\n", "; ") for name in fields if not is_bookkeeping(name)}
+    return [
+        (label(name), text.removesuffix(" 00:00") if name + AS_WRITTEN in fields else text)  # no hour is known
+        for name, text in texts.items()
+    ]
 
 
-def _import_id(owner: KeyOwner, type_name: str, one: Brought) -> str:
-    said = f"[{quoted(owner.agency)}, {quoted(type_name)}, {quoted(one.record or one.known_as)}]"
-    return sha256(said.encode("utf-8", "replace")).hexdigest()[:32]
+def _import_id(owner: KeyOwner, type_name: str, row: Brought) -> str:
+    """Return the id that is stored with a record, by which a later import by the same agency recognises its row."""
+    identity = f"[{quoted(owner.agency)}, {quoted(type_name)}, {quoted(row.record or row.known_as)}]"
+    return sha256(identity.encode("utf-8", "replace")).hexdigest()[:32]
 
 
-def write_all(session: Session, kind: str, drafts: list[Draft]) -> list[EntryId]:
-    """Sign entries and hand them in, without a bar of their own; returns their ids."""
-    return session.write(kind, drafts, show_progress=False)
+# -- refused rows -------------------------------------------------------------------------------------
 
 
-# -- what is told -------------------------------------------------------------------------------------
+def _refusal_notices(problems: Sequence[tuple[int, Notice]], refused_count: int, path: Path | None) -> list[Notice]:
+    """Say why the first rows were refused, and where to find all of them. `path` is the file of refused rows."""
+    notices = [_problem_notice(line, reason) for line, reason in problems[:_PROBLEM_NOTICES_MAX]]
+    if refused_count > _PROBLEM_NOTICES_MAX:
+        notices.append(Notice(_("and {count} more").format(count=refused_count - _PROBLEM_NOTICES_MAX)))
+    if refused_count and path is not None:
+        notices.append(Notice(_("the refused rows are in {file}").format(file=path)))
+    elif refused_count and can_ask():
+        notices.append(Notice("", _("to get the refused rows as a table to mend, add: --refused refused.xlsx")))
+    return notices
+
+
+def _problem_notice(line: int, reason: Notice) -> Notice:
+    return replace(reason, text=_("line {line}: {reason}").format(line=line, reason=reason.text))
 
 
 @contextmanager
-def _refused_rows(path: Path | None, header: Sequence[str]) -> Iterator[Callable[[Brought, str], None]]:
-    """Takes refused rows: into a table that can be mended and imported, else as JSON lines."""
+def _open_refused_rows(path: Path | None, header: Sequence[str]) -> Iterator[Callable[[Brought, str], None]]:
+    """Yield a function that writes a refused row and its reason to `path`, or nowhere if that is None.
+
+    An .xlsx or .csv file is a table that can be fixed and imported again. Any other file gets JSON lines.
+    """
     if path is None:
-        yield lambda _one, _why: None
+        yield lambda _row, _reason: None
         return
     check_target(path)
     try:
         with written_file(path, mode=0o666) as file:
             if path.suffix.lower() == ".xlsx":
                 with workbook_rows(file, path.resolve().parent) as append:
-                    yield _as_table(append, header)
+                    yield _table_writer(append, header)
             elif path.suffix.lower() == ".csv":
                 with text_into(file, "utf-8-sig") as out:
                     writer = csv.writer(out, delimiter=";")
-                    yield _as_table(lambda cells: writer.writerow(map(guarded, cells)), header)
+                    yield _table_writer(lambda cells: writer.writerow(map(guarded, cells)), header)
             else:
                 with text_into(file) as out:
-                    yield _as_lines(out)
+                    yield partial(_write_json_line, out)
     except OSError as error:
         raise LocalError("{refused}: {strerror}", refused=path, strerror=error) from None
 
 
-def _as_lines(out: TextIO) -> Callable[[Brought, str], None]:
-    def refuse(one: Brought, why: str) -> None:
-        out.write(json.dumps({"line": one.line, "reason": why}, ensure_ascii=False) + "\n")
-
-    return refuse
+def _write_json_line(out: TextIO, row: Brought, reason: str) -> None:
+    out.write(json.dumps({"line": row.line, "reason": reason}, ensure_ascii=False) + "\n")
 
 
-def _as_table(append: Callable[[Sequence[str]], object], header: Sequence[str]) -> Callable[[Brought, str], None]:
-    """A writer of refused rows: the reason, the original cells, and the id by which a later import knows the row."""
-    kept = [at for at, name in enumerate(header) if name not in (WHY, FROM)]
-    append([WHY, *(unguarded(header[at]) for at in kept), FROM])
+def _table_writer(append: Callable[[Sequence[str]], object], header: Sequence[str]) -> Callable[[Brought, str], None]:
+    """Write a header, and return a function that writes a refused row: the reason, its cells, and its identity."""
+    original_columns = [index for index, name in enumerate(header) if name not in (WHY, FROM)]
+    append([WHY, *(unguarded(header[index]) for index in original_columns), FROM])
 
-    def refuse(one: Brought, why: str) -> None:
-        cells = [one.cells[at] if at < len(one.cells) else "" for at in kept] if one.cells else [""] * len(kept)
-        append([unguarded(cell) for cell in [why, *cells, *one.cells[len(header) :], one.known_as]])
+    def write_refused(row: Brought, reason: str) -> None:
+        cells = [row.cells[index] if index < len(row.cells) else "" for index in original_columns]
+        append([unguarded(cell) for cell in [reason, *cells, *row.cells[len(header) :], row.known_as]])
 
-    return refuse
-
-
-def _tell(session: Session, counts: _Counts, left_out: int, *, options: ImportOptions) -> None:
-    if session.json:
-        print_json(
-            {
-                "rows": counts.rows,
-                "written": counts.written,
-                "known": counts.known,
-                "refused": counts.refused,
-                "would_write": counts.fresh,
-                "problems": [{"line": line, "reason": why} for line, why in counts.problems],
-            }
-        )
-        return
-    for line, why in islice(counts.problems, 20):
-        note(_("line {line}: {reason}").format(line=line, reason=why))
-    if counts.refused > 20:
-        note(_("and {count} more").format(count=counts.refused - 20))
-    if counts.refused and options.refused is not None:
-        note(_("the refused rows are in {file}").format(file=options.refused))
-    elif counts.refused and can_ask():
-        note(_("to get the refused rows as a table to mend, add: --refused refused.xlsx"))
-    if left_out:
-        note(_("line {line} is a total of the others, and was left out").format(line=left_out))
-    if options.dry_run:
-        message = _("{rows} rows: {fresh} would be written, {known} are here already, {refused} are refused")
-    else:
-        message = _("{rows} rows: {written} written, {known} were here already, {refused} refused")
-    values: Mapping[str, int] = {
-        "rows": counts.rows,
-        "fresh": counts.fresh,
-        "written": counts.written,
-        "known": counts.known,
-        "refused": counts.refused,
-    }
-    say(message.format(**values))
+    return write_refused

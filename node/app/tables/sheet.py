@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from keys.errors import LocalError, UsageError
+from keys.translatable import told
 from node.app.tables.read_workbook import chosen_sheet, rows_of
 from node.system.encodings import encoding_of
 from node.text.i18n import _
@@ -72,9 +73,8 @@ def sheet_of(path: Path, name: str, encoding: str = "", separator: str = "", she
     except OSError as error:
         raise LocalError("{file} cannot be read: {why}", file=name, why=error) from None
     if detected is None:
-        message = _("{file} cannot be read as CSV: {why}")
-        why = _("say how it was saved: [options] encoding = 'cp866' in the map")
-        raise UsageError(message.format(file=name, why=why))
+        advice = told("say how it was saved: [options] encoding = 'cp866' in the map")
+        raise UsageError("{file} cannot be read as CSV: {why}", file=name, why=advice)
     given = separator or _told_separator(path, detected)
     return Sheet(path, name, detected, given or _separator(Sheet(path, name, detected, ",")))
 

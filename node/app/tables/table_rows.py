@@ -186,10 +186,13 @@ class Table:
         found = max(first, key=lambda row: len(wanted & set(map(same_name, row.cells))), default=Row(0, []))
         missing = [name for name in self.map.wanted() if same_name(name) in wanted - set(map(same_name, found.cells))]
         if missing:
-            message = _("{file} has no column {missing}; its columns are {columns}")
             full = max(first, key=lambda row: sum(1 for cell in row.cells if cell.strip()), default=found)
-            columns = ", ".join(cleaned(name) for name in full.cells)
-            raise UsageError(message.format(file=self.sheet.name, missing=", ".join(sorted(missing)), columns=columns))
+            raise UsageError(
+                "{file} has no column {missing}; its columns are {columns}",
+                file=self.sheet.name,
+                missing=", ".join(sorted(missing)),
+                columns=", ".join(map(cleaned, full.cells)),
+            )
         return found.line, found.cells
 
     def _column_index(self, name: str) -> int | None:
@@ -201,9 +204,13 @@ class Table:
             return int(name[1:]) - 1
         places = [at for at, one in enumerate(self.names) if same_name(one) == same_name(name)]
         if len(places) > 1:
-            message = _("{file} has {count} columns {name}; say which by its place: {places}")
-            listed = ", ".join(f'"#{at + 1}"' for at in places)
-            raise UsageError(message.format(file=self.sheet.name, count=len(places), name=name, places=listed))
+            raise UsageError(
+                "{file} has {count} columns {name}; say which by its place: {places}",
+                file=self.sheet.name,
+                count=len(places),
+                name=name,
+                places=", ".join(f'"#{at + 1}"' for at in places),
+            )
         return places[0]
 
     def _field_plan(self, source: FieldSource) -> _Taken:

@@ -18,14 +18,15 @@ from pathlib import Path
 from typing import IO, Any, Final, TextIO
 
 from ledger.records.field_values import decimal, time_ms
+from node.app.core.interaction import notify
 from node.app.tables.cells import Cell, cell_text, guarded, split_long, workbook_rows, would_change
 from node.app.tables.column_maps import schema_of
-from node.cli.terminal.output import note
 from node.text.entities import entities_in
 from node.text.field_lines import lines_of
 from node.text.i18n import _, language
+from node.text.notices import Notice
 from protocol.charter import exercise_name
-from protocol.schema import resolve, type_names
+from protocol.schema import happened, resolve, type_names
 from protocol.zone import local as local_time
 
 Rows = Iterator[dict[str, Any]]
@@ -167,7 +168,7 @@ def write_i2(rows: Rows, out: IO[bytes], _folder: Path) -> tuple[int, int]:
         count = _i2_rows(rows, append)
     if at_risk:
         warning = _("This file is for i2. A spreadsheet would change {text}; for that, name a file that ends in .xlsx")
-        note(warning.format(text=at_risk))
+        notify(Notice(warning.format(text=at_risk)))
     return count, 0
 
 
@@ -210,7 +211,5 @@ def _short_id(whole: str) -> str:
 
 
 def _event_time(row: Mapping[str, Any]) -> str:
-    from protocol.schema import happened
-
     told = happened(row["fields"])
     return told if isinstance(told, str) else local_time(row["time_ms"]).isoformat()

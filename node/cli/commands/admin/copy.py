@@ -7,7 +7,7 @@ from shutil import copyfile, rmtree
 from keys.errors import LocalError
 from keys.files import owned_folder, replace_file, sync_disk, sync_folder
 from node.app.core.session import Session
-from node.app.reading.bundles import write_down
+from node.app.reading.bundles import log_marked_export
 from node.app.reading.settled_store import settled_view
 from node.app.reading.store import open_reader
 from node.cli.parsing.arguments import Parser, add_why, runs
@@ -31,7 +31,7 @@ def copy(session: Session, *, folder: Path) -> int:
         raise LocalError("{path} exists already; nothing was changed", path=folder)
     with open_reader(home) as ledger:
         logs = {head.key: 0 for head in ledger.heads}
-    write_down(session, logs)
+    log_marked_export(session, logs)
     try:
         settled = _copy(home, folder)
     except OSError as error:

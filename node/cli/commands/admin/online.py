@@ -1,5 +1,7 @@
 """`hamkor online`: open links again."""
 
+from node.api.calls.operating import LinksRequest
+from node.api.request import send
 from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import print_json, say
@@ -18,7 +20,7 @@ def online(session: Session) -> int:
 
 def set_links(session: Session, *, up: bool) -> int:
     """Have the node open or close all its links."""
-    answer = session.ask("links", up=up)
+    answer = send(session, LinksRequest(up=up))
     if session.json:
         print_json(answer)
     else:

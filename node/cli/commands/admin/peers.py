@@ -1,20 +1,22 @@
-"""`hamkor peers`: the other nodes: what each runs, whether it is linked, what it lacks, what is wrong with it."""
+"""`hamkor peers`: the other nodes: what each runs, whether it is linked, what it lacks, what is wrong with it.
 
-from collections.abc import Iterator, Mapping, Sequence
+A node that runs an older version sends fewer keys, so those that were added since 0.1 are read with `get`.
+"""
+
+from collections.abc import Iterator, Sequence
 from decimal import Decimal
-from typing import Any, Final
+from typing import Final
 
-from node.api.errors import not_understood
+from node.api.calls.operating import PeerRow, PeersAnswer, PeersRequest
+from node.api.request import send
 from node.app.core.session import Session
-from node.app.reading.bundles import counts_text
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import hanging, print_json, say, say_lines, table
+from node.cli.views.bundles import counts_text
 from node.system.clock import wall_ms
 from node.text.formatting import moment
 from node.text.i18n import _, noted
 from node.text.transfers import SLOW_RATE, megabytes
-
-Row = Mapping[str, Any]  # a node of an older program sends fewer keys
 
 _PURPOSES: Final = ("entries", "files", "comparing", "upkeep")
 _TROUBLES: Final = {
@@ -36,14 +38,12 @@ def declare(parser: Parser) -> None:
 
 def peers(session: Session, *, verbose: bool = False) -> int:
     """`peers`: exit 0 when there is any link, else 1."""
-    answer = session.ask("peers")
-    if not isinstance(answer, dict) or not isinstance(answer["peers"], list):
-        raise not_understood()
-    listed = [peer for peer in answer["peers"] if isinstance(peer, dict)]
+    answer = send(session, PeersRequest())
+    listed = answer["peers"]
     if session.json:
         print_json(answer)
     else:
-        by_name = sorted(listed, key=lambda peer: (bool(peer.get("ended")), str(peer["name"])))
+        by_name = sorted(listed, key=lambda peer: (bool(peer.get("ended")), peer["name"]))
         _fleet_table(by_name)
         if verbose:
             say()
@@ -54,10 +54,10 @@ def peers(session: Session, *, verbose: bool = False) -> int:
     return 0 if any(peer["up"] for peer in listed) else 1
 
 
-def _fleet_table(listed: Sequence[Row]) -> None:
+def _fleet_table(listed: Sequence[PeerRow]) -> None:
     now_ms, rows = wall_ms(), []
     for peer in listed:
-        lacks = peer.get("lacks") or {}
+        lacks = peer.get("lacks")
         rows.append(
             (
                 peer["name"],
@@ -65,27 +65,27 @@ def _fleet_table(listed: Sequence[Row]) -> None:
                 _program(peer),
                 _link_word(peer),
                 moment(peer["heard_ms"], now_ms),
-                lacks.get("entries"),
-                moment(lacks["since_ms"], now_ms) if lacks.get("entries") else "",
+                lacks["entries"] if lacks else None,
+                moment(lacks["since_ms"], now_ms) if lacks and lacks["entries"] else "",
                 _state_word(peer),
             )
         )
     table((_("node"), _("unit"), _("program"), _("link"), _("heard"), _("lacks"), _("since"), _("state")), rows)
 
 
-def _traffic_table(listed: Sequence[Row]) -> None:
+def _traffic_table(listed: Sequence[PeerRow]) -> None:
     rows = [(peer["name"], peer.get("admitted"), peer.get("duplicates")) for peer in listed if peer["up"]]
     table((_("node"), _("new"), _("again")), rows)
 
 
-def _is_slow(peer: Row) -> bool:
+def _is_slow(peer: PeerRow) -> bool:
     return 0 < (peer.get("rate") or 0) < SLOW_RATE
 
 
-def _month_table(listed: Sequence[Row]) -> None:
+def _month_table(listed: Sequence[PeerRow]) -> None:
     """What each link has cost this month, and for what."""
     rows: list[tuple[object, ...]] = []
-    used = [peer for peer in listed if any((peer.get("month_bytes") or {}).values())]
+    used = [peer for peer in listed if any(peer.get("month_bytes", {}).values())]
     for peer in used:
         parts = [peer["month_bytes"][purpose] for purpose in _PURPOSES]
         kbit_s = round(Decimal(peer["rate"]) / 125, 1) if peer["rate"] else None
@@ -99,13 +99,13 @@ def _month_table(listed: Sequence[Row]) -> None:
         table((_("node"), _("kbit/s"), _("in all"), _("entries"), _("files"), _("comparing"), _("upkeep")), rows)
 
 
-def _program(peer: Row) -> str:
+def _program(peer: PeerRow) -> str:
     """Its version; nothing for a node that is revoked, or may never have run."""
     is_known = (peer["heard_ms"] or peer.get("has_run")) and not peer.get("ended")
-    return str(peer.get("program") or "").removeprefix("hamkor ") if is_known else ""
+    return (peer.get("program") or "").removeprefix("hamkor ") if is_known else ""
 
 
-def _link_word(peer: Row) -> str:
+def _link_word(peer: PeerRow) -> str:
     if peer.get("unlinked"):
         return _("unlinked")
     if peer.get("through") and not peer["banned"]:
@@ -113,7 +113,7 @@ def _link_word(peer: Row) -> str:
     return _("banned") if peer["banned"] else _("up") if peer["up"] else _("no")
 
 
-def _state_word(peer: Row) -> str:
+def _state_word(peer: PeerRow) -> str:
     if peer.get("ended"):
         return _("revoked")
     if peer.get("troubles"):
@@ -121,7 +121,7 @@ def _state_word(peer: Row) -> str:
     return _("well") if peer["up"] and peer.get("troubles") is not None else "?"
 
 
-def _remarks(listed: Sequence[Row], answer: Row) -> Iterator[str]:
+def _remarks(listed: Sequence[PeerRow], answer: PeersAnswer) -> Iterator[str]:
     """The lines below the table: troubles, what was not taken from a node, and who was refused."""
     for peer in listed:
         if troubles := peer.get("troubles"):
@@ -138,5 +138,5 @@ def _remarks(listed: Sequence[Row], answer: Row) -> Iterator[str]:
             yield _("not taken from {node}: {counts}").format(node=peer["name"], counts=counts_text(peer["refused"]))
     for stranger in answer.get("strangers") or ():
         message = _("refused at the door: {key}, {times} times, from {addresses}")
-        addresses = ", ".join(map(str, stranger.get("addresses") or ())) or "?"
-        yield message.format(key=str(stranger["key"])[:16], times=stranger["times"], addresses=addresses)
+        addresses = ", ".join(stranger.get("addresses") or ()) or "?"
+        yield message.format(key=stranger["key"][:16], times=stranger["times"], addresses=addresses)

@@ -5,6 +5,9 @@ import time
 from keys.errors import LocalError
 from keys.files import owned_file
 from ledger.search.sqlite.projection import Projection
+from node.api.calls.operating import ReindexRequest
+from node.api.calls.status import StatusRequest
+from node.api.request import send
 from node.app.core.session import Session
 from node.app.reading.store import open_reader
 from node.cli.parsing.arguments import Parser, runs
@@ -43,14 +46,11 @@ def reindex(session: Session) -> int:
 def _reindex_running(home: Home) -> tuple[int, dict[str, int]]:
     """The node does it; this waits."""
     with open_node(home) as node, ProgressBar() as bar:
-        asked = node.ask("reindex")
-        entries = int(str(asked["entries"])) if isinstance(asked, dict) else 0
+        entries = send(node, ReindexRequest())["entries"]
         done = -1
         while done < entries:
             time.sleep(0.05)
-            status = node.ask("status")
-            if isinstance(status, dict):
-                done = int(str(status["projected"]))
+            done = send(node, StatusRequest())["projected"]
             bar.count(done, entries)
     return entries, Projection(home.search_path).counts()
 

@@ -89,7 +89,7 @@ def _unlock_node(session: Session, home: Home) -> tuple[SigningKey, bytes]:
         raise KeyFileError(
             "{key_path} holds the key of {rank} {name}, not of a node",
             key_path=home.key_path,
-            rank=owner.rank,
+            rank=told(owner.rank),
             name=owner.name,
         )
     return signer, secret

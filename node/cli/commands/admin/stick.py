@@ -4,25 +4,19 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
-from keys.errors import HamkorError, LocalError, StorageError
-from keys.signing import SigningKey
-from node.app.core.files import check_own
-from node.app.core.passphrase import unprotected_key
+from keys.errors import StorageError
 from node.app.core.session import Session
-from node.app.reading.reader import answer_map, answer_rows
-from node.app.stick.sync import Stop, StopReport
+from node.app.reading.store import damage_notices
+from node.app.stick.exchange import exchange_with_stick
+from node.app.stick.sync import StopReport
 from node.cli.parsing.arguments import Parser, add_passphrase, runs
 from node.cli.terminal.output import hanging, print_json, red, say_lines
-from node.cli.terminal.progress import ProgressBar
-from node.home import Home
-from node.home.layout import is_alive
 from node.system.clock import wall_ms
 from node.text.formatting import moment
 from node.text.i18n import _, spoken
 
 _NAMES_MAX: Final = 6
 _FOR_OLDER: Final = "hamkor export FILE --released"
-_ANSWERS: Final = ("reply", "refuse", "delay")
 
 
 def declare(parser: Parser) -> None:
@@ -34,14 +28,8 @@ def declare(parser: Parser) -> None:
 
 def stick(session: Session, *, folder: Path) -> int:
     """`stick`: exit 1 where something was not taken in or found no room; an error's where nothing could be left."""
-    home = session.home
-    check_own(home)
-    if not folder.is_dir():
-        raise LocalError("there is no folder {folder}: put the stick in, and name its folder", folder=folder)
-    is_here = folder.stat().st_dev == home.path.stat().st_dev
-    with ProgressBar() as bar:
-        report = Stop(home, folder, _node_key(session, home), lambda done, of: bar.show(done / max(1, of), "")).run()
-    pressing = _pressing(session, report)
+    result = exchange_with_stick(session, folder)
+    report, pressing = result.report, result.urgent_counts
     troubles = list(_troubles(report))
     if session.json:
         print_json(_answer(report, pressing))
@@ -49,30 +37,11 @@ def stick(session: Session, *, folder: Path) -> int:
         rows = [(_("took in"), _taken(report, pressing))]
         rows += [(_("left"), _left(report))] if report.path is not None else []
         rows += [(_("note"), text) for text in _notes(report)]
-        rows += [(_("now"), _next_step(report.path, is_here=is_here))] if report.path is not None else []
+        rows += [(_("now"), _next_step(report.path, is_here=result.is_on_own_disk))] if report.path is not None else []
         _say_rows(rows, troubles)
     if report.failure is not None:
         raise report.failure
     return StorageError.exit_code if report.store_damage else int(bool(troubles))
-
-
-def _node_key(session: Session, home: Home) -> SigningKey | None:
-    """The node's key; None where it has a passphrase and the node runs, so that nobody has to know that."""
-    if (bare := unprotected_key(home.key_path)) is not None:
-        return bare[0]
-    return None if is_alive(home) else session.unlock(home.key_path, "node")[0]
-
-
-def _pressing(session: Session, report: StopReport) -> dict[str, int]:
-    """How many alerts, questions and answers came for this node's unit."""
-    try:
-        rows = answer_rows(answer_map(session.ask("news", after=report.arrival - 1))["rows"]) if report.entries else []
-    except HamkorError:  # `news` says why
-        rows = []
-    to_us = [row["type"] for row in rows if row["new"] and row["for_us"]]
-    steps = [step for row in rows if row["type"] == "rfi" and row["ours"] for step in row["steps"] or ()]
-    answers = sum(step["type"] in _ANSWERS for step in steps)
-    return {"alerts": to_us.count("alert"), "questions": to_us.count("rfi"), "answers": answers}
 
 
 def _answer(report: StopReport, pressing: Mapping[str, int]) -> dict[str, object]:
@@ -175,8 +144,7 @@ def _troubles(report: StopReport) -> Iterator[str]:
     if report.load.is_cut:
         text = _("no room for the rest ({amount}): it goes with a later stick, or a larger one")
         yield text.format(amount=_amount(report.load.entries_over, report.load.files_over))
-    if report.store_damage:
-        yield _("{file} holds only what could be read: {why}").format(file=report.path, why=spoken(report.store_damage))
+    yield from (notice.text for notice in damage_notices(report.store_damage, report.path))
 
 
 def _amount(entries: int, files: int) -> str:

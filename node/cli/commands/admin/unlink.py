@@ -1,5 +1,7 @@
 """`hamkor unlink`: block links with an agency's nodes, even after a restart."""
 
+from node.api.calls.operating import UnlinkRequest
+from node.api.request import send
 from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import print_json, say
@@ -15,7 +17,7 @@ def declare(parser: Parser) -> None:
 
 def unlink(session: Session, *, agency: str, undo: bool) -> int:
     """`unlink`."""
-    answer = session.ask("unlink", agency=agency, undo=undo)
+    answer = send(session, UnlinkRequest(agency=agency, undo=undo))
     if session.json:
         print_json(answer)
     elif undo:

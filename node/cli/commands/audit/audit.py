@@ -32,10 +32,11 @@ from node.cli.commands.audit.worker_processes import on_all_cores
 from node.cli.parsing.arguments import Parser, add_passphrase, list_of, runs
 from node.cli.terminal.output import note, print_json
 from node.cli.terminal.progress import ProgressBar
+from node.cli.views.audit import print_audit
 from node.home import Home
 from node.home.bundle_import import DAMAGED
 from node.home.layout import SETTINGS
-from node.reports.audit import audit_csv, audit_page, print_audit
+from node.reports.audit import audit_csv, audit_page
 from node.system.subprocesses import python
 from node.text.i18n import _, noted, spoken
 from protocol.bundle import is_bundle, is_damaged

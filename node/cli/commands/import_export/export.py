@@ -2,19 +2,17 @@
 
 from pathlib import Path
 
-from keys.errors import UsageError
+from keys.errors import StorageError, UsageError
 from node.app.core.session import Session
-from node.app.reading.bundles import write_down
-from node.app.reading.store import open_reader, told_damage, write_bundle_file
-from node.app.tables.export_table import export_table
-from node.cli.commands.admin.heads import read_heads
+from node.app.reading.bundles import export_bundle
+from node.app.tables.export_table import export_records
 from node.cli.parsing.arguments import Parser, add_why, list_of, runs
 from node.cli.terminal.output import print_json, say
+from node.cli.terminal.prompter import print_notices
 from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `export`."""
     runs(parser, export, "hamkor export ledger.bundle")
     parser.add_argument("file", type=Path)
     list_of(parser, "words", str, "QUERY", nargs="*", text=_("with --format: which records; see hamkor find"))
@@ -36,23 +34,38 @@ def declare(parser: Parser) -> None:
 
 
 def export(session: Session, *, file: Path, words: list[str], format_: str, peer: Path | None, released: bool) -> int:
-    """`export`: a bundle, or with --format records as a table. Exit 6 where not all could be read."""
+    """Write a bundle, or with --format a table of records. Exits with 6 if part of the store could not be read."""
     if format_ != "bundle":
         return export_table(session, file=file, words=words, format_=format_)
     if words:
         raise UsageError("a query goes with --format csv, xlsx or another table; a bundle holds whole logs")
-    home = session.home
-    with open_reader(home) as ledger:
-        known = read_heads(peer, ledger.network_id) if peer else {}
-        logs = {head.key: known.get(head.key, 0) for head in ledger.heads}
-    write_down(session, logs)
-    with open_reader(home, settled=True) as ledger:
-        count = write_bundle_file(ledger, file, logs, whole=released)
-        answer = {"file": str(file), "entries": count, "bytes": file.stat().st_size, "root": ledger.root()}
-        answer["damage"] = ledger.damage
+    bundle = export_bundle(session, file, heads_file=peer, is_for_0_1=released)
     if session.json:
-        print_json(answer)
+        print_json(
+            {
+                "file": str(file),
+                "entries": bundle.entries,
+                "bytes": bundle.size_bytes,
+                "root": bundle.root,
+                "damage": bundle.damage,
+            }
+        )
     else:
-        held = _("{file}: {count} entries, {size} bytes, ledger root {root}")
-        say(held.format(file=file, count=count, size=answer["bytes"], root=ledger.root().hex()[:16]))
-    return told_damage(ledger, file)
+        text = _("{file}: {count} entries, {size} bytes, ledger root {root}")
+        say(text.format(file=file, count=bundle.entries, size=bundle.size_bytes, root=bundle.root.hex()[:16]))
+    print_notices(bundle.warnings)
+    return StorageError.exit_code if bundle.damage else 0
+
+
+def export_table(session: Session, *, file: Path, words: list[str], format_: str) -> int:
+    """Write the records that match a query. Exits with 1 if there are none, and with 6 if the store is damaged."""
+    table = export_records(session, file, " ".join(words), format_)
+    if session.json:
+        print_json({"file": str(file), "records": table.records, "left_out": table.without_position})
+    else:
+        say(_("{file}: {count} records").format(file=file, count=table.records))
+        print_notices(table.notices)
+    print_notices(table.warnings)
+    if table.is_store_damaged:
+        return StorageError.exit_code
+    return 0 if table.records else 1

@@ -14,11 +14,11 @@ from node.app.forms.normalize import fill_record
 from node.app.tables import column_formats as columns
 from node.app.tables import import_rows as importing
 from node.app.tables.column_maps import parse_map, written_map
+from node.app.tables.import_file import _find_header
 from node.app.tables.own_exports import exported_objects, exported_rows, with_records
 from node.app.tables.propose_map import likeliest
 from node.app.tables.sheet import sheet_of
 from node.app.tables.table_rows import FROM, WHY, Table
-from node.cli.commands.import_export.import_ import _header
 from protocol.schema import record_problems, type_names
 
 NOW = 1_797_600_000_000
@@ -246,7 +246,7 @@ def test_map_is_proposed_from_headers_in_three_languages(tmp_path):
     ):  # fmt: skip
         path = tmp_path / "t.csv"
         path.write_text(f"Сводка\n{header}\n")
-        (found,) = likeliest(_header(sheet_of(path, "t.csv"), ""))
+        (found,) = likeliest(_find_header(sheet_of(path, "t.csv"), ""))
         assert found.type == type_name
         assert parse_map(written_map(found.map), "map").sources == found.map.sources
     for name in type_names():  # also those of which no headers are listed

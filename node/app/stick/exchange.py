@@ -1,0 +1,56 @@
+"""The action behind `hamkor stick`: exchange entries with a stick, and count the urgent records that came."""
+
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Final
+
+from keys.errors import HamkorError, LocalError
+from keys.signing import SigningKey
+from node.api.calls.news import NewsRequest
+from node.api.request import send
+from node.app.core.files import check_own
+from node.app.core.interaction import progress
+from node.app.core.passphrase import unprotected_key
+from node.app.core.session import Session
+from node.app.stick.sync import Stop, StopReport
+from node.home.layout import is_alive
+
+_ANSWER_STEPS: Final = ("reply", "refuse", "delay")
+
+
+@dataclass(frozen=True, slots=True)
+class StickResult:
+    report: StopReport
+    urgent_counts: dict[str, int]  # the "alerts", "questions" and "answers" that came for this node's unit
+    is_on_own_disk: bool  # the folder is on the node's disk, so it is no stick
+
+
+def exchange_with_stick(session: Session, folder: Path) -> StickResult:
+    """Import what is in a stick's folder, and write there what other nodes lack. See also `StopReport.failure`."""
+    home = session.home
+    check_own(home)
+    if not folder.is_dir():
+        raise LocalError("there is no folder {folder}: put the stick in, and name its folder", folder=folder)
+    is_on_own_disk = folder.stat().st_dev == home.path.stat().st_dev
+    with progress() as bar:
+        report = Stop(home, folder, _node_key(session), lambda done, total: bar.show(done / max(1, total), "")).run()
+    return StickResult(report, _count_urgent(session, report), is_on_own_disk)
+
+
+def _node_key(session: Session) -> SigningKey | None:
+    """Return the node's key; None if it has a passphrase and the node runs, so that nobody needs the passphrase."""
+    home = session.home
+    if (unprotected := unprotected_key(home.key_path)) is not None:
+        return unprotected[0]
+    return None if is_alive(home) else session.unlock(home.key_path, "node")[0]
+
+
+def _count_urgent(session: Session, report: StopReport) -> dict[str, int]:
+    try:
+        rows = send(session, NewsRequest(after=report.arrival - 1))["rows"] if report.entries else []
+    except HamkorError:  # `hamkor news` reports the error
+        rows = []
+    types_for_us = [row["type"] for row in rows if row["new"] and row["for_us"]]
+    steps = [step for row in rows if row["type"] == "rfi" and row["ours"] for step in row["steps"] or ()]
+    answers = sum(step["type"] in _ANSWER_STEPS for step in steps)
+    return {"alerts": types_for_us.count("alert"), "questions": types_for_us.count("rfi"), "answers": answers}

@@ -1,0 +1,68 @@
+"""Prints the summary of an audit. `node/reports/audit.py` has its sentences, and the forms for files."""
+
+from collections.abc import Mapping, Sequence
+from typing import Any, Final
+
+from node.cli.terminal.output import say
+from node.reports.audit import (
+    KINDS,
+    audit_facts,
+    audit_parts,
+    compartment_lines,
+    faults_and_notes,
+    group_by_kind,
+    verdict_text,
+)
+from node.reports.audit_desks import hit_sections
+from node.text.formatting import safe
+from node.text.i18n import _, spoken
+
+_LISTED: Final = 5  # findings of each kind
+
+
+def print_audit(found: Mapping[str, Any], network: str) -> None:
+    """The summary: the verdict, what was checked, and findings by kind, the worst first."""
+    for part in audit_parts(found):
+        if part.name is not None:
+            say(f"{part.name}: {verdict_text(part.report)}")
+            for label, value in audit_facts(part.report, network):
+                say(f"  {label + ':':<12} {value}")
+            if "damaged" in part.report:
+                say("  " + spoken(part.report["damaged"]))
+                say()
+                continue
+            _print_some(compartment_lines(part.report))
+            for title, rows in hit_sections(part.report):
+                say(f"  {title}:")
+                _print_some(rows)
+        elif part.report["faults"] or part.report["notes"]:
+            say(_("Side by side:"))
+        for title, items, count in faults_and_notes(part.report):
+            say(f"\n{title}: {count}")
+            for kind, group in group_by_kind(items):
+                say(f"  {_(KINDS.get(kind, kind))} ({kind}): {len(group)}")
+                for item in group[:_LISTED]:
+                    say(f"    {_where(item)}{spoken(item['detail'])}")
+                if len(group) > _LISTED:
+                    message = _("and {count} more: --json, --csv and --html list them")
+                    say("    " + message.format(count=len(group) - _LISTED))
+        say()
+    if "sources" in found:
+        say(f"{_('all together')}: {verdict_text(found)}")
+
+
+def _print_some(rows: Sequence[str]) -> None:
+    for line in rows[:_LISTED]:
+        say(f"    {safe(line)}")
+    if len(rows) > _LISTED:
+        say("    " + _("and {count} more: --json and --html list them").format(count=len(rows) - _LISTED))
+
+
+def _where(item: Mapping[str, Any]) -> str:
+    """The log and entry of a finding, as a prefix for its text."""
+    owner = item["owner"] or (str(item["key"])[:12] if item["key"] else "")
+    who = f"{owner} ({item['agency']})" if item["agency"] else owner
+    place = "" if item["seq"] is None else f"seq {item['seq']}"
+    known = str(item["id"])[:12] if item["id"] else ""
+    text = ", ".join(part for part in (" ".join(safe(who).split()), place, known) if part)
+    return f"{text}: " if text else ""

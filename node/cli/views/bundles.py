@@ -1,0 +1,22 @@
+"""Prints what became of the entries in a bundle."""
+
+from collections.abc import Mapping
+
+from node.api.calls.imports import ImportAnswer
+from node.cli.terminal.output import say
+from node.text.i18n import _
+
+
+def print_admitted(answer: ImportAnswer) -> None:
+    text = _("{fresh} entries are new, {known} were here already")
+    say(text.format(fresh=answer["admitted"], known=answer["duplicates"]))
+    if answer.get("bodies"):  # a node of version 0.1 does not send this key
+        say(_("{count} of these were here without their text, and have it now").format(count=answer["bodies"]))
+    if answer["set_aside"]:
+        text = _("set aside: {counts} (runs whose certificates or earlier entries are not here yet)")
+        say(text.format(counts=counts_text(answer["set_aside"])))
+
+
+def counts_text(counts: Mapping[str, int]) -> str:
+    """Return named counts in one line, such as "gap 2, room 1"."""
+    return ", ".join(f"{name} {count}" for name, count in counts.items())
