@@ -1,1 +1,1 @@
-"""Reports, proofs and audits as self-contained HTML documents. Start with `html.py`, which they share."""
+"""Renders reports, proofs and audits as self-contained HTML. Nothing here prints. Start with `html.py`."""

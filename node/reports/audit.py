@@ -1,8 +1,8 @@
-"""An audit for people: a summary on the terminal, a table for a spreadsheet, a page to print. One report, three forms.
+"""Renders an audit as CSV or as a page to print, and words its findings for `node/cli/views/audit.py`, too.
 
-All take the report as `hamkor audit --json` prints it. Users' text is escaped, so it cannot become a terminal control,
-a formula or markup. The page has no script and fetches nothing. Sentences are in the reader's language; kinds and
-column names are the same in every language.
+The input is the report as `hamkor audit --json` prints it. Users' text is escaped, so it cannot become a terminal
+control, a formula or markup. The page has no script and fetches nothing. Sentences are in the reader's language; kinds
+and column names are the same in every language.
 """
 
 import csv
@@ -52,7 +52,7 @@ KINDS: Final = {  # in the order in which they should worry the reader
     "resumed": noted("changed since the interruption"),
 }
 _COLUMNS: Final = ("source", "class", "kind", "owner", "agency", "key", "seq", "id", "found", "expected", "means")
-_SAID: Final = ("found", "expected", "means")  # in words
+_SENTENCE_COLUMNS: Final = ("found", "expected", "means")
 _STYLE: Final = """
 :root { font: 15px/1.45 system-ui, "Noto Sans", "DejaVu Sans", sans-serif; color: #1c1c1c; background: #fff; }
 body { max-width: 1080px; margin: 1.5rem auto; padding: 0 1rem; }
@@ -79,84 +79,91 @@ class AuditPart(NamedTuple):
 
 
 def audit_csv(found: Mapping[str, Any]) -> bytes:
-    """One line for each finding, UTF-8 with a mark at the beginning that spreadsheets look for."""
+    """Return CSV with a line for each finding, in UTF-8 with the byte order mark that spreadsheets look for."""
     out = io.StringIO()
     out.write("\ufeff")
     writer = csv.writer(out)
     writer.writerow(_COLUMNS)
     for part in audit_parts(found):
         if "damaged" in part.report:
-            told = {"class": "fault", "kind": "container", "source": part.name, "found": spoken(part.report["damaged"])}
-            writer.writerow([_cell(told.get(column)) for column in _COLUMNS])
+            damage_row = {
+                "class": "fault",
+                "kind": "container",
+                "source": part.name,
+                "found": spoken(part.report["damaged"]),
+            }
+            writer.writerow([_csv_cell(damage_row.get(column)) for column in _COLUMNS])
             continue
-        for of, name in (("faults", "fault"), ("notes", "note")):
-            for item in part.report[of]:
-                said = {column: spoken(item[column]) for column in _SAID}
-                row = {**item, **said, "class": name, "source": item.get("source") or part.name}
-                writer.writerow([_cell(row.get(column)) for column in _COLUMNS])
+        for key, name in (("faults", "fault"), ("notes", "note")):
+            for finding in part.report[key]:
+                sentences = {column: spoken(finding[column]) for column in _SENTENCE_COLUMNS}
+                row = {**finding, **sentences, "class": name, "source": finding.get("source") or part.name}
+                writer.writerow([_csv_cell(row.get(column)) for column in _COLUMNS])
     return out.getvalue().encode("utf-8", "replace")
 
 
 def audit_page(found: Mapping[str, Any], network: str) -> bytes:
-    """The page. Cost: O(findings)."""
+    """Return the audit as an HTML page. Cost: O(findings)."""
     parts = [_section(part, network) for part in audit_parts(found)]
     title = _("Audit of {network}").format(network=network)
-    made = _("Made by hamkor audit, which recomputes everything and believes only the charter.")
+    footer = _("Made by hamkor audit, which recomputes everything and believes only the charter.")
     body = [
-        f"<h1>{_text(title)}</h1>",
-        f'<p class="verdict {escape(str(found["verdict"]))}">{_summary(found)}</p>',
+        f"<h1>{_escaped(title)}</h1>",
+        f'<p class="verdict {escape(str(found["verdict"]))}">{_summary_html(found)}</p>',
         *parts,
-        f"<footer>{_text(made)}</footer>",
+        f"<footer>{_escaped(footer)}</footer>",
     ]
     return (
         f'<!DOCTYPE html>\n<html lang="{language()}">\n<head>\n<meta charset="utf-8">\n'
         "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'\">\n"
         '<meta name="viewport" content="width=device-width, initial-scale=1">\n'
-        f"<title>{_text(title)}</title>\n<style>{_STYLE}</style>\n</head>\n<body>\n"
+        f"<title>{_escaped(title)}</title>\n<style>{_STYLE}</style>\n</head>\n<body>\n"
         + "\n".join(body)
         + "\n</body>\n</html>\n"
     ).encode("utf-8", "replace")
 
 
-def audit_parts(found: Mapping[str, Any]) -> list[AuditPart]:
-    """The findings of each source, then those of their comparison."""
-    if "sources" not in found:
-        return [AuditPart(str(found["source"]), found)]
-    return [*(AuditPart(str(report["source"]), report) for report in found["sources"]), AuditPart(None, found)]
+def audit_parts(audit: Mapping[str, Any]) -> list[AuditPart]:
+    """Return the findings of each source, and then those of their comparison if there are several."""
+    if "sources" not in audit:
+        return [AuditPart(str(audit["source"]), audit)]
+    return [*(AuditPart(str(report["source"]), report) for report in audit["sources"]), AuditPart(None, audit)]
 
 
 def verdict_text(report: Mapping[str, Any]) -> str:
+    """Return the translated verdict of an audit, or of one of its sources."""
     if "damaged" in report or _only_damaged(report):
         return _("DAMAGED")
-    if _is_behind(report):
+    if _needs_upgrade(report):
         return _("NOT JUDGED: upgrade this program")
     return _("SOUND") if report["verdict"] == "sound" else _("FAULTY")
 
 
 def _only_damaged(report: Mapping[str, Any]) -> bool:
-    """Whether of several sources nothing is wrong but that some were damaged on their way."""
-    sources = [one for one in report.get("sources", ()) if one["verdict"] != "sound"]
-    return bool(sources) and not report["fault_count"] and all("damaged" in one for one in sources)
+    """Return whether the only problem among several sources is that some were damaged in transit."""
+    sources = [source for source in report.get("sources", ()) if source["verdict"] != "sound"]
+    return bool(sources) and not report["fault_count"] and all("damaged" in source for source in sources)
 
 
-def _is_behind(report: Mapping[str, Any]) -> bool:
-    """Whether nothing is wrong but that this program does not know all acts."""
-    kinds = {fault["kind"] for one in (report, *report.get("sources", ())) for fault in one["faults"]}
+def _needs_upgrade(report: Mapping[str, Any]) -> bool:
+    """Return whether the only faults are acts that this version does not know."""
+    kinds = {fault["kind"] for source in (report, *report.get("sources", ())) for fault in source["faults"]}
     return kinds == {"unknown-act"}
 
 
-def _summary(found: Mapping[str, Any]) -> str:
-    """The verdict and its reasons."""
-    sources = found.get("sources", [found])
-    faults = sum(int(one["fault_count"]) for one in sources if "damaged" not in one)
-    faults += int(found["fault_count"]) if "sources" in found else 0
-    damaged = [str(one["source"]) for one in sources if "damaged" in one]
-    told = [f"{_('faults')}: {faults}"] if faults else [] if damaged else [_("No fault was found.")]
-    told += [_("damaged in transit, get them again: {names}").format(names=", ".join(damaged))] if damaged else []
-    return f"<strong>{_text(verdict_text(found))}</strong> · {_text('; '.join(told))}"
+def _summary_html(audit: Mapping[str, Any]) -> str:
+    """Return the verdict and its reasons as HTML."""
+    sources = audit.get("sources", [audit])
+    faults = sum(int(source["fault_count"]) for source in sources if "damaged" not in source)
+    faults += int(audit["fault_count"]) if "sources" in audit else 0
+    damaged = [str(source["source"]) for source in sources if "damaged" in source]
+    reasons = [f"{_('faults')}: {faults}"] if faults else [] if damaged else [_("No fault was found.")]
+    reasons += [_("damaged in transit, get them again: {names}").format(names=", ".join(damaged))] if damaged else []
+    return f"<strong>{_escaped(verdict_text(audit))}</strong> · {_escaped('; '.join(reasons))}"
 
 
 def audit_facts(report: Mapping[str, Any], network: str) -> Iterator[tuple[str, str]]:
+    """Yield the label and text of each line on what was checked in one source."""
     yield _("network"), f"{network}, {report['network']}"
     checked = _("{signatures} signatures on {entries} entries in {logs} logs; {checkpoints} checkpoints agree")
     yield _("checked"), checked.format(**{name: report[name] for name in _CHECKED})
@@ -168,27 +175,31 @@ def audit_facts(report: Mapping[str, Any], network: str) -> Iterator[tuple[str, 
 
 
 def compartment_lines(report: Mapping[str, Any]) -> list[str]:
-    """A line for each compartment: its entries, readers and former readers, and who defined it when."""
+    """Return a line for each compartment (entries, readers, former readers, origin), and one for each shared record."""
     lines = []
-    for item in report.get("sealed", {}).get("compartments", ()):
-        if "readers" not in item:
-            lines.append(_("{entries} whose list of readers is not here").format(entries=item["entries"]))
+    for compartment in report.get("sealed", {}).get("compartments", ()):
+        if "readers" not in compartment:
+            lines.append(_("{entries} whose list of readers is not here").format(entries=compartment["entries"]))
             continue
-        message = _("{entries} for {readers}").format(entries=item["entries"], readers=", ".join(item["readers"]))
-        if item["by"] is not None:
-            message += "; " + _("since {date}, as set by {who}").format(date=when(item["since_ms"]), who=item["by"])
-        if "opened" in item:
-            message += "; " + _("opened: {count}").format(count=item["opened"])
-        for name, text in (("once", _("could read it once: {names}")), ("without_key", _("lack a key: {names}"))):
-            if item[name]:
-                message += "; " + text.format(names=", ".join(item[name]))
-        lines.append(message)
-    handed = _("{who} handed {id} on to {readers}, {date}")
-    return lines + [
-        handed.format(
-            who=one["by"], id=one["record"][:10], readers=", ".join(one["readers"]), date=when(one["time_ms"])
+        message = _("{entries} for {readers}").format(
+            entries=compartment["entries"], readers=", ".join(compartment["readers"])
         )
-        for one in report.get("sealed", {}).get("tells", ())
+        if compartment["by"] is not None:
+            message += "; " + _("since {date}, as set by {who}").format(
+                date=when(compartment["since_ms"]), who=compartment["by"]
+            )
+        if "opened" in compartment:
+            message += "; " + _("opened: {count}").format(count=compartment["opened"])
+        for name, text in (("once", _("could read it once: {names}")), ("without_key", _("lack a key: {names}"))):
+            if compartment[name]:
+                message += "; " + text.format(names=", ".join(compartment[name]))
+        lines.append(message)
+    share_text = _("{who} handed {id} on to {readers}, {date}")
+    return lines + [
+        share_text.format(
+            who=share["by"], id=share["record"][:10], readers=", ".join(share["readers"]), date=when(share["time_ms"])
+        )
+        for share in report.get("sealed", {}).get("tells", ())
     ]
 
 
@@ -196,73 +207,80 @@ _CHECKED: Final = ("signatures", "entries", "logs", "checkpoints")
 
 
 def faults_and_notes(report: Mapping[str, Any]) -> Iterator[tuple[str, Sequence[Mapping[str, Any]], int]]:
-    for title, of, count in ((_("faults"), "faults", "fault_count"), (_("notes"), "notes", "note_count")):
-        if report[of]:
-            yield title, report[of], int(report[count])
+    """Yield the title, findings and total count of the faults, then of the notes, if there are any."""
+    for title, key, count_key in ((_("faults"), "faults", "fault_count"), (_("notes"), "notes", "note_count")):
+        if report[key]:
+            yield title, report[key], int(report[count_key])
 
 
-def group_by_kind(items: Sequence[Mapping[str, Any]]) -> list[tuple[str, list[Mapping[str, Any]]]]:
-    order = {kind: at for at, kind in enumerate(KINDS)}
+def group_by_kind(findings: Sequence[Mapping[str, Any]]) -> list[tuple[str, list[Mapping[str, Any]]]]:
+    """Group findings by their kind, the most serious kind first."""
+    order = {kind: position for position, kind in enumerate(KINDS)}
 
-    def rank(item: Mapping[str, Any]) -> tuple[int, str]:
-        return order.get(str(item["kind"]), len(order)), str(item["kind"])
+    def rank(finding: Mapping[str, Any]) -> tuple[int, str]:
+        return order.get(str(finding["kind"]), len(order)), str(finding["kind"])
 
     return [
-        (str(group[0]["kind"]), group) for _, found in groupby(sorted(items, key=rank), rank) for group in [[*found]]
+        (str(group[0]["kind"]), group)
+        for _, members in groupby(sorted(findings, key=rank), rank)
+        for group in [[*members]]
     ]
 
 
-def _cell(value: object) -> object:
-    """A cell that no spreadsheet takes for a formula."""
+def _csv_cell(value: object) -> object:
+    """Return a value as a cell that no spreadsheet takes for a formula."""
     if not isinstance(value, str):
         return value
     text = safe(value)
     return f"'{text}" if text[:1] in ("=", "+", "-", "@", "\t", "\r") else text
 
 
-def _text(value: object) -> str:
+def _escaped(value: object) -> str:
     return escape(safe("" if value is None else str(value)))
 
 
 def _section(part: AuditPart, network: str) -> str:
+    """Return the HTML for one source or for the comparison; "" if the comparison found nothing."""
     rows: list[str] = []
     if part.name is not None:
-        rows.append(f"<section><h2>{_text(part.name)}: {_text(verdict_text(part.report))}</h2>")
+        rows.append(f"<section><h2>{_escaped(part.name)}: {_escaped(verdict_text(part.report))}</h2>")
         facts = "".join(
-            f"<dt>{_text(name)}</dt><dd>{_text(value)}</dd>" for name, value in audit_facts(part.report, network)
+            f"<dt>{_escaped(name)}</dt><dd>{_escaped(value)}</dd>" for name, value in audit_facts(part.report, network)
         )
         rows.append(f"<dl>{facts}</dl>")
-        sealed = "".join(f"<li>{_text(line)}</li>" for line in compartment_lines(part.report))
+        sealed = "".join(f"<li>{_escaped(line)}</li>" for line in compartment_lines(part.report))
         rows.append(f"<ul>{sealed}</ul>" if sealed else "")
         for title, lines in hit_sections(part.report):
-            rows.append(f"<h3>{_text(title)}</h3><ul>{''.join(f'<li>{_text(line)}</li>' for line in lines)}</ul>")
+            rows.append(f"<h3>{_escaped(title)}</h3><ul>{''.join(f'<li>{_escaped(line)}</li>' for line in lines)}</ul>")
         if "damaged" in part.report:
-            return "\n".join([*rows, f"<p>{_text(spoken(part.report['damaged']))}</p>", "</section>"])
+            return "\n".join([*rows, f"<p>{_escaped(spoken(part.report['damaged']))}</p>", "</section>"])
     elif part.report["faults"] or part.report["notes"]:
-        rows.append(f"<section><h2>{_text(_('Side by side:').rstrip(':'))}</h2>")
+        rows.append(f"<section><h2>{_escaped(_('Side by side:').rstrip(':'))}</h2>")
     else:
         return ""
-    for title, items, count in faults_and_notes(part.report):
-        rows.append(f"<h3>{_text(title)}: {count}</h3>")
-        rows.append(_table(items))
+    for title, findings, count in faults_and_notes(part.report):
+        rows.append(f"<h3>{_escaped(title)}: {count}</h3>")
+        rows.append(_table(findings))
     if part.name is not None and not part.report["faults"]:
-        rows.append(f"<p>{_text(_('No fault was found.'))}</p>")
+        rows.append(f"<p>{_escaped(_('No fault was found.'))}</p>")
     return "\n".join([*rows, "</section>"])
 
 
-def _table(items: Sequence[Mapping[str, Any]]) -> str:
+def _table(findings: Sequence[Mapping[str, Any]]) -> str:
+    """Return findings as an HTML table, the most serious first."""
     heads = (_("kind"), _("whose log"), "seq", "id", _("found"), _("expected"), _("what it means"))
-    head = "".join(f"<th>{_text(name)}</th>" for name in heads)
+    head = "".join(f"<th>{_escaped(name)}</th>" for name in heads)
     rows = []
-    for kind, group in group_by_kind(items):
-        for item in group:
-            owner = _text(item["owner"])
-            agency = f" ({_text(item['agency'])})" if item["agency"] else ""
-            who = f"{owner}{agency}<br><code>{_text(str(item['key'] or '')[:12])}</code>"
+    for kind, group in group_by_kind(findings):
+        for finding in group:
+            owner = _escaped(finding["owner"])
+            agency = f" ({_escaped(finding['agency'])})" if finding["agency"] else ""
+            who = f"{owner}{agency}<br><code>{_escaped(str(finding['key'] or '')[:12])}</code>"
             rows.append(
-                f"<tr><td>{_text(_(KINDS.get(kind, kind)))}<br><code>{_text(kind)}</code></td><td>{who}</td>"
-                f'<td class="n">{_text(item["seq"])}</td><td><code>{_text(str(item["id"] or "")[:12])}</code></td>'
-                + "".join(f"<td>{_text(spoken(item[column]))}</td>" for column in _SAID)
+                f"<tr><td>{_escaped(_(KINDS.get(kind, kind)))}<br><code>{_escaped(kind)}</code></td><td>{who}</td>"
+                f'<td class="n">{_escaped(finding["seq"])}</td>'
+                f"<td><code>{_escaped(str(finding['id'] or '')[:12])}</code></td>"
+                + "".join(f"<td>{_escaped(spoken(finding[column]))}</td>" for column in _SENTENCE_COLUMNS)
                 + "</tr>"
             )
     return f"<table><thead><tr>{head}</tr></thead><tbody>{''.join(rows)}</tbody></table>"

@@ -1,4 +1,4 @@
-"""What an audit says of hit or no hit, as lines: how much each desk asked, and who asked what and why."""
+"""Words an audit's findings on hit/no-hit queries: how much each desk asked, and who asked what and why."""
 
 from collections.abc import Iterator, Mapping
 from typing import Any
@@ -8,7 +8,7 @@ from node.text.i18n import _
 
 
 def hit_sections(report: Mapping[str, Any]) -> Iterator[tuple[str, list[str]]]:
-    """Titles, each with its lines. The latest target comes first."""
+    """Yield each section's title with its lines. The latest target comes first."""
     sealed = report.get("sealed", {})
     if sealed.get("desks"):
         yield _("what the desks asked"), [_desk_line(desk, sealed.get("asked", {})) for desk in sealed["desks"]]
@@ -19,16 +19,18 @@ def hit_sections(report: Mapping[str, Any]) -> Iterator[tuple[str, list[str]]]:
         yield _("what the own desk answered"), [line]
 
 
-def _desk_line(desk: Mapping[str, Any], asked: Mapping[str, Any]) -> str:
-    if desk["agency"] in asked:
+def _desk_line(desk: Mapping[str, Any], counts_by_agency: Mapping[str, Any]) -> str:
+    """Return a line on how much a desk asked, in as much detail as the auditor could decrypt."""
+    if desk["agency"] in counts_by_agency:
         text = _("{agency}: questions: {questions}; items asked once: {once}, kept: {kept}")
-        return text.format(agency=desk["agency"], **asked[desk["agency"]])
+        return text.format(agency=desk["agency"], **counts_by_agency[desk["agency"]])
     if desk["questions"]:
         return _("{agency}: questions: {questions}; items in one day: at most {day_items_max}").format(**desk)
     return _("{agency}: entries for one other desk, questions or answers: {for_one}").format(**desk)
 
 
 def _target_line(target: Mapping[str, Any]) -> str:
+    """Return a line on one target: who asked about what and why, and what came of it."""
     why = f"«{target['why']}»" if target["why"] else _("record {id}").format(id=target["record"][:7])
     parts = [f"{when(target['time_ms'])} {target['by']}: {', '.join(target['selectors'])}", why]
     parts += {"keep": [_("kept on watch")], "silent": [_("kept in silence")]}.get(target["mode"], [])

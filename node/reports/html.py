@@ -57,18 +57,18 @@ footer { margin-top: 2rem; border-top: 1px solid #888; }
 
 
 def whole_page(title: str, lang: str, parts: Iterable[str], mark: str = "", network: str = "", style: str = "") -> str:
-    """The page. parts: HTML, the empty ones left out. mark: how it may be handled, shown above and on every sheet.
+    """Return a complete page. `parts` are HTML; empty ones are left out.
 
-    network: the page's network; if it is an exercise, that is shown beside the mark.
-
-    On paper the mark is the header and footer of an enclosing table, which browsers repeat on each sheet.
+    `mark` is the handling mark, which is shown at the top and on every sheet. If `network` is an exercise, that is
+    shown beside it. On paper the mark is the header and footer of an enclosing table, which browsers repeat on each
+    sheet.
     """
     body = "\n".join(part for part in parts if part)
     mark = " · ".join(word for word in (exercise_name(network), mark) if word)
     if mark:
-        message = f'<tr><td><span class="handling">{escaped(mark)}</span></td></tr>'
+        mark_row = f'<tr><td><span class="handling">{escaped(mark)}</span></td></tr>'
         body = (
-            f'<table class="sheets" role="presentation">\n<thead>{message}</thead>\n<tfoot>{message}</tfoot>\n'
+            f'<table class="sheets" role="presentation">\n<thead>{mark_row}</thead>\n<tfoot>{mark_row}</tfoot>\n'
             f"<tbody><tr><td>\n{body}\n</td></tr></tbody>\n</table>"
         )
     return (
@@ -83,47 +83,52 @@ def whole_page(title: str, lang: str, parts: Iterable[str], mark: str = "", netw
 
 
 def marked_words(mark: str, *, sealed: bool, translate: Callable[[str], str]) -> str:
-    """How a page with texts of such records may be handled; empty: as anything else."""
-    told = mark if mark[:1] in ("", "H") else f"TLP:{mark}"  # else there are codes alone
-    return " ".join(word for word in (translate(_SEALED).upper() if sealed else "", told) if word)
+    """Return the handling mark as it is printed, such as "SEALED TLP:AMBER"; "" if no restriction applies."""
+    mark_text = (
+        mark if mark[:1] in ("", "H") else f"TLP:{mark}"
+    )  # a mark that starts with H has handling codes and no TLP
+    return " ".join(word for word in (translate(_SEALED).upper() if sealed else "", mark_text) if word)
 
 
 def section(title: str, body: str, kind: str = "") -> str:
-    """A part with its heading. title: text; body: HTML."""
-    opened = f'<section class="{kind}">' if kind else "<section>"
-    return f"{opened}\n<h2>{escape(title)}</h2>\n{body}\n</section>"
+    """Return a section with a heading. `title` is text, `body` is HTML, and `kind` is a CSS class."""
+    start_tag = f'<section class="{kind}">' if kind else "<section>"
+    return f"{start_tag}\n<h2>{escape(title)}</h2>\n{body}\n</section>"
 
 
 def table(head: Sequence[str], rows: Iterable[Sequence[object]], kinds: Sequence[str], whole: str = "") -> str:
-    """Cells are HTML already. kinds: the class of each column, or an empty string; whole: that of the table."""
-    opened = f'<table class="{whole}">' if whole else "<table>"
+    """Return a table whose cells are HTML already.
+
+    `kinds` has each column's CSS class or "", and `whole` the table's.
+    """
+    start_tag = f'<table class="{whole}">' if whole else "<table>"
     classes = [f' class="{kind}"' if kind else "" for kind in kinds]
     titles = "".join(f"<th{kind}>{escape(title)}</th>" for title, kind in zip(head, classes, strict=True))
     lines = "\n".join(
         "<tr>" + "".join(f"<td{kind}>{cell}</td>" for cell, kind in zip(row, classes, strict=True)) + "</tr>"
         for row in rows
     )
-    return f"{opened}\n<thead><tr>{titles}</tr></thead>\n<tbody>\n{lines}\n</tbody>\n</table>"
+    return f"{start_tag}\n<thead><tr>{titles}</tr></thead>\n<tbody>\n{lines}\n</tbody>\n</table>"
 
 
 def cleaned(value: object) -> str:
-    """Text without characters that could reverse it or hide in it."""
-    plain = "" if value is None else str(value)
+    """Return a value as text, without characters that could reverse its direction or hide in it."""
+    text = "" if value is None else str(value)
     return "".join(
-        letter if letter.isprintable() or letter == "\n" else " " if letter.isspace() else "\ufffd" for letter in plain
+        letter if letter.isprintable() or letter == "\n" else " " if letter.isspace() else "\ufffd" for letter in text
     )
 
 
 def escaped(value: object) -> str:
-    """Clean and escaped."""
+    """Return a value as cleaned text that is escaped for HTML."""
     return escape(cleaned(value))
 
 
 def when_of(time_ms: object) -> str:
-    """A time as it is shown, in Uzbekistan's zone; nothing for no time."""
+    """Format a time in Uzbekistan's zone; return "" if it is not a time."""
     return written(time_ms) if isinstance(time_ms, int) else ""
 
 
-def zone_of(time_ms: object) -> str:  # the same for all
-    """The zone in which that time is shown."""
+def zone_of(time_ms: object) -> str:
+    """Return the name of the zone in which a time is shown, which is the same for all times."""
     return ZONE_NAME

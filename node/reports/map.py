@@ -1,8 +1,8 @@
-"""A schematic map of the regions: an SVG that a page of HTML holds, to look at or to print.
+"""Draws a schematic map of the regions as SVG, to embed in an HTML page.
 
 Each border is written once, as a line of longitudes and latitudes, and the outlines are joined from the lines, so
-neighbours always meet. Written by hand to about a tenth of a degree: good for telling regions apart, for nothing else.
-Darker is more mass, and the count stands on every region in figures: nothing is said by colour alone.
+neighbours always meet. The lines are accurate to about a tenth of a degree: enough to tell regions apart, and for
+nothing else. Darker means more mass, and every region shows its count, so nothing is conveyed by colour alone.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -17,7 +17,7 @@ Point = tuple[float, float]
 Translate = Callable[[str], str]
 
 # Borders, longitude and latitude in degrees. Named by the two regions, or by the region and its neighbour abroad:
-# kz, kg, tj, tm, af. A line runs clockwise along the region that stands first, and against the clock of the second.
+# kz, kg, tj, tm, af. A line runs clockwise along the region that is named first, and anticlockwise along the second.
 _LINES: Final[dict[str, tuple[Point, ...]]] = {
     "QR-kz": ((56.0, 41.32), (56.0, 45.0), (58.57, 45.56), (59.7, 45.1), (61.05, 44.4), (62.0, 43.5)),
     "QR-NW": ((62.0, 43.5), (61.85, 42.9), (62.05, 42.3), (62.4, 41.8)),
@@ -116,14 +116,14 @@ _AROUND: Final[dict[str, str]] = {  # the lines around each region, clockwise
 
 
 def _outline(names: str) -> tuple[Point, ...]:
-    """One closed outline from its lines, each turned as it fits; the first point is not repeated."""
+    """Join the named border lines into a closed outline, reversing them as needed. The first point is not repeated."""
     lines = [_LINES[name] for name in names.split()]
     first = lines[0] if lines[0][-1] in (lines[1][0], lines[1][-1]) else lines[0][::-1]
     points = list(first)
     for line in lines[1:]:
-        turned = line if line[0] == points[-1] else line[::-1]
-        assert turned[0] == points[-1], f"{names}: the lines do not meet at {points[-1]}"
-        points += turned[1:]
+        oriented = line if line[0] == points[-1] else line[::-1]
+        assert oriented[0] == points[-1], f"{names}: the lines do not meet at {points[-1]}"
+        points += oriented[1:]
     assert points[0] == points[-1], f"{names}: not closed"
     return tuple(points[:-1])
 
@@ -139,22 +139,22 @@ _WEST, _NORTH, _MIDDLE = 56.0, 45.6, 41.3
 _FILLS: Final = ("#ffffff", "#fbead9", "#f0c9a0", "#d9975b", "#a8602a", "#6b3513")  # no mass, then five steps
 _INK, _INK_ON_DARK, _LINE = "#1c1c1c", "#ffffff", "#4a4a4a"
 _DARK_FROM: Final = 4  # the first step on which letters are white
-_LADDER: Final = (1, 2, 5)
+_ROUND_DIGITS: Final = (1, 2, 5)
 _BADGE_PX: Final = 18
 _NAME_DY: Final = 23  # the first line beneath the middle of the box with the count
 _LINE_PX: Final = 14
-_GENERIC: Final = frozenset(
+_GENERIC_WORDS: Final = frozenset(
     {"viloyati", "вилояти", "область", "Respublikasi", "Республикаси", "Республика", "Region", "Republic", "of"}
 )
 _WHOLE_NAME: Final = ("UZ-TK", "UZ-TO")  # the city and the region around it share the rest of their names
 
 
 @dataclass(frozen=True, slots=True)
-class _Place:
+class _LabelPosition:
     """The positions of a region's labels, in pixels.
 
-    count: the middle of the box with the count. name: the middle of the first line, where that is outside the region.
-    leader: the two ends of the line to the name.
+    `count` is the middle of the box with the count. `name` is the middle of the name's first line, if that is outside
+    the region. `leader` has the two ends of the line that points to the name.
     """
 
     count: tuple[int, int]
@@ -162,21 +162,21 @@ class _Place:
     leader: tuple[int, int, int, int] | None = None
 
 
-_PLACES: Final[dict[str, _Place]] = {
-    "UZ-QR": _Place((170, 120)),
-    "UZ-NW": _Place((458, 205)),
-    "UZ-BU": _Place((412, 356)),
-    "UZ-QA": _Place((552, 474)),
-    "UZ-SA": _Place((584, 410)),
-    "UZ-JI": _Place((617, 341)),
-    "UZ-XO": _Place((254, 304), (160, 366), (246, 313, 196, 352)),
-    "UZ-SI": _Place((688, 383), (716, 480), (691, 392, 708, 466)),
-    "UZ-TK": _Place((632, 240), (632, 262), (721, 315, 672, 284)),
-    "UZ-TO": _Place((774, 298), (748, 206), (771, 289, 754, 228)),
-    "UZ-NG": _Place((836, 340), (910, 268), (840, 331, 884, 290)),
-    "UZ-AN": _Place((893, 358), (926, 430), (896, 367, 914, 416)),
-    "UZ-FA": _Place((838, 378), (840, 458), (838, 387, 840, 444)),
-    "UZ-SU": _Place((628, 552), (764, 550), (637, 552, 694, 552)),
+_LABEL_POSITIONS: Final[dict[str, _LabelPosition]] = {
+    "UZ-QR": _LabelPosition((170, 120)),
+    "UZ-NW": _LabelPosition((458, 205)),
+    "UZ-BU": _LabelPosition((412, 356)),
+    "UZ-QA": _LabelPosition((552, 474)),
+    "UZ-SA": _LabelPosition((584, 410)),
+    "UZ-JI": _LabelPosition((617, 341)),
+    "UZ-XO": _LabelPosition((254, 304), (160, 366), (246, 313, 196, 352)),
+    "UZ-SI": _LabelPosition((688, 383), (716, 480), (691, 392, 708, 466)),
+    "UZ-TK": _LabelPosition((632, 240), (632, 262), (721, 315, 672, 284)),
+    "UZ-TO": _LabelPosition((774, 298), (748, 206), (771, 289, 754, 228)),
+    "UZ-NG": _LabelPosition((836, 340), (910, 268), (840, 331, 884, 290)),
+    "UZ-AN": _LabelPosition((893, 358), (926, 430), (896, 367, 914, 416)),
+    "UZ-FA": _LabelPosition((838, 378), (840, 458), (838, 387, 840, 444)),
+    "UZ-SU": _LabelPosition((628, 552), (764, 550), (637, 552, 694, 552)),
 }
 _LEGEND_PX: Final = (24, 446)
 
@@ -185,7 +185,7 @@ _LEGEND_PX: Final = (24, 446)
 class Region:
     """A region's data for the map: unescaped text, and the mass in grams.
 
-    title: a full description, for the tooltip and for screen readers.
+    `title` is a full description, for the tooltip and for screen readers.
     """
 
     name: str
@@ -202,24 +202,28 @@ def region_map(
     fills: Sequence[str] = _FILLS,
     pins: Mapping[int, Point] | None = None,
 ) -> str:
-    """The map as an SVG element. regions: every one of MAP_REGIONS. pins: numbered places of operations."""
+    """Return the map as an SVG element.
+
+    `regions` must have all of MAP_REGIONS. `tell_mass` formats a mass in grams. `pins` has the places of operations by
+    their numbers.
+    """
     _ = translate
     bounds = bounds_of(max(regions[code].mass for code in MAP_REGIONS))
-    shapes, words = [], []
+    shapes, labels = [], []
     for code in MAP_REGIONS:
         region = regions[code]
         step = step_of(region.mass, bounds)
         shapes.append(_shape(code, fills[step], region.title))
-        words.append(_words(code, region, step, tell_mass(region.mass) if region.mass > 0 else ""))
-    words += _pins(pins or {})
-    wide, high = _SIZE_PX
+        labels.append(_labels(code, region, step, tell_mass(region.mass) if region.mass > 0 else ""))
+    labels += _pins(pins or {})
+    width, height = _SIZE_PX
     title = escape(_("Seizures by region"))
     return (
-        f'<svg viewBox="0 0 {wide} {high}" width="{wide}" height="{high}" role="group" '
+        f'<svg viewBox="0 0 {width} {height}" width="{width}" height="{height}" role="group" '
         f'aria-label="{title}" class="map">\n'
         + "\n".join(shapes)
         + "\n"
-        + "\n".join(words)
+        + "\n".join(labels)
         + "\n"
         + _legend(bounds, fills, tell_mass, _)
         + "\n</svg>"
@@ -227,25 +231,26 @@ def region_map(
 
 
 def bounds_of(most: Decimal) -> tuple[Decimal, ...]:
-    """The upper bounds of five steps, rising by four or five times, each 1, 2 or 5 with noughts; the last >= `most`.
+    """Return the upper bounds of the five colour steps, of which the last is at least `most`; () if there is no mass.
 
-    Empty where there is no mass.
+    Each is 1, 2 or 5 times a power of ten, and four or five times the one before.
     """
     if most <= 0:
         return ()
-    rung = 3 * most.adjusted()
-    while _rung(rung) < most:  # at most three times
-        rung += 1
-    return tuple(_rung(rung - 2 * down) for down in (4, 3, 2, 1, 0))
+    index = 3 * most.adjusted()
+    while _round_number(index) < most:  # at most three times
+        index += 1
+    return tuple(_round_number(index - 2 * steps_down) for steps_down in (4, 3, 2, 1, 0))
 
 
 def step_of(mass: Decimal, bounds: tuple[Decimal, ...]) -> int:
-    """0 for no mass, else 1 to 5."""
+    """Return the colour step of a mass: 0 for no mass, else 1 to 5."""
     return 0 if mass <= 0 else 1 + sum(mass > bound for bound in bounds)
 
 
-def _rung(number: int) -> Decimal:
-    return Decimal(_LADDER[number % 3]).scaleb(number // 3)
+def _round_number(index: int) -> Decimal:
+    """Return a member of the series 1, 2, 5, 10, 20, 50, and so on. Index 0 gives 1; it may be negative."""
+    return Decimal(_ROUND_DIGITS[index % 3]).scaleb(index // 3)
 
 
 def _pixel(point: Point) -> tuple[float, float]:
@@ -255,7 +260,7 @@ def _pixel(point: Point) -> tuple[float, float]:
 
 
 def _pins(pins: Mapping[int, Point]) -> list[str]:
-    """A diamond at each place. One that would cover another stands beside it."""
+    """Return a numbered diamond for each place. One that would cover another is moved beside it."""
     placed: dict[int, Point] = {}
     for number, point in pins.items():
         x, y = _pixel(point)
@@ -278,56 +283,65 @@ def _polygon(code: str) -> str:
 def _shape(code: str, fill: str, title: str) -> str:
     if code == _CITY[0]:
         x, y = _pixel(_CITY[1])
-        drawn = f'<circle cx="{x}" cy="{y}" r="11" fill="#ffffff"/><circle cx="{x}" cy="{y}" r="9"'
+        shape = f'<circle cx="{x}" cy="{y}" r="11" fill="#ffffff"/><circle cx="{x}" cy="{y}" r="9"'
     else:
-        drawn = f'<polygon points="{_polygon(code)}"'
+        shape = f'<polygon points="{_polygon(code)}"'
     return (
         f'<g id="{code}" role="img" aria-label="{escape(title)}"><title>{escape(title)}</title>'
-        f'{drawn} fill="{fill}" stroke="{_LINE}" stroke-width="1.2" stroke-linejoin="round"/></g>'
+        f'{shape} fill="{fill}" stroke="{_LINE}" stroke-width="1.2" stroke-linejoin="round"/></g>'
     )
 
 
-def _words(code: str, region: Region, step: int, mass: str) -> str:
-    """The count in a box, the name and the mass; deaf to the pointer, so that the shape beneath tells its title."""
-    place = _PLACES[code]
-    x, y = place.count
-    wide = 9 + 8 * len(str(region.count))
+def _labels(code: str, region: Region, step: int, mass: str) -> str:
+    """Return the SVG for a region's count, name and mass.
+
+    It ignores the pointer, so the shape's tooltip still shows.
+    """
+    position = _LABEL_POSITIONS[code]
+    x, y = position.count
+    width = 9 + 8 * len(str(region.count))
     parts = []
-    if place.leader is not None:
-        x1, y1, x2, y2 = place.leader
+    if position.leader is not None:
+        x1, y1, x2, y2 = position.leader
         parts.append(f'<line x1="{x1}" y1="{y1}" x2="{x2}" y2="{y2}" stroke="{_INK}" stroke-width="1"/>')
     parts.append(
-        f'<rect x="{x - wide / 2:g}" y="{y - _BADGE_PX / 2:g}" width="{wide}" height="{_BADGE_PX}" rx="3" '
+        f'<rect x="{x - width / 2:g}" y="{y - _BADGE_PX / 2:g}" width="{width}" height="{_BADGE_PX}" rx="3" '
         f'fill="#ffffff" stroke="{_INK}"/>'
         f'<text x="{x}" y="{y + 4}" font-size="12" font-weight="700">{region.count}</text>'
     )
-    ink = _INK if place.name or step < _DARK_FROM else _INK_ON_DARK
-    x, y = place.name or (x, y + _NAME_DY)
-    name = escape(_short(code, region))
+    ink = _INK if position.name or step < _DARK_FROM else _INK_ON_DARK
+    x, y = position.name or (x, y + _NAME_DY)
+    name = escape(_short_name(code, region))
     parts.append(f'<text x="{x}" y="{y}" font-size="12" font-weight="600" fill="{ink}">{name}</text>')
     if mass:
         parts.append(f'<text x="{x}" y="{y + _LINE_PX}" font-size="12" fill="{ink}">{escape(mass)}</text>')
     return f'<g aria-hidden="true" pointer-events="none" text-anchor="middle" fill="{_INK}">{"".join(parts)}</g>'
 
 
-def _short(code: str, region: Region) -> str:
-    """The name without the word for a region, which the map says already."""
+def _short_name(code: str, region: Region) -> str:
+    """Return a region's name without words such as "Region", except where two regions would then share a name."""
     if code in _WHOLE_NAME:
         return region.name
-    return " ".join(word for word in region.name.split() if word not in _GENERIC) or region.name
+    return " ".join(word for word in region.name.split() if word not in _GENERIC_WORDS) or region.name
 
 
-def _legend(bounds: Sequence[Decimal], fills: Sequence[str], tell_mass: Callable[[Decimal], str], _: Translate) -> str:
+def _legend(
+    bounds: Sequence[Decimal], fills: Sequence[str], format_mass: Callable[[Decimal], str], _: Translate
+) -> str:
     x, y = _LEGEND_PX
     rows = [(0, _("no mass known here"))]
     for step, bound in enumerate(bounds, start=1):
-        most = tell_mass(bound)
-        message = _("up to {mass}").format(mass=most) if step == 1 else f"{tell_mass(bounds[step - 2])} – {most}"
+        upper_text = format_mass(bound)
+        message = (
+            _("up to {mass}").format(mass=upper_text)
+            if step == 1
+            else f"{format_mass(bounds[step - 2])} – {upper_text}"
+        )
         rows.append((step, message))
-    title, counted = escape(_("Mass by region")), escape(_("seizures"))
+    title, count_label = escape(_("Mass by region")), escape(_("seizures"))
     lines = [f'<text x="{x}" y="{y - 10}" font-size="12" font-weight="600">{title}</text>']
-    for at, (step, message) in enumerate(rows):
-        top = y + 24 * at
+    for index, (step, message) in enumerate(rows):
+        top = y + 24 * index
         lines.append(
             f'<rect x="{x}" y="{top}" width="30" height="18" fill="{fills[step]}" stroke="{_LINE}"/>'
             f'<text x="{x + 40}" y="{top + 13}" font-size="12">{escape(message)}</text>'
@@ -336,6 +350,6 @@ def _legend(bounds: Sequence[Decimal], fills: Sequence[str], tell_mass: Callable
     lines.append(
         f'<rect x="{x + 6}" y="{top}" width="17" height="{_BADGE_PX}" rx="3" fill="#ffffff" stroke="{_INK}"/>'
         f'<text x="{x + 14.5:g}" y="{top + 13}" font-size="12" font-weight="700" text-anchor="middle">1</text>'
-        f'<text x="{x + 40}" y="{top + 13}" font-size="12">{counted}</text>'
+        f'<text x="{x + 40}" y="{top + 13}" font-size="12">{count_label}</text>'
     )
     return f'<g fill="{_INK}">{"".join(lines)}</g>'

@@ -1,4 +1,4 @@
-"""The report as a paper that an office can file: one A4 sheet of figures with a line to sign, and a list as its annex.
+"""Renders the report as a paper that an office can file: an A4 sheet of figures to sign, and a list as its annex.
 
 It has no ids, codes or words about nodes. `seizures.py` has the working page, which shows those.
 """
@@ -17,7 +17,7 @@ from node.text.labels import type_label, unit_text
 from protocol.zone import local
 
 _ROWS_MAX: Final = 8  # of a table on the first sheet; the smallest are added up in the last row
-_ON_FIRST_SHEET: Final = 2  # records that need no annex
+_ON_FIRST_SHEET: Final = 2  # this many records need no annex
 _STYLE: Final = """
 .pair { display: flex; justify-content: space-between; } .pair section { width: 48%; } .pair th.n { width: auto; }
 h2 { margin: 1rem 0 .3rem; } p.period { font-size: 1.15rem; margin: 0; } svg.map { margin: .8rem auto 0; }
@@ -27,16 +27,16 @@ h2 { margin: 1rem 0 .3rem; } p.period { font-size: 1.15rem; margin: 0; } svg.map
 
 
 def render_paper(report: ReportContent) -> str:
-    """The page, in the language in use. report: what `hamkor report` gathers."""
+    """Return the paper as an HTML page in the current language."""
     title, period = _("Report on drug seizures"), period_text(report["since_ms"], report["until_ms"], report["made_ms"])
-    records = section(_("Records"), _records(report)) if report["records"] else ""
-    short = len(report["records"]) <= _ON_FIRST_SHEET
+    records = section(_("Records"), _records_table(report)) if report["records"] else ""
+    is_short = len(report["records"]) <= _ON_FIRST_SHEET
     parts = [f'<h1>{escaped(title)}</h1>\n<p class="period">{escaped(period)}</p>']
     if report["selection"]:
         parts.append(f'<p class="made">{escaped(_("Only: {selection}").format(selection=report["selection"]))}</p>')
-    parts += [warning_not_searched(report, _), _figures(report), records if short else ""]
+    parts += [warning_not_searched(report, _), _figures_html(report), records if is_short else ""]
     parts += [f'<p class="note">{escaped(" ".join(_notes(report)))}</p>', _signature(report)]
-    if not short:
+    if not is_short:
         months = section(_("Seizures by month"), month_figure(report["months"], _)) if report["months"][1:] else ""
         parts.append(f'<section class="rows"><h1>{escaped(_("Annex"))}</h1>\n{months}\n{records}</section>')
     sealed = _("SEALED, only for: {readers}").format(readers=report["readers"]) if report["sealed"] else ""
@@ -45,20 +45,20 @@ def render_paper(report: ReportContent) -> str:
 
 
 def paper_lines(report: ReportContent) -> list[str]:
-    """What the paper says, for the screen: its period, its totals, and what they leave out."""
+    """Return the paper's period and totals, and what they leave out, as lines for a terminal."""
     agencies = report["agencies"]
     lines = [_("Report on drug seizures"), period_text(report["since_ms"], report["until_ms"], report["made_ms"])]
     if report["selection"]:
         lines.append(_("Only: {selection}").format(selection=report["selection"]))
     lines.append(f"  {_('seizures')}: {sum(row['count'] for row in agencies)}")
-    lines += [f"  {row['name']}: {', '.join(_amounts([row]))}" for row in report["substances"][:_ROWS_MAX]]
+    lines += [f"  {row['name']}: {', '.join(_amount_texts([row]))}" for row in report["substances"][:_ROWS_MAX]]
     if rest := report["substances"][_ROWS_MAX:]:
         lines.append("  " + _("and {count} more").format(count=len(rest)))
     return [*lines, *_notes(report)]
 
 
 def nothing_fits(report: ReportContent) -> str:
-    """A warning where the words of a query, not the period, may be why a paper has no seizure; else ""."""
+    """Return a warning if the paper is empty and the query's words, not its period, may be why; otherwise ""."""
     if report["agencies"] or not report["selection"]:
         return ""
     text = _("NO SEIZURE FITS {selection}. Only that was looked for: the period may have other seizures.")
@@ -66,7 +66,7 @@ def nothing_fits(report: ReportContent) -> str:
 
 
 def period_text(since_ms: int | None, until_ms: int | None, now_ms: int) -> str:
-    """A period in words. until_ms: the first moment after it."""
+    """Return a period in words. `until_ms` is the first moment after it."""
     end = local(now_ms if until_ms is None else min(until_ms, now_ms))
     last = _day_text(end - timedelta(seconds=1))
     if until_ms is not None and until_ms < now_ms and end.time() != time():
@@ -83,44 +83,57 @@ def _day_text(day: datetime) -> str:
     return _("{day} {month} {year}").format(day=day.day, month=months[day.month - 1], year=day.year)
 
 
-def _figures(report: ReportContent) -> str:
+def _figures_html(report: ReportContent) -> str:
+    """Return the totals, their tables and the map; or a sentence if there is no seizure."""
     agencies = report["agencies"]
     if warning := nothing_fits(report):
         return f'<div class="warning" role="note"><strong>{escaped(warning)}</strong></div>'
     if not agencies:
         return f"<p>{escaped(_('No seizure is on record.'))}</p>"
-    figures = ((sum(row["count"] for row in agencies), _("seizures")), (", ".join(_amounts(agencies)), _("seized")))
-    items = "".join(f"<li>{escaped(name.capitalize())}<strong>{escaped(sum_)}</strong></li>" for sum_, name in figures)
-    tables = section(_("Substances"), _totals(report["substances"])) + section(_("Agencies"), _totals(agencies))
+    figures = (
+        (sum(row["count"] for row in agencies), _("seizures")),
+        (", ".join(_amount_texts(agencies)), _("seized")),
+    )
+    items = "".join(
+        f"<li>{escaped(name.capitalize())}<strong>{escaped(figure)}</strong></li>" for figure, name in figures
+    )
+    tables = section(_("Substances"), _totals_table(report["substances"])) + section(
+        _("Agencies"), _totals_table(agencies)
+    )
     return f'<ul class="figures">{items}</ul>\n<div class="pair">{tables}</div>\n{map_figure(report, _)}'
 
 
-def _totals(rows: Sequence[ReportTotals]) -> str:
-    named = rows if len(rows) <= _ROWS_MAX else rows[: _ROWS_MAX - 1]
+def _totals_table(rows: Sequence[ReportTotals]) -> str:
+    """Return a table with the count and amount of each row. Rows beyond the limit are added up in the last one."""
+    named_rows = rows if len(rows) <= _ROWS_MAX else rows[: _ROWS_MAX - 1]
     cells: list[tuple[object, ...]] = [
-        (escaped(row["name"]), row["count"], escaped("\n".join(_amounts([row])))) for row in named
+        (escaped(row["name"]), row["count"], escaped("\n".join(_amount_texts([row])))) for row in named_rows
     ]
-    if rest := rows[len(named) :]:  # no count: one seizure may have several of these substances
-        cells.append((escaped(_("and {count} more").format(count=len(rest))), "", escaped("\n".join(_amounts(rest)))))
+    if rest := rows[len(named_rows) :]:  # no count: one seizure may have several of these substances
+        cells.append(
+            (escaped(_("and {count} more").format(count=len(rest))), "", escaped("\n".join(_amount_texts(rest))))
+        )
     return table(("", _("seizures"), _("amount")), cells, ("", "n", "n"))
 
 
-def _amounts(rows: Sequence[ReportTotals]) -> list[str]:
-    """The exact mass of some rows together, then what they have in other units."""
+def _amount_texts(rows: Sequence[ReportTotals]) -> list[str]:
+    """Return the exact total mass of some rows as text, followed by their total in each other unit."""
     grams = sum((Decimal(row["mass_g"]) for row in rows), Decimal(0))
     sums = {"kg": grams / 1000} if grams >= 1000 else {"g": grams}
-    for unit, amount in (item for row in rows for item in row["other"].items()):
+    for unit, amount in (pair for row in rows for pair in row["other"].items()):
         sums[unit] = sums.get(unit, Decimal(0)) + Decimal(amount)
-    return [f"{_number(amount)}\u00a0{unit_text(unit) if unit else '?'}" for unit, amount in sums.items() if amount]
+    return [
+        f"{_number_text(amount)}\u00a0{unit_text(unit) if unit else '?'}" for unit, amount in sums.items() if amount
+    ]
 
 
-def _number(amount: Decimal) -> str:
+def _number_text(amount: Decimal) -> str:
     text = f"{amount.normalize():,f}".replace(",", " ")
     return text if language() == "en" else text.replace(".", ",")
 
 
 def _notes(report: ReportContent) -> list[str]:
-    """What the figures leave out, or may count twice."""
+    """Return sentences on what the figures leave out, or may count twice."""
     double = report["double"]
     counts = (
         (_("Second reports of a joint seizure, not counted: {count}."), double["same"]),
@@ -135,16 +148,18 @@ def _notes(report: ReportContent) -> list[str]:
 
 
 def _signature(report: ReportContent) -> str:
-    made, blank = local(report["made_ms"]), "_" * 22
+    made_at, blank = local(report["made_ms"]), "_" * 22
     lines = (
-        _("Prepared by: {name}, {time}").format(name=report["maker"] or blank, time=f"{_day_text(made)} {made:%H:%M}"),
+        _("Prepared by: {name}, {time}").format(
+            name=report["maker"] or blank, time=f"{_day_text(made_at)} {made_at:%H:%M}"
+        ),
         _("Position {blank} Name {blank} Signature {blank}").format(blank=blank),
     )
     return f'<div class="sign">{"".join(f"<p>{escaped(line)}</p>" for line in lines)}</div>'
 
 
-def _records(report: ReportContent) -> str:
-    """A numbered list, in the order in which things happened."""
+def _records_table(report: ReportContent) -> str:
+    """Return the records as a numbered table, in the order in which the events happened."""
     cells = []
     for number, row in enumerate(sorted(report["records"], key=record_time), 1):
         day = f"{local(record_time(row)[0]):%d.%m.%Y %H:%M}".removesuffix(" 00:00")
@@ -156,5 +171,5 @@ def _records(report: ReportContent) -> str:
         what += escaped(row["summary"] if row["type"] == "seizure" else f"{type_label(row['type'])}: {row['summary']}")
         where = ", ".join(str(part) for part in (row["region"], row["place"]) if part)
         cells.append((number, day, escaped(where), escaped(row["agency_name"]), what))
-    listed = table(("№", _("when"), _("where"), _("agency"), _("what")), cells, ("s", "s", "p", "p", "w"))
-    return f'<p class="note">{escaped(report["cut"])}</p>{listed}' if report["cut"] else listed
+    table_html = table(("№", _("when"), _("where"), _("agency"), _("what")), cells, ("s", "s", "p", "p", "w"))
+    return f'<p class="note">{escaped(report["cut"])}</p>{table_html}' if report["cut"] else table_html

@@ -1,4 +1,4 @@
-"""The readable page of a proof, for the screen or for print (SPEC.md 16).
+"""Renders the readable page of a proof, for the screen or for print (SPEC.md 16).
 
 Everything on it comes from the proof itself, as it was checked when the page was made. Nobody signs the page, and it
 says so: only the verifier's output counts. The payload goes between BEGIN and END, at the end.
@@ -17,7 +17,7 @@ from protocol.schema import type_names, type_schema
 from protocol.sentences import GROUNDS_TOLD
 
 Translate = Callable[[str], str]
-_SHORT: Final = 12  # digits of an id where it is not the point
+_SHORT_ID_CHARS: Final = 12  # where the full id is not needed
 _UNPROVEN: Final = (
     noted(
         "That nothing else exists: a revocation, a later step, or another version of a log that is left out here."
@@ -30,7 +30,7 @@ _UNPROVEN: Final = (
     noted("That what was written is true: a proof shows who said it, not that it is so."),
     noted("This page: nobody signed it. It is changed as easily as any file; the checking program tells when it was."),
 )
-_CERTIFIED: Final = 2  # a certificate and the root key that gave it
+_DIRECT_CHAIN_LENGTH: Final = 2  # a certificate and the root key that gave it
 _STEPS: Final = {"amend": noted("correction")}  # other steps are shown by their codes
 _RANKS: Final = {
     "agency": noted("root key of {agency}"),
@@ -41,43 +41,51 @@ _RANKS: Final = {
 
 
 def render_proof(view: Mapping[str, Any], file: str, translate: Translate, lang: str) -> str:
-    """The page. view: of `proof_view`; file: the name under which the proof will be checked. O(entries)."""
+    """Return a proof's HTML page. Cost: O(entries).
+
+    `view` comes from `proof_view`. `file` is the name under which the proof will be checked.
+    """
     _ = translate
     kind = _("erased text") if view["erased"] else type_label(view["type"])
-    title = _("Proof: {type} {id}").format(type=kind, id=view["record"][:_SHORT])
+    title = _("Proof: {type} {id}").format(type=kind, id=view["record"][:_SHORT_ID_CHARS])
     parts = [
         _head(view, title, _),
         *(f'<p class="note">{escaped(line)}</p>' for line in sealed_lines(view, _)),
-        section(_("How to check this"), _how(file, _, sealed=bool(view["sealed"]), erased=bool(view["erased"]))),
-        section(_("Why its text is not here"), _gone(view, _))
+        section(
+            _("How to check this"),
+            _check_instructions(file, _, sealed=bool(view["sealed"]), erased=bool(view["erased"])),
+        ),
+        section(_("Why its text is not here"), _erasures_table(view, _))
         if view["erased"]
-        else section(_("What the record says"), _says(view, _)),
-        section(_("What happened to it"), _steps(view, _)),
-        section(_("Who signed, and under what authority"), _people(view, _)),
+        else section(_("What the record says"), _fields_table(view, _)),
+        section(_("What happened to it"), _steps_table(view, _)),
+        section(_("Who signed, and under what authority"), _signers_table(view, _)),
         section(_("Who attests it"), _attestations(view, _)),
         section(_("What remains unproven"), _unproven(view, _)),
-        section(_("What was signed"), _ids(view, _)),
+        section(_("What was signed"), _ids_table(view, _)),
         (BEGIN + END).decode(),
     ]
-    return whole_page(title, lang, parts, _handling(view, _), view["network"])
+    return whole_page(title, lang, parts, _handling_mark(view, _), view["network"])
 
 
-def _handling(view: Mapping[str, Any], _: Translate) -> str:
-    """How the page may be handled: as the record is marked, in any value of that field."""
-    said = [one["value"] for item in view["fields"] if item["field"] == "handling" for one in item["values"]]
-    return marked_words(handling_level(*said), sealed=bool(view.get("sealed")), translate=_)
+def _handling_mark(view: Mapping[str, Any], _: Translate) -> str:
+    """Return the page's handling mark: the strictest among the values of the record's handling field."""
+    handling_values = [
+        version["value"] for field in view["fields"] if field["field"] == "handling" for version in field["values"]
+    ]
+    return marked_words(handling_level(*handling_values), sealed=bool(view.get("sealed")), translate=_)
 
 
 def _head(view: Mapping[str, Any], title: str, _: Translate) -> str:
-    """The title, and the summary to read aloud: who wrote what, when, and who attests it."""
+    """Return the title, and a summary to read aloud: who wrote what and when, and who attests it."""
     created = view["created"]
-    told = [
+    sentences = [
         _("On {time}, {who} wrote this record into the ledger of the network {network}.").format(
             time=when_of(created["time_ms"]), who=who(created, _), network=view["network"]
         )
     ]
     if view["erased"]:
-        told = [
+        sentences = [
             _("On {time}, {who} signed an entry in the ledger of the network {network}. {erased}").format(
                 time=when_of(created["time_ms"]),
                 who=who(created, _),
@@ -86,16 +94,16 @@ def _head(view: Mapping[str, Any], title: str, _: Translate) -> str:
             )
         ]
     elif view["steps"]:  # they may have changed it
-        told.append(
+        sentences.append(
             _("With what was added to it since then ({count}), it says: {what}.").format(
                 count=len(view["steps"]), what=_gist(view)
             )
         )
     else:
-        told.append(_("It says: {what}.").format(what=_gist(view)))
+        sentences.append(_("It says: {what}.").format(what=_gist(view)))
     if view["verdict"] == "proven":
-        told.append(attested_by(view, _))
-    lines = [f"<h1>{escaped(title)}</h1>", f"<p><bdi>{escaped(' '.join(told))}</bdi></p>"]
+        sentences.append(attested_by(view, _))
+    lines = [f"<h1>{escaped(title)}</h1>", f"<p><bdi>{escaped(' '.join(sentences))}</bdi></p>"]
     if view["retracted"] is not None:
         lines.append(_warning(_("The record was retracted: {reason}").format(reason=view["retracted"])))
     if view["verdict"] != "proven":
@@ -104,15 +112,17 @@ def _head(view: Mapping[str, Any], title: str, _: Translate) -> str:
 
 
 def erased_by(view: Mapping[str, Any], _: Translate) -> str:
-    """A sentence on who erased the text."""
-    names = ", ".join(dict.fromkeys(who(item, _) for item in view["erased"]))
+    """Return a sentence on who erased the text."""
+    names = ", ".join(dict.fromkeys(who(erasure, _) for erasure in view["erased"]))
     return _("Its text was erased by {names}.").format(names=names)
 
 
 def _gist(view: Mapping[str, Any]) -> str:
-    """A one-line summary of the record's current fields."""
-    stands = {item["field"]: item["values"][0]["value"] for item in view["fields"] if len(item["values"]) == 1}
-    return gist(stands) or str(view["summary"] or type_label(view["type"]))
+    """Return a one-line summary of the record's current fields."""
+    current_fields = {
+        field["field"]: field["values"][0]["value"] for field in view["fields"] if len(field["values"]) == 1
+    }
+    return gist(current_fields) or str(view["summary"] or type_label(view["type"]))
 
 
 def _warning(text: str) -> str:
@@ -120,23 +130,23 @@ def _warning(text: str) -> str:
 
 
 def sealed_lines(view: Mapping[str, Any], _: Translate) -> list[str]:
-    """Lines on which texts were sealed, for whom, and what this file opens; none if all are plain."""
+    """Return lines on which texts were sealed, for whom, and what this file decrypts; [] if none was sealed."""
     lines, total = [], 1 + len(view["steps"])
-    for item in view["sealed"]:
-        readers, count = "; ".join(_reader(one, _) for one in item["readers"]), item["count"]
+    for compartment in view["sealed"]:
+        readers, count = "; ".join(_reader_text(reader, _) for reader in compartment["readers"]), compartment["count"]
         message = (
             _("What was written here was sealed for these readers alone: {readers}.")
             if count == total
             else _("{count} of the {total} texts here were sealed for these readers alone: {readers}.")
         )
         lines.append(message.format(readers=readers, count=count, total=total))
-        if item["owner"] is not None:
+        if compartment["owner"] is not None:
             lines.append(
                 _("{agency} can add readers and remove them; this is the list that it began with.").format(
-                    agency=item["owner"]
+                    agency=compartment["owner"]
                 )
             )
-    count = sum(item["count"] for item in view["sealed"])
+    count = sum(compartment["count"] for compartment in view["sealed"])
     if count and view.get("opens_files"):
         text = _("This file contains the keys of the sealed texts in it, and of these attached files: {names}.")
         lines.append(text.format(names=", ".join(view["opens_files"])))
@@ -151,7 +161,7 @@ def sealed_lines(view: Mapping[str, Any], _: Translate) -> list[str]:
     return lines
 
 
-def _reader(reader: Mapping[str, Any], _: Translate) -> str:
+def _reader_text(reader: Mapping[str, Any], _: Translate) -> str:
     if reader["name"]:
         return f"{reader['name']} ({reader['agency']})"
     message = _("the people of {agency} in {unit}") if reader["unit"] else _("all people of {agency}")
@@ -159,57 +169,59 @@ def _reader(reader: Mapping[str, Any], _: Translate) -> str:
 
 
 def shortfall(view: Mapping[str, Any], _: Translate) -> str:
-    """A sentence on why the record is not proven."""
+    """Return a sentence on why the record is not proven."""
     agencies = view["created"]["agencies"]
     message = _("Not proven: its creation is attested by nodes of {count} agencies ({names}); {threshold} are needed.")
     return message.format(count=len(agencies), names=", ".join(agencies) or "–", threshold=view["threshold"])
 
 
 def attested_by(view: Mapping[str, Any], _: Translate) -> str:
-    """A sentence on which agencies attest a proven record."""
+    """Return a sentence on which agencies attest a proven record."""
     message = _("Its creation is attested by nodes of {count} agencies ({names}); {threshold} are needed.")
     agencies = view["created"]["agencies"]
     return message.format(count=len(agencies), names=", ".join(agencies), threshold=view["threshold"])
 
 
 def who(item: Mapping[str, Any], _: Translate) -> str:
-    """An author: name and agency, or the root key."""
-    name = item["name"] or _("root key {key}").format(key=item["key"][:_SHORT])
+    """Return the author of an entry as "name (agency)". A root key is named by its first digits."""
+    name = item["name"] or _("root key {key}").format(key=item["key"][:_SHORT_ID_CHARS])
     return f"{name} ({item['agency']})"
 
 
-def _how(file: str, _: Translate, *, sealed: bool, erased: bool) -> str:
-    given = _(
+def _check_instructions(file: str, _: Translate, *, sealed: bool, erased: bool) -> str:
+    """Return HTML that explains how to verify the proof in `file`."""
+    introduction = _(
         "You need the charter of the network from a source that you trust; compare its network id. Then, with"
         " hamkor or with the single file verify_proof.py (Python and PyNaCl), without a network:"
     )
-    quoted = _quoted(file)
-    typed = (f"hamkor verify {quoted} --charter CHARTER", f"python verify_proof.py {quoted} CHARTER")
-    commands = "".join(f"<li><code>{escaped(command)}</code></li>" for command in typed)
+    quoted = _quote_for_shell(file)
+    command_lines = (f"hamkor verify {quoted} --charter CHARTER", f"python verify_proof.py {quoted} CHARTER")
+    commands = "".join(f"<li><code>{escaped(command)}</code></li>" for command in command_lines)
     message = _("Either prints proven, or why not. What this page says counts only when the program has said so.")
     if sealed:
         message += " " + _("hamkor 0.1 refuses proofs of sealed texts: use a newer version.")
     if erased:
         message += " " + _("hamkor 0.1 refuses proofs of erased texts: use a newer version.")
-    return f"<p>{escaped(given)}</p><ul>{commands}</ul><p>{escaped(message)}</p>"
+    return f"<p>{escaped(introduction)}</p><ul>{commands}</ul><p>{escaped(message)}</p>"
 
 
-def _quoted(file: str) -> str:
+def _quote_for_shell(file: str) -> str:
     return file if file.replace("-", "").replace("_", "").replace(".", "").isalnum() else f"'{file}'"
 
 
-def _says(view: Mapping[str, Any], _: Translate) -> str:
+def _fields_table(view: Mapping[str, Any], _: Translate) -> str:
+    """Return a table of the record's fields, with notes on conflicts, proposals, tags, files and links."""
     rows = []
-    fields = sorted(view["fields"], key=_as_asked(view["type"]))
-    for item in fields:
-        name = item["field"]
-        for said in item["values"]:
-            value = _("removed") if said["value"] is None else page_lines(name, said["value"])
-            rows.append((escaped(label(name)), escaped(value), escaped(who(said, _)), when_of(said["time_ms"])))
+    fields = sorted(view["fields"], key=_field_order(view["type"]))
+    for field in fields:
+        name = field["field"]
+        for version in field["values"]:
+            value = _("removed") if version["value"] is None else page_lines(name, version["value"])
+            rows.append((escaped(label(name)), escaped(value), escaped(who(version, _)), when_of(version["time_ms"])))
     notes = [
-        _("The field {field} is in conflict: it has several values.").format(field=label(item["field"]))
-        for item in view["fields"]
-        if len(item["values"]) > 1
+        _("The field {field} is in conflict: it has several values.").format(field=label(field["field"]))
+        for field in view["fields"]
+        if len(field["values"]) > 1
     ]
     if view["proposals"]:
         message = _("changes that another agency proposed and nobody answered: {count}")
@@ -218,45 +230,48 @@ def _says(view: Mapping[str, Any], _: Translate) -> str:
         notes.append(_("tags: {tags}").format(tags=", ".join(view["tags"])))
     notes += [
         _("file: {name} ({size} B), SHA-256 {hash}").format(
-            name=item.get("name"), size=item.get("size"), hash=item.get("sha256")
+            name=file.get("name"), size=file.get("size"), hash=file.get("sha256")
         )
-        for item in view["files"]
+        for file in view["files"]
     ]
     notes += [f"→ {link}" for link in view["links"]]
-    more = "".join(f'<p class="note">{escaped(text)}</p>' for text in notes)
-    return table((_("field"), _("value"), _("who"), _("when")), rows, ("", "w", "", "s")) + more
+    notes_html = "".join(f'<p class="note">{escaped(text)}</p>' for text in notes)
+    return table((_("field"), _("value"), _("who"), _("when")), rows, ("", "w", "", "s")) + notes_html
 
 
-def _gone(view: Mapping[str, Any], _: Translate) -> str:
+def _erasures_table(view: Mapping[str, Any], _: Translate) -> str:
+    """Return a table of who erased the text and why, with the text's size and hash."""
     rows = [
         (
-            when_of(item["time_ms"]),
-            escaped(who(item, _)),
-            escaped(_(GROUNDS_TOLD[item["ground"]])),
-            escaped(item["reason"]),
-            _names(item),
+            when_of(erasure["time_ms"]),
+            escaped(who(erasure, _)),
+            escaped(_(GROUNDS_TOLD[erasure["ground"]])),
+            escaped(erasure["reason"]),
+            _attesting_agencies(erasure),
         )
-        for item in view["erased"]
+        for erasure in view["erased"]
     ]
     head = (_("when"), _("who"), _("ground"), _("reason"), _("attested by"))
     return table(head, rows, ("s", "", "", "w", "")) + f'<p class="note">{escaped(text_line(view, _))}</p>'
 
 
 def text_line(view: Mapping[str, Any], _: Translate) -> str:
-    """A sentence with the size and hash of an erased text."""
+    """Return a sentence with the size and hash of an erased text."""
     message = _("The text had {count} bytes; their SHA-256 is {hash}.")
     return message.format(count=view["text"]["bytes"], hash=view["text"]["sha256"])
 
 
-def _as_asked(type_name: str) -> Callable[[Mapping[str, Any]], tuple[int, str]]:
-    """The order in which a type has its fields: when, where, what."""
+def _field_order(type_name: str) -> Callable[[Mapping[str, Any]], tuple[int, str]]:
+    """Return a sort key that puts fields in the order of their type's schema, and unknown fields last."""
     order = [*type_schema(type_name)["properties"]] if type_name in type_names() else []
-    return lambda item: (order.index(item["field"]) if item["field"] in order else len(order), item["field"])
+    return lambda field: (order.index(field["field"]) if field["field"] in order else len(order), field["field"])
 
 
-def _steps(view: Mapping[str, Any], _: Translate) -> str:
+def _steps_table(view: Mapping[str, Any], _: Translate) -> str:
     created = view["created"]
-    rows = [(when_of(created["time_ms"]), escaped(who(created, _)), escaped(_("created")), "", _names(created))]
+    rows = [
+        (when_of(created["time_ms"]), escaped(who(created, _)), escaped(_("created")), "", _attesting_agencies(created))
+    ]
     for step in view["steps"]:
         what = step_name(step, _) + (f" [{_(step['state'])}]" if step["state"] else "")
         rows.append(
@@ -265,7 +280,7 @@ def _steps(view: Mapping[str, Any], _: Translate) -> str:
                 escaped(who(step, _)),
                 escaped(what),
                 escaped(step_text(step, _)),
-                _names(step),
+                _attesting_agencies(step),
             )
         )
     head = (_("when"), _("who"), _("step"), _("what"), _("attested by"))
@@ -273,24 +288,24 @@ def _steps(view: Mapping[str, Any], _: Translate) -> str:
 
 
 def step_name(step: Mapping[str, Any], _: Translate) -> str:
-    """A step's translated name."""
+    """Return a step's translated name."""
     name = step.get("step")
     return _(_STEPS.get(name, name)) if name else ""
 
 
 def step_text(step: Mapping[str, Any], _: Translate) -> str:
-    """A step's content, a line for each field."""
+    """Return a step's content, with a line for each field."""
     if step["state"] == "withheld":
         return _("its content is withheld; that it was signed is proved all the same")
     if step["state"] == "erased":
         return _("its text was erased with the record's")
-    if [*step["fields"]] == ["text"]:  # a comment is what it says
+    if [*step["fields"]] == ["text"]:  # a comment needs no label
         return page_lines("text", step["fields"]["text"])
     lines: list[str] = []
-    for item in step["changes"]:
-        name, value, was = item["field"], item.get("value"), item["replaces"]
-        if was:  # what it said before, too
-            before = was[0] if len(was) == 1 else " / ".join(map(value_text, was))
+    for change in step["changes"]:
+        name, value, old_values = change["field"], change.get("value"), change["replaces"]
+        if old_values:  # show the old value, too
+            before = old_values[0] if len(old_values) == 1 else " / ".join(map(value_text, old_values))
             lines += change_lines({name: before}, {name: value})
         else:
             lines.append(f"{label(name)}: {_('removed') if value is None else page_lines(name, value)}")
@@ -298,16 +313,18 @@ def step_text(step: Mapping[str, Any], _: Translate) -> str:
     return "\n".join(lines)
 
 
-def _names(item: Mapping[str, Any]) -> str:
-    return escaped(", ".join(item["agencies"]) or "–")
+def _attesting_agencies(entry: Mapping[str, Any]) -> str:
+    """Return the agencies that attest an entry, as HTML."""
+    return escaped(", ".join(entry["agencies"]) or "–")
 
 
-def _people(view: Mapping[str, Any], _: Translate) -> str:
+def _signers_table(view: Mapping[str, Any], _: Translate) -> str:
+    """Return a table of the signers with their certificates. Nodes that merely attest are named in a note."""
     rows = []
-    authors = {item["key"] for item in (view["created"], *view["steps"], *view["erased"])}
+    authors = {entry["key"] for entry in (view["created"], *view["steps"], *view["erased"])}
     nodes: dict[str, list[str]] = {}
     for person in view["people"]:
-        if person["key"] not in authors and person["ended"] is None and len(person["chain"]) == _CERTIFIED:
+        if person["key"] not in authors and person["ended"] is None and len(person["chain"]) == _DIRECT_CHAIN_LENGTH:
             nodes.setdefault(person["agency"], []).append(str(person["name"]))
             continue
         lines = chain_lines(person, _)
@@ -321,20 +338,21 @@ def _people(view: Mapping[str, Any], _: Translate) -> str:
             lines.append(" – ".join(text for text in (last, ended["reason"]) if text))
         rows.append((escaped(who(person, _)), f"<code>{person['key']}</code>", escaped("\n".join(lines))))
     decided = _("The council decided: {change} ({names})")
-    message = "".join(
-        f'<p class="note">{escaped(decided.format(change=item["change"], names=", ".join(item["agencies"])))}</p>'
-        for item in view["council"]
+    notes_html = "".join(
+        '<p class="note">'
+        f"{escaped(decided.format(change=decision['change'], names=', '.join(decision['agencies'])))}</p>"
+        for decision in view["council"]
     )
     certified = _("Nodes that {agency} has certified: {names}")
-    message += "".join(
+    notes_html += "".join(
         f'<p class="note">{escaped(certified.format(agency=agency, names=", ".join(names)))}</p>'
         for agency, names in sorted(nodes.items())
     )
-    return table((_("who"), _("key"), _("authority, up to the charter")), rows, ("", "", "w")) + message
+    return table((_("who"), _("key"), _("authority, up to the charter")), rows, ("", "", "w")) + notes_html
 
 
 def chain_lines(person: Mapping[str, Any], _: Translate) -> list[str]:
-    """The certificates from a key up to its agency's root key, a line for each."""
+    """Return a line for each certificate from a key up to its agency's root key."""
     lines = []
     for step in person["chain"]:
         line = _(_RANKS[step["rank"]]).format(name=step["name"], agency=step["agency"])
@@ -347,30 +365,34 @@ def chain_lines(person: Mapping[str, Any], _: Translate) -> list[str]:
 
 
 def _attestations(view: Mapping[str, Any], _: Translate) -> str:
-    alike: dict[str, list[Mapping[str, Any]]] = {}  # nodes that say the same are one line
-    for item in view["attested"]:
-        alike.setdefault(f"{item['covers']} / {item['of']}", []).append(item)
+    """Return the verdict, and a table of the nodes that attest the entries."""
+    by_coverage: dict[str, list[Mapping[str, Any]]] = {}  # nodes that attest the same entries share a line
+    for checkpoint in view["attested"]:
+        by_coverage.setdefault(f"{checkpoint['covers']} / {checkpoint['of']}", []).append(checkpoint)
     rows = []
-    for covers, items in alike.items():
-        first, *_between, last = sorted(when_of(item["time_ms"]) for item in (items[0], *items))
+    for covers, checkpoints in by_coverage.items():
+        first, *_between, last = sorted(when_of(checkpoint["time_ms"]) for checkpoint in (checkpoints[0], *checkpoints))
         span = first if first == last else f"{first} – {last}"
-        rows.append((escaped(", ".join(who(item, _) for item in items)), span, covers))
+        rows.append((escaped(", ".join(who(checkpoint, _) for checkpoint in checkpoints)), span, covers))
     verdict = shortfall(view, _) if view["verdict"] != "proven" else attested_by(view, _)
     zone = _("Times are in the zone {zone}.").format(zone=zone_of(view["created"]["time_ms"]))
     clocks = _("Each time is what that node's clock said.")
-    drawn = table((_("node"), _("when"), _("covers")), rows, ("w", "", "s")) if rows else ""
-    return f'<p>{escaped(verdict)}</p>{drawn}<p class="note">{escaped(clocks)} {escaped(zone)}</p>'
+    table_html = table((_("node"), _("when"), _("covers")), rows, ("w", "", "s")) if rows else ""
+    return f'<p>{escaped(verdict)}</p>{table_html}<p class="note">{escaped(clocks)} {escaped(zone)}</p>'
 
 
 def _unproven(view: Mapping[str, Any], _: Translate) -> str:
+    """Return an HTML list of what this proof does not show."""
     lines = [_(text) for text in _UNPROVEN]
     withheld = sum(step["state"] == "withheld" for step in view["steps"])
     if withheld:
         lines.insert(0, _("What {count} steps say: their content is withheld.").format(count=withheld))
-    late = [step for step in (view["created"], *view["steps"]) if len(step["agencies"]) < view["threshold"]]
-    if late:
+    unattested = [step for step in (view["created"], *view["steps"]) if len(step["agencies"]) < view["threshold"]]
+    if unattested:
         message = _("That others had them: {count} of {total} entries are attested by fewer than {threshold} agencies.")
-        lines.insert(0, message.format(count=len(late), total=1 + len(view["steps"]), threshold=view["threshold"]))
+        lines.insert(
+            0, message.format(count=len(unattested), total=1 + len(view["steps"]), threshold=view["threshold"])
+        )
     if view["sealed"]:
         lines.append(_("That its other readers could open it: an audit with a reader's key shows that."))
     if view["erased"]:
@@ -380,15 +402,16 @@ def _unproven(view: Mapping[str, Any], _: Translate) -> str:
     return "<ul>" + "".join(f"<li>{escaped(line)}</li>" for line in lines) + "</ul>"
 
 
-def _ids(view: Mapping[str, Any], _: Translate) -> str:
+def _ids_table(view: Mapping[str, Any], _: Translate) -> str:
+    """Return a table with the full id of the network and of each entry in the proof."""
     rows = [(escaped(_("network id")), f"<code>{view['network_id']}</code>")]
     rows.append((escaped(_("entry") if view["erased"] else _("record")), f"<code>{view['record']}</code>"))
-    gone = _("erased") if view["erased"] else _("withheld")
-    rows += [(escaped(step_name(step, _) or gone), f"<code>{step['id']}</code>") for step in view["steps"]]
-    rows += [(escaped(_("erasure")), f"<code>{item['id']}</code>") for item in view["erased"]]
+    missing_label = _("erased") if view["erased"] else _("withheld")
+    rows += [(escaped(step_name(step, _) or missing_label), f"<code>{step['id']}</code>") for step in view["steps"]]
+    rows += [(escaped(_("erasure")), f"<code>{entry['id']}</code>") for entry in view["erased"]]
     rows += [
-        (escaped(_("checkpoint of {node}").format(node=who(item, _))), f"<code>{item['id']}</code>")
-        for item in view["attested"]
+        (escaped(_("checkpoint of {node}").format(node=who(entry, _))), f"<code>{entry['id']}</code>")
+        for entry in view["attested"]
     ]
     message = _("Each id is the SHA-256 of an entry with its signature; the network id that of the charter.")
     return table((_("what"), "id"), rows, ("", "w")) + f'<p class="note">{escaped(message)}</p>'

@@ -1,6 +1,7 @@
-"""Saved searches and the last plate name people. When the records about those people are erased, these go, too.
+"""Removes personal data from an officer's own files when the records about it are erased.
 
-After an erasure nobody can tell what a text said. So `find` notes which records had the name that was searched for.
+Saved searches and the last plate name people. After an erasure nobody can tell what a text said, so `find` notes
+beforehand which records had the name that was searched for.
 """
 
 from collections.abc import Mapping, Sequence
@@ -19,13 +20,13 @@ from node.text.i18n import _
 from node.text.notices import Notice, notice_of
 from protocol.codec import Value
 
-_SUBJECTS: Final = "searches.about"  # name of a saved search -> ids
+_SUBJECTS: Final = "searches.about"  # the file that maps the name of a saved search to record ids
 _PLATE_SUBJECTS: Final = "plate_about"  # beside "plate" in the officer's file
 _IDS_MAX: Final = 100
 
 
 def note_subjects(session: Session, query: str, hits: Sequence[Mapping[str, Any]]) -> None:
-    """Note which hits have the name, plate or phone in a query, if the query is kept anywhere."""
+    """Note which matches have the name, plate or phone in a query, if it is a saved search or the last plate."""
     if session.past is not None:
         return
     home, seen_path = session.home, own_file(session, "seen")
@@ -33,9 +34,11 @@ def note_subjects(session: Session, query: str, hits: Sequence[Mapping[str, Any]
     if not saved and "plate" not in seen:
         return
     from ledger.search.language.selectors import plate_key
-    from ledger.search.personal_words import personal_spans  # imported late: most queries are not kept
+    from ledger.search.personal_words import personal_spans  # imported late: most queries are not saved
 
-    ids: list[Value] = [hit["id"] for hit in hits[:_IDS_MAX] if personal_spans(query, [hit.get("fields")], prose=False)]
+    ids: list[Value] = [
+        match["id"] for match in hits[:_IDS_MAX] if personal_spans(query, [match.get("fields")], prose=False)
+    ]
     if ids and saved:
         path = home.of_account(_SUBJECTS)
         write_own(path, read_own(path) | dict.fromkeys(saved, ids))
@@ -44,36 +47,36 @@ def note_subjects(session: Session, query: str, hits: Sequence[Mapping[str, Any]
 
 
 def clean_mark(session: Session, node: Node) -> None:
-    """Let the mark beside the officer's key hold no text that was erased since they signed it."""
+    """Remove from the mark file beside the officer's key any text that was erased since they signed it."""
     officer = officer_of(session)
     if officer is None or not mark_path(officer[0]).exists():
         return
-    from node.client.marks import forget_erased  # not above: it loads what stores entries
+    from node.client.marks import forget_erased  # imported late: it loads the storage code
 
     try:
         forget_erased(node, officer[1].public, officer[0])
     except UsageError:
-        return  # a node that was not started again since the upgrade
+        return  # a node that has not been restarted since the upgrade
     except HamkorError as error:
         notify(notice_of(error))
 
 
 def drop_leftovers(session: Session, node: Node) -> None:
-    """Forget what was erased: in the key's mark, in saved searches, and in the last plate."""
+    """Remove what was erased from the key's mark file, the saved searches, and the last plate."""
     clean_mark(session, node)
     home, seen_path = session.home, own_file(session, "seen")
     seen, subjects = read_own(seen_path), read_own(home.of_account(_SUBJECTS))
     if _are_erased(node, seen.get(_PLATE_SUBJECTS)):
         write_own(seen_path, {name: value for name, value in seen.items() if name not in ("plate", _PLATE_SUBJECTS)})
-    gone = {name for name, ids in subjects.items() if _are_erased(node, ids)}
-    if gone:
+    erased_searches = {name for name, ids in subjects.items() if _are_erased(node, ids)}
+    if erased_searches:
         write_own(
             home.searches_path,
-            {name: words for name, words in read_own(home.searches_path).items() if name not in gone},
+            {name: words for name, words in read_own(home.searches_path).items() if name not in erased_searches},
         )
-        forget_subjects(home, *gone)
+        forget_subjects(home, *erased_searches)
         text = _("saved searches were dropped, because the records with those names were erased: {names}")
-        notify(Notice(text.format(names=", ".join(f"@{name}" for name in sorted(gone)))))
+        notify(Notice(text.format(names=", ".join(f"@{name}" for name in sorted(erased_searches)))))
 
 
 def forget_subjects(home: Home, *names: str) -> None:
@@ -83,11 +86,12 @@ def forget_subjects(home: Home, *names: str) -> None:
         write_own(home.of_account(_SUBJECTS), {name: ids for name, ids in subjects.items() if name not in names})
 
 
-def _are_erased(node: Node, noted: Value) -> bool:
-    if not isinstance(noted, list) or not noted:
+def _are_erased(node: Node, hex_ids: Value) -> bool:
+    """Return whether `hex_ids`, as read from a file, is a non-empty list of records that have all been erased."""
+    if not isinstance(hex_ids, list) or not hex_ids:
         return False
     try:
-        ids = [bytes.fromhex(str(known)) for known in noted[:_IDS_MAX]]
+        ids = [bytes.fromhex(str(hex_id)) for hex_id in hex_ids[:_IDS_MAX]]
     except ValueError:
         return False
     return send(node, GoneRequest(ids=ids)) == ids

@@ -16,14 +16,14 @@ from node.home import Home
 from node.home.layout import is_alive
 
 WAIT_S: Final = 20.0  # entries still missing by then are held back, or their holder is offline
-_LOOK_S: Final = 0.05
+_POLL_S: Final = 0.05
 
 
 @contextmanager
 def settled_view(home: Home, storage: Storage) -> Iterator[tuple[Reader, bool]]:
-    """A view of a home's store, and whether it has every attested entry.
+    """Yield a view of a home's store, and whether it has every attested entry.
 
-    If the node runs, this waits for them. If it does not, nothing can arrive, so nothing is checked.
+    If the node runs, this waits up to WAIT_S for them. If it is stopped, nothing can arrive, so nothing is checked.
     """
     deadline = perf_counter() + WAIT_S if is_alive(home) else 0.0
     while deadline:
@@ -33,6 +33,6 @@ def settled_view(home: Home, storage: Storage) -> Iterator[tuple[Reader, bool]]:
             if settled or perf_counter() >= deadline:
                 yield view, settled
                 return
-        sleep(_LOOK_S)
+        sleep(_POLL_S)
     with storage.read() as view:
         yield view, True

@@ -1,4 +1,4 @@
-"""Reading a home's ledger beside a running daemon, and writing parts of it as bundles."""
+"""Reads a home's ledger, even while its node runs, and writes parts of it as bundles."""
 
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
@@ -21,7 +21,7 @@ from protocol.message import Frame
 
 @contextmanager
 def open_reader(home: Home, *, settled: bool = False) -> Iterator[Ledger]:
-    """The ledger of a home, read-only; a daemon may be running. settled: see `settled_view`."""
+    """Open a home's ledger read-only; its node may be running. For `settled`, see `settled_view`."""
     check_own(home)
     storage = home.open_store(readonly=True)
     try:
@@ -45,19 +45,22 @@ def damage_notices(damage: str, file: Path | None) -> list[Notice]:
 def write_bundle(
     ledger: Ledger, put: Callable[[bytes], object], logs: Mapping[PublicKey, int], *, whole: bool = False
 ) -> int:
-    """Write a bundle of each log from its seq on, those of keys that certify first; returns how many entries.
+    """Pass a bundle to `put`, piece by piece, and return the number of its entries.
 
-    Memory: one frame. Fork proofs of the logs go in too. whole: as for `Ledger.run`.
+    `logs` has the first seq to write for each log. The logs of keys that certify come first, and fork proofs last. For
+    `whole`, see `Ledger.run`. Memory: one frame.
     """
     writer = BundleWriter(put, ledger.network_id)
     rank = {"agency": 0, "admin": 1}
-    standing = ledger.authority.of
-    count = number = 0
-    for key in sorted(logs, key=lambda k: (rank.get(known.rank, 2) if (known := standing(k)) else 3, k)):
+    standing_of = ledger.authority.of
+    count = frame_number = 0
+    for key in sorted(
+        logs, key=lambda log_key: (rank.get(owner.rank, 2) if (owner := standing_of(log_key)) else 3, log_key)
+    ):
         first = logs[key]
         while run := ledger.run(key, first, ledger.heads.get(key).size, whole=whole):
-            writer.add(Frame(number, encode_frame([run], compress=False)))
-            count, number, first = count + len(run.rows), number + 1, run.end
+            writer.add(Frame(frame_number, encode_frame([run], compress=False)))
+            count, frame_number, first = count + len(run.rows), frame_number + 1, run.end
     for key, _seq, proof in ledger.forks():
         if key in logs:
             writer.add(proof)
@@ -66,10 +69,13 @@ def write_bundle(
 
 
 def write_bundle_file(ledger: Ledger, path: Path, logs: Mapping[PublicKey, int], *, whole: bool = False) -> int:
-    """`write_bundle` into a file, mode 0600, in place of an older bundle, wholly or not at all; durable then.
+    """Write a bundle to a file with mode 0600, atomically and durably. Return the number of its entries.
 
-    Raises LocalError: the disk, or a file of another kind at `path`; StorageError: the store is damaged, and
-    what can be read of it would replace a bundle.
+    The arguments are those of `write_bundle`. Only an older bundle may be replaced.
+
+    Raises:
+        LocalError: the disk failed, or `path` is a file of another kind.
+        StorageError: the store is damaged, and the incomplete bundle would replace an older one.
     """
     check_target(path, "bundle")
     try:

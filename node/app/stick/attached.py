@@ -1,4 +1,4 @@
-"""The files that entries attach in plain, and which other nodes have them."""
+"""Finds the files that unencrypted entries attach, and notes which other nodes have them."""
 
 from collections.abc import Iterable, Mapping
 from typing import TypeAlias
@@ -12,32 +12,36 @@ from node.files.store import FileStore
 from protocol.limits import STICK_FILES_MAX
 from protocol.stick_word import Word, hashes_in
 
-Attached: TypeAlias = Mapping[bytes, tuple[PublicKey, int]]  # hash of a file's list -> log and seq of a step with it
+# hash of a file's chunk list -> log and seq of a step that attaches it
+Attached: TypeAlias = Mapping[bytes, tuple[PublicKey, int]]
 
 
 def attached_files(ledger: Ledger) -> Attached:
-    """Those of steps that count. An erased step attaches none. Cost: 1 us an entry."""
-    found = {}
+    """Return the files that valid steps attach. An erased step attaches none. Cost: 1 us an entry."""
+    attached = {}
     with ledger.storage.read() as view:
-        for known, place in list(attachments(view)):
+        for list_hash, place in list(attachments(view)):
             number, seq = PLACE.unpack(place)
             log = log_numbered(view, number)
             if log is not None and seq < log.size:
-                found[known] = log.key, seq
-    return found
+                attached[list_hash] = log.key, seq
+    return attached
 
 
 def note_holders(ledger: Ledger, store: FileStore, attached: Attached, words: Iterable[Word]) -> None:
-    """Note a second copy of each file whose step a node holds without wanting the file. Raises OSError."""
-    alone = {
-        known
-        for known in attached
-        if store.has(known) and not ((holder := store.holder(known)) and ledger.authority.is_node(holder))
+    """Note that another node has a file, if it holds the attaching step and does not ask for the file.
+
+    Raises OSError.
+    """
+    only_here = {
+        list_hash
+        for list_hash in attached
+        if store.has(list_hash) and not ((holder := store.holder(list_hash)) and ledger.authority.is_node(holder))
     }
     for word in words:
         holding, wants = word.holding(), hashes_in(word.wants)
-        for known in alone - wants if len(wants) < STICK_FILES_MAX else ():  # else it may want more
-            key, seq = attached[known]
+        for list_hash in only_here - wants if len(wants) < STICK_FILES_MAX else ():  # a full list may be incomplete
+            key, seq = attached[list_hash]
             if seq < holding.get(key, (0, b""))[0]:
-                store.note_holder(known, word.node)
-                alone.remove(known)
+                store.note_holder(list_hash, word.node)
+                only_here.remove(list_hash)

@@ -1,8 +1,8 @@
-"""The files on a stick: which are ours, how one appears, and how one goes.
+"""Finds, creates and deletes hamkor's files on a stick.
 
-Nothing is renamed, since FAT may be left with two names for one file when the stick is pulled. Instead a file begins
-with zeros until all the rest is durable, and gets them back before it is deleted. So it is whole or says that it is
-not, and what a file system keeps of a deleted one cannot be opened.
+Nothing is renamed, because FAT may be left with two names for one file when the stick is pulled out. Instead a file
+begins with zeros until all the rest is durable, and gets them back before it is deleted. So a file is either complete
+or visibly unfinished, and what a file system keeps of a deleted one cannot be decrypted.
 """
 
 import os
@@ -19,33 +19,33 @@ from protocol.stick import EPHEMERAL_BYTES, UNFINISHED, file_size
 
 _NAME: Final = re.compile(r"[0-9a-f]{16}\.bin", re.IGNORECASE)
 _SPARE_BLOCKS: Final = 4  # the folder may grow, too
-_SPARE_SHARE: Final = 256  # of the room, for what a file system notes about a large file
+_SPARE_SHARE: Final = 256  # one part in this many is kept free for a large file's metadata
 
 
 def has_our_name(path: Path) -> bool:
-    """Whether a file is named as those that `new_file` makes."""
+    """Return whether a file is named like those that `new_file` creates."""
     return _NAME.fullmatch(path.name) is not None
 
 
 def candidates(folder: Path) -> list[Path]:
-    """The files that may be ours: by their names, or by their sizes if somebody renamed them. Raises OSError."""
-    found = []
+    """Return the files that may be hamkor's, by their names or, if renamed, by their sizes. Raises OSError."""
+    paths = []
     for path in sorted(folder.iterdir()):
         with suppress(FileNotFoundError):
-            about = path.lstat()
-            if stat.S_ISREG(about.st_mode) and (has_our_name(path) or file_size(about.st_size) == about.st_size):
-                found.append(path)
-    return found
+            status = path.lstat()
+            if stat.S_ISREG(status.st_mode) and (has_our_name(path) or file_size(status.st_size) == status.st_size):
+                paths.append(path)
+    return paths
 
 
 def is_unfinished(path: Path) -> bool:
-    """Whether a file of ours was being written or removed when that was cut short. Raises OSError."""
+    """Return whether a file is hamkor's, and its writing or deletion was interrupted. Raises OSError."""
     with path.open("rb") as file:
         return has_our_name(path) and UNFINISHED.startswith(file.read(EPHEMERAL_BYTES))
 
 
 def room_bytes(folder: Path, without: Iterable[Path] = ()) -> int:
-    """How large a new file may be, if these went. Raises OSError."""
+    """Return how large a new file may be if the files in `without` are deleted. Raises OSError."""
     disk = os.statvfs(folder)
     free = disk.f_bavail * disk.f_frsize + sum(path.stat().st_size for path in without)
     return max(0, free - free // _SPARE_SHARE - _SPARE_BLOCKS * disk.f_frsize)
@@ -53,7 +53,7 @@ def room_bytes(folder: Path, without: Iterable[Path] = ()) -> int:
 
 @contextmanager
 def new_file(folder: Path) -> Iterator[tuple[Path, BinaryIO]]:
-    """An empty file under a random name, which is deleted again unless the block ends well. Raises OSError."""
+    """Create an empty file with a random name, and delete it again if the block raises. Raises OSError."""
     path = folder / f"{system_entropy(8).hex()}.bin"
     file = path.open("xb")
     try:
@@ -66,7 +66,7 @@ def new_file(folder: Path) -> Iterator[tuple[Path, BinaryIO]]:
 
 
 def finish(path: Path, file: BinaryIO, ephemeral: bytes) -> None:
-    """Make a file durable, and then readable. Raises OSError."""
+    """Make a file durable, and then readable by writing its ephemeral key over the zeros. Raises OSError."""
     file.flush()
     os.fsync(file.fileno())
     sync_folder(path.parent)

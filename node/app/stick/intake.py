@@ -1,7 +1,7 @@
-"""Takes a file on a stick into a node: its entries first, then its words and attached files, which rest on them.
+"""Imports a file from a stick: its entries first, then its words and attached files, which depend on them.
 
-Entries go in as bundles of a few megabytes, so memory does not grow with the file, and officers write in between.
-What stands before damage is taken.
+Entries go in as bundles of a few megabytes, so memory does not grow with the file, and officers can write in between.
+In a damaged file, everything before the damage is imported.
 """
 
 from collections.abc import Callable, Iterator
@@ -31,9 +31,9 @@ from protocol.message import Fork, Frame, decode_message
 from protocol.stick import OpenedStick, PartKind
 from protocol.stick_word import hashes_in, unpack_words
 
-LAYERS_MAX: Final = 16  # a log stands in a file in at most so many stretches, the later entries first (`needs.py`)
+LAYERS_MAX: Final = 16  # a file has each log in at most this many ranges, the later entries first (`needs.py`)
 _BUNDLE_BYTES: Final = 8 * 1024 * 1024
-_FOR_OTHERS: Final = ("gap", "room", "damaged")  # why entries are left out here that another node may take
+_REASONS_TO_KEEP: Final = ("gap", "room", "damaged")  # another node may admit what is left out for these reasons
 
 
 @dataclass(slots=True)
@@ -45,11 +45,11 @@ class Intake:
     entries: int = 0  # new here
     files: int = 0
     damage: str = ""  # what is wrong with the file
-    left_out: set[str] = field(default_factory=set)  # of _FOR_OTHERS: it has something that this node could not take
+    left_out: set[str] = field(default_factory=set)  # which of _REASONS_TO_KEEP kept something from being imported
     has_erased_file: bool = False
 
     def parts(self) -> Iterator[tuple[int, bytes]]:
-        """The parts up to any damage."""
+        """Yield the kind and content of each part. At any damage, note it and stop."""
         try:
             yield from self.opened.parts()
         except FormatError as error:
@@ -59,17 +59,20 @@ class Intake:
 
 
 def take_entries(intake: Intake, home: Home, node: Node, network_id: bytes, progress: Callable[[], None]) -> None:
-    """Hand the entries and fork proofs of a file to the node. Raises BusyError where that stops meanwhile."""
+    """Have the node import a file's entries and fork proofs. Raises BusyError if the node stops meanwhile.
+
+    The file is read again while that closes gaps, because later entries may come first in it.
+    """
     for _ in range(LAYERS_MAX + 1):
         before, intake.left_out = intake.entries, set()
-        messages = _messages(intake)
+        messages = _entry_messages(intake)
         try:
             for first in messages:
-                _hand_in(intake, home, node, network_id, chain([first], messages))
+                _import_next_bundle(intake, home, node, network_id, chain([first], messages))
                 progress()
         except RemoteError as error:
             intake.damage = error.told
-        except (StorageError, OSError):  # the disk is full: what was written here can still leave
+        except (StorageError, OSError):  # the disk is full: this node's entries can still go on the stick
             intake.left_out.add("room")
         finally:
             home.intake_path.unlink(missing_ok=True)
@@ -77,18 +80,21 @@ def take_entries(intake: Intake, home: Home, node: Node, network_id: bytes, prog
             return
 
 
-def _messages(intake: Intake) -> Iterator[Frame | Fork]:
+def _entry_messages(intake: Intake) -> Iterator[Frame | Fork]:
+    """Yield a file's frames and fork proofs."""
     for kind, content in intake.parts():
         if kind == PartKind.FILE:
             return
-        if kind == PartKind.FRAME:  # plain, since the node reserves room in its store by the size of a bundle
+        if kind == PartKind.FRAME:  # uncompressed, since the node reserves room in its store by the size of a bundle
             yield Frame(0, encode_frame(decode_frame(content), compress=False))
         elif kind == PartKind.FORK and isinstance(message := decode_message(content), Fork):
             yield message
 
 
-def _hand_in(intake: Intake, home: Home, node: Node, network_id: bytes, messages: Iterator[Frame | Fork]) -> None:
-    """Import the next messages, as many as make one bundle."""
+def _import_next_bundle(
+    intake: Intake, home: Home, node: Node, network_id: bytes, messages: Iterator[Frame | Fork]
+) -> None:
+    """Import the next messages, as many as fill one bundle."""
     owned_file(home.intake_path)
     with home.intake_path.open("wb") as file:
         bundle = BundleWriter(file.write, network_id)
@@ -99,11 +105,11 @@ def _hand_in(intake: Intake, home: Home, node: Node, network_id: bytes, messages
         bundle.close()
     answer = send(node, ImportRequest(path=str(home.intake_path.resolve())))
     intake.entries += answer["admitted"]
-    intake.left_out.update(reason for reason in _FOR_OTHERS if answer["set_aside"].get(reason))
+    intake.left_out.update(reason for reason in _REASONS_TO_KEEP if answer["set_aside"].get(reason))
 
 
 def take_words(intake: Intake, words: KnownWords, ledger: Ledger) -> None:
-    """Hear the words in a file. They stand first in it."""
+    """Add the words in a file to those that this node knows. They come first in the file."""
     try:
         for kind, content in intake.parts():
             if kind in (PartKind.FRAME, PartKind.FILE):
@@ -117,42 +123,45 @@ def take_words(intake: Intake, words: KnownWords, ledger: Ledger) -> None:
 def take_files(
     intake: Intake, store: FileStore, words: KnownWords, attached: Attached, progress: Callable[[], None]
 ) -> None:
-    """Keep the files that an entry here attaches, or that a node offers and this one never had."""
-    offered, listed = words.offered(), b""
+    """Store the files that an entry here attaches, or that a node offers and this one never had."""
+    offered, list_hash = words.offered(), b""
     awaited: set[bytes] = set()  # chunks of the file whose list came last
     try:
         for kind, content in intake.parts():
             if kind not in (PartKind.FILE, PartKind.CHUNK) or len(content) > CHUNK_BYTES_MAX:
                 continue
-            known = sha256(content).digest()
+            content_hash = sha256(content).digest()
             if kind == PartKind.FILE:
-                listed, awaited = known, set()
-                if store.is_whole(known):
-                    words.took |= {known} & offered
+                list_hash, awaited = content_hash, set()
+                if store.is_whole(content_hash):
+                    words.took |= {content_hash} & offered
                     continue
-                if known not in attached and (known not in offered or known in words.took):
+                if content_hash not in attached and (content_hash not in offered or content_hash in words.took):
                     intake.has_erased_file = not intake.left_out
                     continue
                 if not store.has_room():
                     intake.left_out.add("room")
                     continue
-                store.save(content, known)  # first: an erasure finds the chunks by it
+                store.save(content, content_hash)  # first: an erasure finds the chunks by it
                 awaited = {chunk for chunk in hashes_in(content) if not store.has(chunk)}
-            elif known in awaited:
-                store.save(content, known)
-                awaited.remove(known)
+            elif content_hash in awaited:
+                store.save(content, content_hash)
+                awaited.remove(content_hash)
                 progress()
             else:
                 continue
             if not awaited:
                 intake.files += 1
-                words.took |= {listed} & offered
+                words.took |= {list_hash} & offered
     except (LocalError, OSError):
         intake.left_out.add("room")
 
 
 def has_erased_text(intake: Intake, ledger: Ledger) -> bool:
-    """Whether a file has a text that was erased here. Cost: nothing before the first erasure, then 10 us an entry."""
+    """Return whether a file has a text that was erased here.
+
+    Cost: none before the first erasure, then 10 us an entry.
+    """
     if not ledger.emptied():
         return False
     with suppress(HamkorError):  # what cannot be read here cannot be read anywhere

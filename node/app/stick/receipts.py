@@ -1,4 +1,7 @@
-"""Whom a stick reached has met another node: it may sign, and its receipts leave with the same stick."""
+"""Writes a node's receipts during a stop, so that they leave on the same stick.
+
+A node may sign only after it has met another node. A stick with another node's word counts as such a meeting.
+"""
 
 from collections.abc import Iterable, Mapping
 from contextlib import closing
@@ -25,35 +28,37 @@ from protocol.frame import Draft, Run, dated
 from protocol.stick_word import Word
 
 
-def has_met(ledger: Ledger, me: PublicKey, words: KnownWords, new: Iterable[Word], *, awaited: bool) -> bool:
-    """Whether another node's word is `new` here, and no word names more of this node's log than is here.
+def has_met(ledger: Ledger, me: PublicKey, words: KnownWords, new_words: Iterable[Word], *, awaited: bool) -> bool:
+    """Return whether the node may sign: it got a new word, and no word reports more of its log than it has.
 
-    awaited: the store was lost, so it must also hold all that one of them held.
+    `awaited` means that the store was lost. Then it must also hold everything that one of the new words reports.
     """
-    size = ledger.heads.get
-    return words.own_log_size() <= size(me).size and any(
-        not awaited or all(size(key).size >= held for key, (held, _) in word.holding().items()) for word in new
+    head_of = ledger.heads.get
+    return words.own_log_size() <= head_of(me).size and any(
+        not awaited or all(head_of(key).size >= their_size for key, (their_size, _) in word.holding().items())
+        for word in new_words
     )
 
 
 def words_request(ledger: Ledger, words: Mapping[PublicKey, Word], *, met: bool) -> StickRequest:
-    """What a node is told of others' words: when each was heard, and how far any holds the logs that are here."""
-    held: dict[PublicKey, int] = {}
+    """Return the request that tells the node when each other node was heard, and how much of its logs any holds."""
+    held_sizes: dict[PublicKey, int] = {}
     for word in words.values():
         for key, (size, _) in word.holding().items():
-            held[key] = max(held.get(key, 0), min(size, ledger.heads.get(key).size))
+            held_sizes[key] = max(held_sizes.get(key, 0), min(size, ledger.heads.get(key).size))
     heard_ms = {node: word.time_ms for node, word in words.items()}
-    return StickRequest(met=met, heard=_packed(heard_ms), held=_packed(held))
+    return StickRequest(met=met, heard=_pack_by_key(heard_ms), held=_pack_by_key(held_sizes))
 
 
-def _packed(numbers: Mapping[PublicKey, int]) -> bytes:
+def _pack_by_key(numbers: Mapping[PublicKey, int]) -> bytes:
     return b"".join(key + number.to_bytes(8, "big") for key, number in numbers.items() if number)
 
 
 def write_receipts(home: Home, signer: SigningKey) -> None:
-    """Sign, for a stopped node that has met another, the receipts for what came in plain. Raises HamkorError, OSError.
+    """Sign the receipts for unencrypted records, for a stopped node that has met another.
 
-    The node writes the others when it is started, so that is noted for it.
+    The meeting is noted, so that the node writes the receipts for sealed records when it starts. Raises HamkorError or
+    OSError.
     """
     with closing(open_direct(home)) as direct:  # no daemon starts meanwhile
         ledger, me = direct.ledger, signer.public
@@ -64,16 +69,17 @@ def write_receipts(home: Home, signer: SigningKey) -> None:
         due = receipts_due(ledger, direct.desk.index, me, -1)[0] if ledger.authority.is_node(me) else []
         drafts: list[Draft] = [("step", encode_step(record, "receipt", {"unit": unit}), (record,)) for record in due]
         for start in range(0, len(drafts), BATCH_MAX):
-            _sign(home, ledger, signer, drafts[start : start + BATCH_MAX])
+            _sign_and_commit(home, ledger, signer, drafts[start : start + BATCH_MAX])
 
 
-def _sign(home: Home, ledger: Ledger, signer: SigningKey, drafts: list[Draft]) -> None:
+def _sign_and_commit(home: Home, ledger: Ledger, signer: SigningKey, drafts: list[Draft]) -> None:
+    """Sign entries as the node and commit them, after checking the clock and recovering any that a crash left."""
     me, now_ms = signer.public, wall_ms()
     mark = home.open_mark(me)
     mark.refuse_lost()
-    against = doubt(ledger, me, now_ms)
-    if against is not None and against.sure:
-        raise ClockError(told(against._asdict(), now_ms))
+    clock_doubt = doubt(ledger, me, now_ms)
+    if clock_doubt is not None and clock_doubt.sure:
+        raise ClockError(told(clock_doubt._asdict(), now_ms))
     for run in pending_runs(mark):
         if run.end > ledger.heads.get(me).size:
             _commit(ledger, run)  # signed before a crash, never admitted

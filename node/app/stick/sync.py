@@ -1,12 +1,12 @@
-"""One stop of a stick, step by step.
+"""One stop of a stick at a node, step by step.
 
-1. Every file that opens with the node's key is taken in.
-2. The node hears the words. If it has met another by them, it writes its receipts.
-3. A new file is written with all that any other node is not known to hold, and is synced.
-4. The old files go, unless they have something that this node could not take, or are damaged.
+1. Every file that opens with the node's key is imported.
+2. The node is given the words in them. If they show that it has met another node, it writes its receipts.
+3. A new file is written with everything that any other node is not known to hold, and is made durable.
+4. The old files are deleted, unless they are damaged or have something that this node could not import.
 
-Whatever is cut short, nothing is lost: entries stay at a node, and go on every stick until the others say that they
-have them.
+An interruption loses nothing: entries stay at a node, and go on every stick until the other nodes report that they have
+them.
 """
 
 import errno
@@ -65,7 +65,7 @@ class StopReport:
     files: int = 0
     heard: dict[str, int] = field(default_factory=dict)  # nodes with a new word -> its time
     is_behind: bool = False  # others hold more of this node's own log
-    no_receipts: str = ""  # why
+    no_receipts: str = ""  # why none were written
     closed: list[Path] = field(default_factory=list)  # files without a box for this node
     damaged: dict[Path, str] = field(default_factory=dict)  # files that stay -> what is wrong
     kept: dict[Path, set[str]] = field(default_factory=dict)  # files that stay for others -> `Intake.left_out`
@@ -74,14 +74,17 @@ class StopReport:
     size_bytes: int = 0
     load: Load = field(default_factory=Load)
     lacking: list[str] = field(default_factory=list)
-    older: list[str] = field(default_factory=list)  # lack entries, have no link, and cannot read a stick
-    unheard: list[str] = field(default_factory=list)  # the same, for all that is known: they have said nothing yet
+    older: list[str] = field(default_factory=list)  # they lack entries, have no link, and cannot read a stick
+    unheard: list[str] = field(default_factory=list)  # they may be such nodes, too: they have written nothing yet
     store_damage: str = ""
     failure: HamkorError | None = None  # why there is no new file
 
 
 class Stop:
-    """key: the node's; None where it runs and uses its key for us. progress: called with what is done, of all."""
+    """One stop of a stick. `key` is the node's key, or None if the running node is to use it on request.
+
+    `progress` is called with the work done and its total.
+    """
 
     def __init__(
         self, home: Home, folder: Path, key: SigningKey | None, progress: Callable[[int, int], None] = lambda *_: None
@@ -94,21 +97,21 @@ class Stop:
         self._network_id = home.charter().network_id
         self._store = FileStore(home.files_path)
         self._report = StopReport()
-        self._spent: list[Path] = []  # files that are to go
+        self._obsolete: list[Path] = []  # files to delete
         self._linked: set[str] = set()  # names of nodes
 
     def run(self) -> StopReport:
-        """Do it all. Raises HamkorError if the stick or the node cannot be read; see `StopReport.failure`."""
-        with _alone(self._home):
+        """Carry out the stop. Raises HamkorError if the stick or the node cannot be read; see `StopReport.failure`."""
+        with _stick_lock(self._home):
             renew(self._home)
             with open_reader(self._home) as ledger:
                 self._report.arrival = ledger.arrival()
             with ExitStack() as files:
-                words = self._take_in(self._open_all(files))
+                words = self._import_files(self._open_all(files))
             try:
-                self._leave(words)
+                self._write_for_others(words)
             except OSError as error:
-                self._report.failure = _not_written(self._folder, error)
+                self._report.failure = _write_error(self._folder, error)
             except LocalError as error:
                 self._report.failure = error
         return self._report
@@ -132,89 +135,94 @@ class Stop:
     # -- taking in --------------------------------------------------------------------------------
 
     def _open_all(self, files: ExitStack) -> list[tuple[Intake, BinaryIO]]:
+        """Open the stick's files that this node can decrypt, and report those that it cannot. `files` closes them."""
         try:
             paths = candidates(self._folder)
         except OSError as error:
             raise LocalError("{path} cannot be read: {strerror}", path=self._folder, strerror=error) from None
-        found: list[tuple[Intake, BinaryIO]] = []
+        intakes: list[tuple[Intake, BinaryIO]] = []
         for path in paths:
             try:
                 if is_unfinished(path):
-                    self._spent.append(path)
+                    self._obsolete.append(path)
                     continue
                 file = files.enter_context(path.open("rb"))
-                opened = open_stick(file, self._box_pad)
+                stick_file = open_stick(file, self._box_pad)
             except OSError as error:
                 if has_our_name(path):
                     self._report.damaged[path] = told("it cannot be read: {strerror}", strerror=error)
                 continue
-            if opened is None:
+            if stick_file is None:
                 file.close()
                 self._report.closed += [path] if has_our_name(path) else []
             else:
-                found.append((Intake(path, opened), file))
-            if len(found) == _FILES_MAX:
+                intakes.append((Intake(path, stick_file), file))
+            if len(intakes) == _FILES_MAX:
                 break
-        return found
+        return intakes
 
-    def _take_in(self, opened: list[tuple[Intake, BinaryIO]]) -> KnownWords:
-        home, report, intakes = self._home, self._report, [intake for intake, _ in opened]
+    def _import_files(self, open_files: list[tuple[Intake, BinaryIO]]) -> KnownWords:
+        """Import the entries, words and attachments of the files, inform the node, and return all known words."""
+        home, report, intakes = self._home, self._report, [intake for intake, _ in open_files]
         with open_node(home) as node:
-            for intake, file in opened:
-                take_entries(intake, home, node, self._network_id, partial(self._show_read, file))
-            for intake, file in opened if len(opened) > 1 else ():
+            for intake, file in open_files:
+                take_entries(intake, home, node, self._network_id, partial(self._show_read_progress, file))
+            for intake, file in open_files if len(open_files) > 1 else ():
                 if "gap" in intake.left_out:  # a later file may have closed it
-                    take_entries(intake, home, node, self._network_id, partial(self._show_read, file))
+                    take_entries(intake, home, node, self._network_id, partial(self._show_read_progress, file))
         with open_reader(home) as ledger:
             words = KnownWords(home, ledger, self._me)
-            before = words.others()
+            earlier_words = words.others()
             for intake in intakes:
                 take_words(intake, words, ledger)
-            self._take_files(opened, words, ledger)
+            self._import_attachments(open_files, words, ledger)
             for intake in intakes:
-                self._judge(intake, ledger)
-            new = [word for node, word in words.others().items() if word != before.get(node)]
-            report.heard = {ledger.authority.standings[word.node].name: word.time_ms for word in new}
+                self._record_outcome(intake, ledger)
+            new_words = [word for node, word in words.others().items() if word != earlier_words.get(node)]
+            report.heard = {ledger.authority.standings[word.node].name: word.time_ms for word in new_words}
             report.is_behind = words.own_log_size() > ledger.heads.get(self._me).size
-            met = has_met(ledger, self._me, words, new, awaited=is_awaited(home))
-            request = words_request(ledger, words.others(), met=met)
-        self._tell_node(request)
+            may_sign = has_met(ledger, self._me, words, new_words, awaited=is_awaited(home))
+            request = words_request(ledger, words.others(), met=may_sign)
+        self._report_to_node(request)
         return words
 
-    def _show_read(self, file: BinaryIO) -> None:
+    def _show_read_progress(self, file: BinaryIO) -> None:
         self._progress(file.tell() >> 10, os.fstat(file.fileno()).st_size >> 10)
 
-    def _take_files(self, opened: list[tuple[Intake, BinaryIO]], words: KnownWords, ledger: Ledger) -> None:
-        emptied, attached = ledger.emptied(), attached_files(ledger) if opened else {}
-        for intake, file in opened:
-            take_files(intake, self._store, words, attached, partial(self._show_read, file))
+    def _import_attachments(self, open_files: list[tuple[Intake, BinaryIO]], words: KnownWords, ledger: Ledger) -> None:
+        emptied, attached = ledger.emptied(), attached_files(ledger) if open_files else {}
+        for intake, file in open_files:
+            take_files(intake, self._store, words, attached, partial(self._show_read_progress, file))
         if ledger.emptied() != emptied:  # the running node erased something meanwhile
-            kept = ledger.attached()
-            self._store.drop(attached.keys() - kept, kept)
+            still_attached = ledger.attached()
+            self._store.drop(attached.keys() - still_attached, still_attached)
         with suppress(OSError):  # on a full disk they are noted at a later stop
             note_holders(ledger, self._store, attached, words.others().values())
 
-    def _judge(self, intake: Intake, ledger: Ledger) -> None:
-        """Count what a file brought, and decide whether it stays. None stays with a text that was erased."""
+    def _record_outcome(self, intake: Intake, ledger: Ledger) -> None:
+        """Count what a file brought, and decide whether it stays. A file with an erased text never stays."""
         report = self._report
         report.entries += intake.entries
         report.files += intake.files
         if not (intake.damage or intake.left_out) or has_erased_text(intake, ledger):
-            self._spent.append(intake.path)
+            self._obsolete.append(intake.path)
         elif intake.damage:
             report.damaged[intake.path] = intake.damage
         else:
             report.kept[intake.path] = intake.left_out
 
-    def _tell_node(self, request: StickRequest) -> None:
-        """Let the node note the words and write its receipts. If it cannot, what people wrote leaves all the same."""
+    def _report_to_node(self, request: StickRequest) -> None:
+        """Have the node note the words and write its receipts.
+
+        If it cannot, the report says why and the stop goes on.
+        """
         home, report = self._home, self._report
         try:
             with open_node(home) as node:
                 self._linked = {peer["name"] for peer in send(node, SentRequest())["linked"]}
                 send(node, request)
-            met = request.met or (has_met_note(home) and not (report.is_behind or is_awaited(home)))
-            if met and not node.running and self._key is not None:
+            may_sign = request.met or (has_met_note(home) and not (report.is_behind or is_awaited(home)))
+            if may_sign and not node.running and self._key is not None:
                 write_receipts(home, self._key)
         except UsageError:
             report.no_receipts = told("the running node is an older version: restart it")
@@ -225,7 +233,8 @@ class Stop:
 
     # -- leaving ----------------------------------------------------------------------------------
 
-    def _leave(self, words: KnownWords) -> None:
+    def _write_for_others(self, words: KnownWords) -> None:
+        """Write the new file for the other nodes, then delete the old ones. Without room, those are deleted first."""
         home, report = self._home, self._report
         with open_reader(home) as ledger:
             words.forget_ended(ledger)
@@ -236,36 +245,36 @@ class Stop:
             authority, unlinked = ledger.authority, load_unlinked(home)
             readers = {
                 key
-                for key, one in authority.standings.items()
-                if authority.is_node(key) and key != self._me and one.agency not in unlinked
+                for key, standing in authority.standings.items()
+                if authority.is_node(key) and key != self._me and standing.agency not in unlinked
             }
             needs = Needs(ledger, readers, words.others())
-            write = partial(self._write, ledger, readers, words, needs, attached)
+            write = partial(self._write_file, ledger, readers, words, needs, attached)
             try:
                 write(last=False)
             except OSError as error:
                 if error.errno != errno.ENOSPC or not (self._makes_room() or ledger.emptied()):
                     raise  # the old files stay, unless they may have texts that were erased
-                self._drop_spent()  # all that they hold is on this disk, so they may go first
+                self._delete_obsolete()  # all that they hold is on this disk, so they may be deleted first
                 write(last=True)
-            self._drop_spent()
-            self._name_nodes(ledger, needs)
+            self._delete_obsolete()
+            self._report_recipients(ledger, needs)
             report.store_damage = ledger.damage
 
-    def _name_nodes(self, ledger: Ledger, needs: Needs) -> None:
-        """Report for whom the file is, and who of these may not be able to read it."""
-        report, runs = self._report, programs(ledger, load_hellos(self._home))
+    def _report_recipients(self, ledger: Ledger, needs: Needs) -> None:
+        """Report which nodes the file is for, and which of them may not be able to read it."""
+        report, node_programs = self._report, programs(ledger, load_hellos(self._home))
 
         def names(nodes: Iterable[PublicKey]) -> set[str]:
             return {ledger.authority.standings[node].name for node in nodes}
 
-        doubtful = {node for node in needs.lacking if node not in needs.words and STICK not in runs[node].can}
+        doubtful = {node for node in needs.lacking if node not in needs.words and STICK not in node_programs[node].can}
         silent = {node for node in doubtful if not ledger.heads.get(node).size}  # no node writes before it has met one
         report.lacking = sorted(names(report.load.lacking))
         report.older = sorted(names(doubtful - silent) - self._linked)
         report.unheard = sorted(names(silent) - self._linked)
 
-    def _write(
+    def _write_file(
         self,
         ledger: Ledger,
         readers: set[PublicKey],
@@ -275,14 +284,17 @@ class Stop:
         *,
         last: bool,
     ) -> None:
-        """Write the new file. last: with as much as there is room for; else raise ENOSPC unless all fits."""
+        """Write the new file.
+
+        On the `last` try it gets as much as fits; otherwise raise ENOSPC unless everything fits.
+        """
         room = room_bytes(self._folder)
         with new_file(self._folder) as (path, file):
             writer = StickWriter(file.write, self._network_id, readers | {self._me}, system_entropy, room)
             if not all(writer.add(PartKind.WORDS, part) for part in words.parts()):
                 raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
             loader = Loader(writer, ledger, needs, self._progress)
-            loader.put_entries(self._urgent(ledger), layered=last)
+            loader.put_entries(self._urgent_logs(ledger), layered=last)
             loader.put_files(self._store, attached, words.offered() | self._store.pinned(), partly=last)
             if loader.load.is_cut and not last:
                 raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
@@ -291,25 +303,26 @@ class Stop:
         self._report.path, self._report.size_bytes, self._report.load = path, size_bytes, loader.load
 
     def _makes_room(self) -> bool:
-        """Whether the smallest file would fit if the old ones went."""
-        return room_bytes(self._folder, self._spent) >= STICK_BYTES_MIN
+        """Return whether the smallest possible file would fit if the old ones were deleted."""
+        return room_bytes(self._folder, self._obsolete) >= STICK_BYTES_MIN
 
-    def _urgent(self, ledger: Ledger) -> frozenset[PublicKey]:
+    def _urgent_logs(self, ledger: Ledger) -> frozenset[PublicKey]:
+        """Return the logs with a recent alert, request or procedure."""
         try:
             return up_to_date(self._home, ledger).authors_of(RECEIPTED, wall_ms() - _URGENT_MS)
-        except HamkorError:  # without the index, all are alike
+        except HamkorError:  # without the index, no log is preferred
             return frozenset()
 
-    def _drop_spent(self) -> None:
-        while self._spent:
-            path = self._spent.pop()
+    def _delete_obsolete(self) -> None:
+        while self._obsolete:
+            path = self._obsolete.pop()
             try:
                 discard(path)
             except OSError as error:
                 self._report.stuck[path] = told("{path} cannot be deleted: {strerror}", path=path, strerror=error)
 
 
-def _not_written(folder: Path, error: OSError) -> HamkorError:
+def _write_error(folder: Path, error: OSError) -> HamkorError:
     if error.errno in (errno.ENOSPC, errno.EDQUOT):
         return StorageError("{path} is full: delete something there, or take another stick", path=folder)
     if error.errno in (errno.EROFS, errno.EACCES, errno.EPERM):
@@ -322,9 +335,9 @@ def _not_written(folder: Path, error: OSError) -> HamkorError:
 
 
 @contextmanager
-def _alone(home: Home) -> Iterator[None]:
-    """One stick at a time at a node. The system drops the lock of a dead process."""
-    descriptor = os.open(home.charter_path, os.O_RDONLY | os.O_CLOEXEC)  # imports take turns on the home itself
+def _stick_lock(home: Home) -> Iterator[None]:
+    """Allow only one stop at a time at a node; raise BusyError otherwise. The system drops a dead process's lock."""
+    descriptor = os.open(home.charter_path, os.O_RDONLY | os.O_CLOEXEC)  # imports lock the home's folder instead
     try:
         try:
             fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)

@@ -1,8 +1,8 @@
 """Detects a column's format: the one style of numbers, or order of dates, that fits all its values.
 
-A column is looked at whole before any of its values is read. `1,200` beside `24,350.5` is 1200, and `03/04/2026` beside
-`13/04/2026` is the third of April. Where two ways fit and give different values, a person is asked once for the column;
-where nobody can be asked the value stays as it is, and is refused with both readings.
+The whole column is examined before any of its values is read. `1,200` beside `24,350.5` is 1200, and `03/04/2026`
+beside `13/04/2026` is the third of April. If two formats fit and give different values, the person is asked once for
+the column. If nobody can be asked, the value stays as it is, and is later refused with both readings.
 """
 
 import re
@@ -25,25 +25,25 @@ _EMPTY: Final = frozenset((
 _EMPTY_CHARS_MAX: Final = max(map(len, _EMPTY))
 _SPACES: Final = re.compile(r"[ '’\u00a0\u202f\u2009]")
 _PLAIN: Final = re.compile(r"-?\d+(\.\d+)?")
-_WRITTEN: Final = {
+_NUMBER_BY_SEPARATOR: Final = {
     ".": re.compile(r"-?(?:\d+|\d{1,3}(?:[, '’\u00a0\u202f\u2009]\d{3})+)(?:\.\d+)?"),
     ",": re.compile(r"-?(?:\d+|\d{1,3}(?:[. '’\u00a0\u202f\u2009]\d{3})+)(?:,\d+)?"),
 }
-_SLASHED: Final = re.compile(r"(\d{1,2})([/-])(\d{1,2})\2(\d{4})(?!\d)(.*)", re.DOTALL)
+_SLASHED_DATE: Final = re.compile(r"(\d{1,2})([/-])(\d{1,2})\2(\d{4})(?!\d)(.*)", re.DOTALL)
 _SPAN: Final = re.compile(r"(.*[ ,]\d{1,2}:\d{2}) ?([-\u2013\u2014]) ?(\d{1,2}):\d{2}", re.DOTALL)
-_WEST_MAX: Final = 12  # hours that a time zone is behind UTC
-_SHORTENED: Final = re.compile(r"\d([.,]\d+)?E[+-]?\d+", re.IGNORECASE)  # to what fitted into its column
-_COUNTED: Final = re.compile(r"[1-9]\d{4}([.,]\d+)?")  # from 1900 on, or from 1904
+_WEST_HOURS_MAX: Final = 12  # the most that a time zone is behind UTC
+_SCIENTIFIC: Final = re.compile(r"\d([.,]\d+)?E[+-]?\d+", re.IGNORECASE)  # a number that was too wide for its column
+_SERIAL_DATE: Final = re.compile(r"[1-9]\d{4}([.,]\d+)?")  # days since 1900, or since 1904
 
 
 def cleaned(text: str) -> str:
-    """A cell without surrounding spaces, and without the apostrophe that protects it from being a formula."""
+    """Return a cell without surrounding spaces, and without the guard that keeps it from being run as a formula."""
     text = text.replace("\u00a0", " ").strip(" \t\r\n\ufeff\u200b")
     return unguarded(text) if "'" in text or "=" in text else text
 
 
 def is_empty(text: str) -> bool:
-    """Whether a cell says that there is nothing, or that nothing is known."""
+    """Return whether a cell is empty, or is a placeholder such as "-" or "unknown"."""
     return not text or (len(text) <= _EMPTY_CHARS_MAX and text.casefold() in _EMPTY)
 
 
@@ -53,7 +53,7 @@ def number_in(text: str, mark: str) -> str | None:
     >>> number_in("1,200", "."), number_in("1,200", ","), number_in("1 250,5", ".")
     ('1200', '1.200', None)
     """
-    if _WRITTEN[mark].fullmatch(text) is None:
+    if _NUMBER_BY_SEPARATOR[mark].fullmatch(text) is None:
         return None
     plain = _SPACES.sub("", text)
     return plain.replace(",", "") if mark == "." else plain.replace(".", "").replace(",", ".")
@@ -61,101 +61,114 @@ def number_in(text: str, mark: str) -> str | None:
 
 @dataclass(slots=True)
 class Column:
-    """A column's format. kind: "number" or "date". said: the separator or order that the user gave, if any."""
+    """The format of a column of numbers or dates, which is narrowed down as its values are seen."""
 
     name: str
-    kind: str
-    said: str = ""
-    ways: set[str] = field(default_factory=set)
-    plain: bool = True  # all numbers are as a program writes them
-    spans: bool | None = None  # "10:00-12:00" is from ten to twelve, and no time zone; None: not known yet
+    kind: str  # "number" or "date"
+    said: str = ""  # the decimal separator or date order that the map gives, if any
+    ways: set[str] = field(default_factory=set)  # the separators or orders that fit all values so far
+    plain: bool = True  # all numbers so far are written as a program writes them
+    spans: bool | None = None  # "10:00-12:00" means from ten to twelve, not a time zone; None: not known yet
 
     def __post_init__(self) -> None:
-        """Every way fits nothing yet."""
+        """Start with every format, unless the map gives one."""
         self.ways = {self.said} if self.said else {".", ","} if self.kind == "number" else {"dmy", "mdy"}
 
     def see(self, text: str) -> None:
-        """Take a value into account. One that no way fits says nothing of the others."""
+        """Drop the formats that do not fit this value. A value that fits no format is ignored."""
         if self.kind == "number":
             if text.isdigit():
                 return
-            found = {mark for mark in _WRITTEN if number_in(text, mark) is not None}
+            fitting_formats = {mark for mark in _NUMBER_BY_SEPARATOR if number_in(text, mark) is not None}
             self.plain = self.plain and _PLAIN.fullmatch(text) is not None
         else:
-            if (span := _SPAN.fullmatch(text)) and (span[2] != "-" or int(span[3]) > _WEST_MAX):
+            if (span := _SPAN.fullmatch(text)) and (span[2] != "-" or int(span[3]) > _WEST_HOURS_MAX):
                 self.spans = True
-            slashed = _SLASHED.fullmatch(text)
+            slashed = _SLASHED_DATE.fullmatch(text)
             if slashed is None:
                 return
-            found = {way for way, month in (("dmy", slashed[3]), ("mdy", slashed[1])) if 1 <= int(month) <= 12}
-        if found and not self.said:
-            self.ways &= found
+            fitting_formats = {
+                order for order, month in (("dmy", slashed[3]), ("mdy", slashed[1])) if 1 <= int(month) <= 12
+            }
+        if fitting_formats and not self.said:
+            self.ways &= fitting_formats
 
     def read(self, text: str) -> str:
-        """The value in its unambiguous form; the unchanged text if that cannot be determined.
+        """Return a value in its unambiguous form, or the unchanged text if that cannot be determined.
 
         Raises UsageError if a spreadsheet has altered the value beyond recovery.
         """
-        if _SHORTENED.fullmatch(text):
+        if _SCIENTIFIC.fullmatch(text):
             raise UsageError(
                 "{text}: a spreadsheet has shortened this number; make its column wider, and save the table again",
                 text=text,
             )
-        if self.kind == "date" and _COUNTED.fullmatch(text):
+        if self.kind == "date" and _SERIAL_DATE.fullmatch(text):
             raise UsageError(
                 "{text}: a spreadsheet counts days so; give the column the format of a date, and save it again",
                 text=text,
             )
         if self.kind == "date":
-            return self._begins(self._one_of(text, self._days(text)))
-        readings = {way: found for way in sorted(self.ways) if (found := number_in(text, way)) is not None}
-        return readings["."] if self.plain and "." in readings else self._one_of(text, readings)
+            return self._start_of_span(self._choose_reading(text, self._date_readings(text)))
+        readings = {
+            separator: number for separator in sorted(self.ways) if (number := number_in(text, separator)) is not None
+        }
+        return readings["."] if self.plain and "." in readings else self._choose_reading(text, readings)
 
-    def _one_of(self, text: str, readings: Mapping[str, str]) -> str:
-        """The only reading, or the one that a person chooses for the whole column; else the text as it is."""
+    def _choose_reading(self, text: str, readings: Mapping[str, str]) -> str:
+        """Return the only reading, or the one that the person chooses for the whole column; otherwise the text itself.
+
+        `readings` has the value of the text under each format that fits.
+        """
         values = dict.fromkeys(readings.values())
         if len(values) > 1 and can_ask():
-            asked = _("{text}: which is it?").format(text=f"{self.name}: {text}")
+            question = _("{text}: which is it?").format(text=f"{self.name}: {text}")
             options = list(readings.values()) if self.kind == "date" else Unranked(readings.values())
-            way = list(readings)[choose(f"{asked} {_('The answer applies to the whole column.')}", options)]
-            self.ways = {way}
-            return readings[way]
+            chosen_format = list(readings)[
+                choose(f"{question} {_('The answer applies to the whole column.')}", options)
+            ]
+            self.ways = {chosen_format}
+            return readings[chosen_format]
         return next(iter(values)) if len(values) == 1 else text
 
     def is_span(self, text: str) -> bool:
-        """Whether a value is a range of dates. Only its start is read."""
+        """Return whether a value is a range of times. Only its start is read."""
         return bool(self.spans) and _SPAN.fullmatch(text) is not None
 
-    def _begins(self, text: str) -> str:
-        """When it began, where that is followed by when it ended."""
+    def _start_of_span(self, text: str) -> str:
+        """Return the start of a range such as "10:00-12:00", and ask if its end may be a time zone instead.
+
+        Any other text is returned unchanged.
+        """
         if (span := _SPAN.fullmatch(text)) is None:
             return text
-        found = moments(text)
-        if self.spans is None and len(found) > 1 and can_ask():
-            asked = _("{text}: which is it?").format(text=f"{self.name}: {text}")
-            self.spans = choose(f"{asked} {_('The answer applies to the whole column.')}", found) == 0
-        return span[1] if self.spans else found[-1] if found and self.spans is False else text
+        readings = moments(text)
+        if self.spans is None and len(readings) > 1 and can_ask():
+            question = _("{text}: which is it?").format(text=f"{self.name}: {text}")
+            self.spans = choose(f"{question} {_('The answer applies to the whole column.')}", readings) == 0
+        return span[1] if self.spans else readings[-1] if readings and self.spans is False else text
 
-    def _days(self, text: str) -> dict[str, str]:
-        slashed = _SLASHED.fullmatch(text)
+    def _date_readings(self, text: str) -> dict[str, str]:
+        """Return a date such as 03/04/2026 in ISO form, under each order of day and month that still fits."""
+        slashed = _SLASHED_DATE.fullmatch(text)
         if slashed is None:
             return {}
-        one, _mark, two, year, rest = slashed.groups()
-        days = {"dmy": (two, one), "mdy": (one, two)}
+        first, _mark, second, year, rest = slashed.groups()
+        month_and_day = {"dmy": (second, first), "mdy": (first, second)}
         return {
-            way: f"{year}-{int(month):02}-{int(day):02}{rest}"
-            for way, (month, day) in days.items()
-            if way in self.ways and 1 <= int(month) <= 12 and 1 <= int(day) <= 31
+            order: f"{year}-{int(month):02}-{int(day):02}{rest}"
+            for order, (month, day) in month_and_day.items()
+            if order in self.ways and 1 <= int(month) <= 12 and 1 <= int(day) <= 31
         }
 
 
 def is_total(cells: Sequence[str], width: int) -> bool:
-    """Whether a row is a total: it has a label that says so, and otherwise only numbers."""
-    filled = [cleaned(cell) for cell in cells if cell.strip()]
-    numbers = [cell for cell in filled if any(number_in(cell, mark) is not None for mark in _WRITTEN)]
-    words = [cell for cell in filled if cell not in numbers]
+    """Return whether a row holds totals: a label that says so, and otherwise only numbers. `width` is the header's."""
+    values = [cleaned(cell) for cell in cells if cell.strip()]
+    numbers = [cell for cell in values if any(number_in(cell, mark) is not None for mark in _NUMBER_BY_SEPARATOR)]
+    words = [cell for cell in values if cell not in numbers]
     if len(words) == 1 and numbers:
-        return _TOTAL.match(words[0]) is not None and len(filled) < max(3, width)
+        return _TOTAL.match(words[0]) is not None and len(values) < max(3, width)
     return False
 
 

@@ -1,4 +1,4 @@
-"""Which column of a table is which field of a record: read from a file that a person wrote, or proposed by its header.
+"""Reads and writes column maps: TOML files that say which column of a table fills which field of a record.
 
 [fields]
 seized_at = "Дата"                                 # a column by its name, or by its place: "#3"
@@ -9,13 +9,13 @@ suspects = { column = "Задержанные", split = "," }
 "items[0].amount" = { column = "кг", grams = "гр" } # a weight in two columns; the unit is then kg
 
 [options]
-encoding = "cp866"      # where it is neither UTF-8, UTF-16 nor Windows-1251
-delimiter = ";"         # where it is not seen from the rows
+encoding = "cp866"      # if it is neither UTF-8, UTF-16 nor Windows-1251
+delimiter = ";"         # if it cannot be detected
 sheet = "2026"          # of a workbook with several
 header = false          # the table begins with its first row; columns are "#1", "#2"
-decimal = ","           # what stands before a fraction, where the column does not show it
+decimal = ","           # the decimal separator, if the column is ambiguous
 dates = "dmy"           # or "mdy", likewise
-key = "№"               # a column that names each record, whatever else changes in its row
+key = "№"               # a column that identifies each record, even if the rest of its row changes
 ignore = ["#5"]         # columns of numbers that are left out on purpose
 group = "№ протокола"   # rows in which it is the same, or empty, are one record with several items
 """
@@ -48,7 +48,7 @@ _OPTIONS: Final = {
     "group": str,
     "ignore": list,
 }
-_SOURCE: Final = frozenset({"column", "columns", "with", "value", "values", "default", "split", "grams"})
+_SOURCE_KEYS: Final = frozenset({"column", "columns", "with", "value", "values", "default", "split", "grams"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,10 +62,10 @@ class FieldSource:
     default: str = ""
     joined: str = " "
     split: str = ""
-    grams: str = ""  # the column of grams, where `columns` has the kilograms
+    grams: str = ""  # the column of grams, if `columns` has the kilograms
 
     def of(self, texts: Sequence[str]) -> str:
-        """The field's text, from what its columns have in a row; empty where there is none."""
+        """Return the field's text, given the cells of its columns in one row; "" if it has none."""
         if not self.columns:
             return self.value
         text = texts[0] if len(texts) == 1 else self.joined.join(text for text in texts if text)
@@ -74,24 +74,24 @@ class FieldSource:
 
 @dataclass(frozen=True, slots=True)
 class Map:
-    """A whole map. name: of its file, for messages."""
+    """A column map with its options. `name` is its file's name, for messages."""
 
     sources: tuple[FieldSource, ...]
     options: Mapping[str, Any] = made(default_factory=dict)
     name: str = ""
 
     def option(self, name: str) -> str:
-        """An option that is text; empty where it is not given."""
+        """Return an option as text, or "" if it is not given."""
         return str(self.options.get(name, ""))
 
     def wanted(self) -> tuple[str, ...]:
-        """The columns that it names, each once."""
-        named = [column for source in self.sources for column in (*source.columns, source.grams) if column]
-        return tuple(dict.fromkeys([*named, *filter(None, (self.option("key"), self.option("group")))]))
+        """Return every column that the map names, each once."""
+        columns = [column for source in self.sources for column in (*source.columns, source.grams) if column]
+        return tuple(dict.fromkeys([*columns, *filter(None, (self.option("key"), self.option("group")))]))
 
 
 def read_map(path: Path) -> Map:
-    """The map in a file. Raises LocalError or UsageError naming what is wrong."""
+    """Read a map from a file. Raises LocalError or UsageError."""
     try:
         with path.open("rb") as file:
             text = decoded(file.read(_BYTES_MAX))
@@ -101,40 +101,48 @@ def read_map(path: Path) -> Map:
 
 
 def parse_map(text: str, name: str) -> Map:
-    """The map that a text is. Raises UsageError."""
+    """Parse the TOML text of a map. `name` is its file's name, for messages. Raises UsageError."""
     try:
-        found = tomllib.loads(text.replace("\r\n", "\n"))
+        document = tomllib.loads(text.replace("\r\n", "\n"))
     except tomllib.TOMLDecodeError as error:
         raise UsageError("{file} is not TOML: {why}", file=name, why=error) from None
-    fields, options = found.get("fields"), found.get("options", {})
-    if not isinstance(fields, dict) or not fields or set(found) - {"fields", "options"}:
+    fields, options = document.get("fields"), document.get("options", {})
+    if not isinstance(fields, dict) or not fields or set(document) - {"fields", "options"}:
         raise UsageError('{file} has a table [fields]: FIELD = "COLUMN", and may have [options]', file=name)
-    wrong = not isinstance(options, dict) or [
-        one for one, value in options.items() if one not in _OPTIONS or not isinstance(value, _OPTIONS[one])
+    has_wrong_option = not isinstance(options, dict) or [
+        option for option, value in options.items() if option not in _OPTIONS or not isinstance(value, _OPTIONS[option])
     ]
-    if wrong or options.get("decimal", ".") not in (".", ",") or options.get("dates", "dmy") not in ORDERS:
+    if has_wrong_option or options.get("decimal", ".") not in (".", ",") or options.get("dates", "dmy") not in ORDERS:
         raise UsageError("{file}: [options] may have: {names}", file=name, names=", ".join(_OPTIONS))
-    sources = {one: _source(name, one, given) for one, given in fields.items()}
+    sources = {field_name: _parse_source(name, field_name, definition) for field_name, definition in fields.items()}
     for source in [source for source in sources.values() if source.grams]:
         unit = source.field.removesuffix("amount") + "unit"
         sources[unit] = FieldSource(unit, value="kg")
     return Map(tuple(sources.values()), options, name)
 
 
-def _source(file: str, name: str, given: object) -> FieldSource:
-    if isinstance(given, str):
-        return FieldSource(name, (given,))
-    if isinstance(given, dict) and not set(given) - _SOURCE and len({"column", "columns", "value"} & set(given)) == 1:
-        columns, values = given.get("columns", [given["column"]] if "column" in given else []), given.get("values", {})
-        texts = [given.get(word, "") for word in ("value", "default", "split", "grams")]
-        joined = given.get("with", " ")
+def _parse_source(file: str, name: str, definition: object) -> FieldSource:
+    """Parse the entry for the field `name` in a map's [fields] table. Raises UsageError."""
+    if isinstance(definition, str):
+        return FieldSource(name, (definition,))
+    if (
+        isinstance(definition, dict)
+        and not set(definition) - _SOURCE_KEYS
+        and len({"column", "columns", "value"} & set(definition)) == 1
+    ):
+        columns, values = (
+            definition.get("columns", [definition["column"]] if "column" in definition else []),
+            definition.get("values", {}),
+        )
+        texts = [definition.get(key, "") for key in ("value", "default", "split", "grams")]
+        separator = definition.get("with", " ")
         if (
             isinstance(columns, list)
             and isinstance(values, dict)
-            and all(isinstance(text, str) for text in (*columns, *texts, joined))
+            and all(isinstance(text, str) for text in (*columns, *texts, separator))
         ):
-            meant = {str(key): str(value) for key, value in values.items()}
-            return FieldSource(name, tuple(columns), texts[0], meant, texts[1], joined, texts[2], texts[3])
+            value_map = {str(cell): str(value) for cell, value in values.items()}
+            return FieldSource(name, tuple(columns), texts[0], value_map, texts[1], separator, texts[2], texts[3])
     raise UsageError(
         '{file}: {field} is "COLUMN", or a table with column, values, default, or with value alone',
         file=file,
@@ -143,7 +151,7 @@ def _source(file: str, name: str, given: object) -> FieldSource:
 
 
 def written_map(found: Map) -> str:
-    """The map as a file that reads back as the same."""
+    """Return a proposed map as TOML text that `parse_map` reads back as the same map."""
     lines = ["[fields]"]
     for source in found.sources:
         name = source.field if re.fullmatch("[A-Za-z0-9_-]+", source.field) else _quoted(source.field)
@@ -162,16 +170,16 @@ def written_map(found: Map) -> str:
 
 
 def _quoted(text: str) -> str:
-    return json.dumps(text, ensure_ascii=False)  # which TOML reads as JSON does
+    return json.dumps(text, ensure_ascii=False)  # TOML reads a JSON string the same way
 
 
 def schema_of(type_name: str, name: str) -> Schema | None:
-    """The schema of a field by its dotted name, with its own `$ref`; None where the type has no such field."""
-    here: Schema = type_schema(type_name)
+    """Return the schema of a field such as "items[0].amount", with its `$ref` unresolved; None if there is none."""
+    schema: Schema = type_schema(type_name)
     for part in re.findall(r"[^.\[\]]+|\[\d*\]", name):
-        full = resolve(here)
-        found = full.get("items") if part[0] == "[" else full.get("properties", {}).get(part)
-        if found is None:
+        resolved = resolve(schema)
+        child = resolved.get("items") if part[0] == "[" else resolved.get("properties", {}).get(part)
+        if child is None:
             return None
-        here = found
-    return here
+        schema = child
+    return schema

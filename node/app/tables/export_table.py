@@ -56,45 +56,53 @@ def export_records(session: Session, file: Path, query_text: str, format_: str) 
     query = replace(parse_query(query_text, now_ms), marked=bool(session.purpose())) if query_text.strip() else None
     with open_reader(home) as ledger:
         search = up_to_date(home, ledger)
-        marked = _marked(ledger, search, _matching_records(ledger, search, query, now_ms)) if session.purpose() else []
-        closed = search.marked() if query is not None and query.asks_content and not query.marked else 0
+        marked = (
+            _marked_records(ledger, search, _matching_records(ledger, search, query, now_ms))
+            if session.purpose()
+            else []
+        )
+        unsearched_marked = search.marked() if query is not None and query.asks_content and not query.marked else 0
     consult(session, marked)
     with open_reader(home) as ledger:
         try:
             with written_file(file, mode=0o600 if marked else 0o666) as stream:
-                rows = _standing(ledger, search, _matching_records(ledger, search, query, now_ms), frozenset(marked))
-                count, left_out = write(rows, stream, file.resolve().parent)
+                rows = _current_rows(
+                    ledger, search, _matching_records(ledger, search, query, now_ms), frozenset(marked)
+                )
+                count, without_position = write(rows, stream, file.resolve().parent)
         except OSError as error:
             raise LocalError("{file} cannot be written: {why}", file=file, why=error) from None
     notices, warnings = [], []
-    if left_out:
-        notices.append(Notice(_("{count} records without a position are not on the map").format(count=left_out)))
-    notices += left_out_notices(closed)
-    if count + left_out >= ROWS_MAX:
+    if without_position:
+        notices.append(
+            Notice(_("{count} records without a position are not on the map").format(count=without_position))
+        )
+    notices += left_out_notices(unsearched_marked)
+    if count + without_position >= ROWS_MAX:
         text = _("only the newest {count} records were taken; export the others with until:")
         warnings.append(Notice(text.format(count=ROWS_MAX)))
     warnings += damage_notices(ledger.damage, file)
-    return TableExport(count, left_out, tuple(notices), tuple(warnings), is_store_damaged=bool(ledger.damage))
+    return TableExport(count, without_position, tuple(notices), tuple(warnings), is_store_damaged=bool(ledger.damage))
 
 
 def _matching_records(ledger: Ledger, search: Search, query: Query | None, now_ms: int) -> list[EntryId]:
-    """The records that fit, newest first."""
+    """Return the ids of the records that match, newest first; without a query, of all records."""
     if query is None:
-        return [listed.record for listed in search.listed(limit=ROWS_MAX, retracted=True)]
+        return [listing.record for listing in search.listed(limit=ROWS_MAX, retracted=True)]
     authors = wanted_authors(query, ledger.authority)
-    return [hit.id for hit in search.find(query, ROWS_MAX, now_ms=now_ms, authors=authors)]
+    return [match.id for match in search.find(query, ROWS_MAX, now_ms=now_ms, authors=authors)]
 
 
-def _marked(ledger: Ledger, search: Search, records: list[EntryId]) -> list[EntryId]:
-    """Those of `records` that are marked."""
-    found = search.documents(ledger, records)
-    return [entry.id for _type, entry, document in found if document_mark(document)]
+def _marked_records(ledger: Ledger, search: Search, records: list[EntryId]) -> list[EntryId]:
+    """Return those of `records` that are marked."""
+    documents = search.documents(ledger, records)
+    return [entry.id for _type, entry, document in documents if document_mark(document)]
 
 
-def _standing(
+def _current_rows(
     ledger: Ledger, search: Search, records: list[EntryId], may_show: Container[EntryId]
 ) -> Iterator[dict[str, Any]]:
-    """Yield each record's current state. may_show: the marked records whose content may be shown."""
+    """Yield each record's current state. `may_show` has the marked records whose content may be shown."""
     for type_name, entry, document in search.documents(ledger, records):
         author = author_view(ledger.authority, entry.key)
         view = document_view(ledger, document)
@@ -119,21 +127,21 @@ def _standing(
         yield row
 
 
-def _csv(rows: Iterator[dict[str, Any]], out: IO[bytes], folder: Path) -> tuple[int, int]:
-    """Fields as columns with dotted names."""
+def _write_csv(rows: Iterator[dict[str, Any]], out: IO[bytes], folder: Path) -> tuple[int, int]:
+    """Write CSV with a dotted column name for each field. Return the rows written and left out, as all writers do."""
     with text_into(out) as file:
         writer = csv.writer(file)
 
-        def put(columns: list[str], found: Iterator[tuple[list[Any], dict[str, str]]]) -> None:
+        def write_rows(columns: list[str], buffered_rows: Iterator[tuple[list[Any], dict[str, str]]]) -> None:
             writer.writerow(map(cell_text, columns))
-            for head, fields in found:
+            for head, fields in buffered_rows:
                 rest = (fields.get(name, "") for name in columns[len(HEAD) :])
                 writer.writerow([cell_text(cell) for cell in [*head, *rest]])
 
-        return columned(rows, folder, put), 0
+        return columned(rows, folder, write_rows), 0
 
 
-def _jsonl(rows: Iterator[dict[str, Any]], out: IO[bytes], _folder: Path) -> tuple[int, int]:
+def _write_jsonl(rows: Iterator[dict[str, Any]], out: IO[bytes], _folder: Path) -> tuple[int, int]:
     count = 0
     with text_into(out) as file:
         for row in rows:
@@ -142,14 +150,15 @@ def _jsonl(rows: Iterator[dict[str, Any]], out: IO[bytes], _folder: Path) -> tup
     return count, 0
 
 
-def _geojson(rows: Iterator[dict[str, Any]], out: IO[bytes], _folder: Path) -> tuple[int, int]:
-    """RFC 7946: one feature a record that has a position. "marked" beside them: the strictest mark of any."""
+def _write_geojson(rows: Iterator[dict[str, Any]], out: IO[bytes], _folder: Path) -> tuple[int, int]:
+    """Write GeoJSON (RFC 7946), with a feature for each record that has a position."""
     with text_into(out) as file:
-        return _features(rows, file)
+        return _write_features(rows, file)
 
 
-def _features(rows: Iterator[dict[str, Any]], out: TextIO) -> tuple[int, int]:
-    count = left_out = 0
+def _write_features(rows: Iterator[dict[str, Any]], out: TextIO) -> tuple[int, int]:
+    """Write the feature collection. Its member "marked" is the strictest mark of any feature."""
+    count = without_position = 0
     mark = ""
     out.write('{"type": "FeatureCollection", "features": [')
     for row in rows:
@@ -157,7 +166,7 @@ def _features(rows: Iterator[dict[str, Any]], out: TextIO) -> tuple[int, int]:
         area = fields.get("area")
         place = position(fields.get("position") or (area.get("point") if isinstance(area, dict) else None))
         if place is None:
-            left_out += 1
+            without_position += 1
             continue
         feature = {
             "type": "Feature",
@@ -170,13 +179,13 @@ def _features(rows: Iterator[dict[str, Any]], out: TextIO) -> tuple[int, int]:
         count += 1
         mark = strictest(mark, row["marked"])
     out.write(f'\n], "marked": {json.dumps(mark)}}}\n')
-    return count, left_out
+    return count, without_position
 
 
 _WRITERS: Final = {
-    "csv": _csv,
-    "jsonl": _jsonl,
-    "geojson": _geojson,
+    "csv": _write_csv,
+    "jsonl": _write_jsonl,
+    "geojson": _write_geojson,
     "xlsx": write_xlsx,
     "excel": write_excel,
     "i2": write_i2,

@@ -1,4 +1,4 @@
-"""hamkor's own exports, read again: each row says which record it is, so that none is written twice."""
+"""Imports hamkor's own exports. Each row has the id of its record, so that no record is written twice."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
@@ -14,29 +14,29 @@ from node.app.tables.write_workbook import HEAD, field_kind
 from node.text.i18n import _, spoken
 from protocol.codec import Value
 
-_ROW: Final = frozenset({*HEAD, "links", "masked"})
-_PLAIN: Final = frozenset({"True", "true"})
+_METADATA_KEYS: Final = frozenset({*HEAD, "links", "masked"})
+_TRUE_TEXTS: Final = frozenset({"True", "true"})
 
 
 def is_export(names: Sequence[str]) -> bool:
-    """Whether columns, or the names of a JSON object, are those of an export."""
+    """Return whether these column names, or keys of a JSON object, are those of an export."""
     return list(names[:4]) == list(HEAD[:4]) or {"id", "type", "time_ms", "fields"} <= set(names)
 
 
 def with_records(table: Table) -> Iterator[Brought]:
-    """The records that a map finds in a table. In an export, rows of the same type are the records that they were."""
+    """Yield the rows of a mapped table. If it is an export, rows of the same type get the id of their record."""
     if not is_export(list(map(cleaned, table.names))):
         yield from table
         return
     names = list(map(cleaned, table.names))
-    for one in table:
-        head = dict(zip(names, map(cleaned, one.cells), strict=False))
-        known = head["id"] if head.get("type") == table.type else ""
-        yield replace(one, problem=_why_not(head, one.fields, one.problem), record=known)
+    for row in table:
+        head = dict(zip(names, map(cleaned, row.cells), strict=False))
+        record_id = head["id"] if head.get("type") == table.type else ""
+        yield replace(row, problem=_refusal_reason(head, row.fields, row.problem), record=record_id)
 
 
 def exported_rows(sheet: Sheet) -> Iterator[Brought]:
-    """The records of an exported table."""
+    """Yield the records of an exported table."""
     rows = sheet.rows()
     names = [cleaned(name) for name in next(rows).cells]
     for row in rows:
@@ -45,39 +45,48 @@ def exported_rows(sheet: Sheet) -> Iterator[Brought]:
         try:
             for name in names[len(HEAD) :]:
                 if cells.get(name):
-                    comma = sheet.separator == ";" and field_kind(name) == "number"  # as `write_excel` has it
-                    put_field(fields, name, cells[name].replace(",", ".") if comma else cells[name])
-            yield _record(row.line, row.cells, cells, fields, row.problem)
+                    has_decimal_comma = (
+                        sheet.separator == ";" and field_kind(name) == "number"
+                    )  # as `write_excel` writes numbers
+                    put_field(fields, name, cells[name].replace(",", ".") if has_decimal_comma else cells[name])
+            yield _exported_row(row.line, row.cells, cells, fields, row.problem)
         except UsageError as error:
             yield Brought(row.line, row.cells, problem=spoken(error.told))
 
 
 def exported_objects(found: Iterator[dict[str, Any]]) -> Iterator[Brought]:
-    """The records of an export as JSON lines or as a map."""
+    """Yield the records of an export in JSON lines or GeoJSON."""
     line = 0
-    for one in found:
-        listed = one.get("features") if one.get("type") == "FeatureCollection" else None
-        for row in [_feature(each) for each in listed] if isinstance(listed, list) else [one]:
+    for document in found:
+        features = document.get("features") if document.get("type") == "FeatureCollection" else None
+        for row in [_row_of_feature(feature) for feature in features] if isinstance(features, list) else [document]:
             line += 1
             fields = row.get("fields")
-            yield _record(line, [], row, fields if isinstance(fields, dict) else {}, "")
+            yield _exported_row(line, [], row, fields if isinstance(fields, dict) else {}, "")
 
 
-def _feature(feature: Mapping[str, Any]) -> dict[str, Any]:
-    said = dict(feature.get("properties") or {})
-    return {name: said.pop(name) for name in _ROW & set(said)} | {"fields": said, "id": feature.get("id", "")}
+def _row_of_feature(feature: Mapping[str, Any]) -> dict[str, Any]:
+    """Convert a GeoJSON feature to the row that an export in JSON lines would have."""
+    properties = dict(feature.get("properties") or {})
+    return {name: properties.pop(name) for name in _METADATA_KEYS & set(properties)} | {
+        "fields": properties,
+        "id": feature.get("id", ""),
+    }
 
 
-def _why_not(head: Mapping[str, Any], fields: Mapping[str, Value], problem: str) -> str:
-    """Why an exported record must not be imported; "" if it may be. problem: any fault in its row."""
+def _refusal_reason(head: Mapping[str, Any], fields: Mapping[str, Value], problem: str) -> str:
+    """Return why an exported record must not be imported, or "" if it may be. `problem` is any fault in its row."""
     if fields.get("exercise") or head.get("exercise"):
         return _("it is from an exercise")
-    if str(head.get("retracted")) in _PLAIN:
+    if str(head.get("retracted")) in _TRUE_TEXTS:
         return _("it was retracted")
     return problem or ("" if fields else _("its content was left out when it was exported, since it is marked"))
 
 
-def _record(line: int, cells: list[str], head: Mapping[str, Any], fields: dict[str, Value], problem: str) -> Brought:
-    problem = _why_not(head, fields, problem)
-    kept = {name: value for name, value in fields.items() if name not in ("import_id", "import_file")}
-    return Brought(line, cells, kept, problem, record=str(head.get("id") or ""), type=str(head.get("type") or ""))
+def _exported_row(
+    line: int, cells: list[str], head: Mapping[str, Any], fields: dict[str, Value], problem: str
+) -> Brought:
+    """Return the row to import for an exported record. `head` has its metadata; its earlier import id is dropped."""
+    problem = _refusal_reason(head, fields, problem)
+    own_fields = {name: value for name, value in fields.items() if name not in ("import_id", "import_file")}
+    return Brought(line, cells, own_fields, problem, record=str(head.get("id") or ""), type=str(head.get("type") or ""))

@@ -16,169 +16,180 @@ from node.app.tables.column_maps import AMOUNT, UNIT, FieldSource, Map
 from node.app.tables.sheet import Row, Sheet
 from protocol.schema import resolve, type_schema
 
-_SURE: Final = 3  # of how it was found: exactly that name
+_EXACT_MATCH: Final = 3  # the certainty of a column whose name matches exactly
 _UNIT_AFTER: Final = re.compile(r"[,(]\s*([^\W\d]{1,12})\.?\s*\)?\s*$")
 _LAST_WORD: Final = re.compile(r"(?:^|[\s,(]+)([^\W\d]{1,12})\.?\s*\)?\s*$")
 PLACE: Final = "place"
 REGION: Final = "region"
-HEADER_ROWS: Final = 20  # among which the header is looked for
+HEADER_ROWS: Final = 20  # the header is looked for among this many rows
 
 
 @dataclass(frozen=True, slots=True)
 class Proposal:
-    """A map for a type. unknown: columns that it leaves out."""
+    """A proposed map for one type of record. `unknown` has the columns that it leaves out."""
 
     type: str
     map: Map
     unknown: tuple[str, ...]
-    needed: int  # fields that the type needs and this has
+    needed: int  # how many of the type's required fields it fills
 
 
 @cache
-def _headers() -> Mapping[str, Mapping[str, Sequence[str]]]:
-    """Type -> field -> the names that its column has, the usual ones first."""
-    found: Mapping[str, Mapping[str, Sequence[str]]] = json.loads(
+def _known_headers() -> Mapping[str, Mapping[str, Sequence[str]]]:
+    """Return the usual column names by type and field, the commonest first."""
+    headers: Mapping[str, Mapping[str, Sequence[str]]] = json.loads(
         resources.files("node.app.tables").joinpath("headers.json").read_text("utf-8")
     )
-    return found
+    return headers
 
 
-def _columns(type_name: str) -> Mapping[str, Sequence[str]]:
-    """The column names of one type. If none are listed, its simple fields' own names are used."""
-    if type_name in _headers():
-        return _headers()[type_name]
+def _names_by_field(type_name: str) -> Mapping[str, Sequence[str]]:
+    """Return the column names for each field of a type. For a type without a list, its simple fields have none."""
+    if type_name in _known_headers():
+        return _known_headers()[type_name]
     fields = type_schema(type_name)["properties"]
-    return {name: () for name, said in fields.items() if resolve(said).get("type") not in ("object", "array")}
+    return {name: () for name, schema in fields.items() if resolve(schema).get("type") not in ("object", "array")}
 
 
 def fields_with_columns(type_name: str) -> list[str]:
-    """The fields of a type that one column can fill."""
-    return list(_columns(type_name))
+    """Return the fields of a type that a single column can fill."""
+    return list(_names_by_field(type_name))
 
 
 @cache
-def _names(type_name: str) -> Mapping[str, tuple[str, int]]:
-    """The folded name of a column -> (field, its rank among that field's names)."""
-    found: dict[str, tuple[str, int]] = {}
-    for field, listed in _columns(type_name).items():
-        for at, name in enumerate([*listed, field.replace("_", " ")]):
-            found.setdefault(_plain(name), (field, at))
-    return found
+def _fields_by_name(type_name: str) -> Mapping[str, tuple[str, int]]:
+    """Return, for each normalized column name, its field and its rank among that field's names."""
+    fields: dict[str, tuple[str, int]] = {}
+    for field, names in _names_by_field(type_name).items():
+        for rank, name in enumerate([*names, field.replace("_", " ")]):
+            fields.setdefault(_normalize(name), (field, rank))
+    return fields
 
 
-def _plain(name: str) -> str:
+def _normalize(name: str) -> str:
     return " ".join(words_of(fold(name)))
 
 
-def _found(type_name: str, column: str) -> tuple[str, int, int] | None:
-    """(field, how sure, how early) for a column's name: all of it, all but the unit after it, or the words before."""
-    names = _names(type_name)
-    whole, short = _plain(column), _plain(_UNIT_AFTER.sub("", split_unit(column)[0]))
-    lower = _plain(split_unit(column)[0].partition(" / ")[2])  # of two header rows
-    for said, sure in ((whole, _SURE), (short, _SURE - 1), (lower, _SURE - 1)):
-        if said in names:
-            return names[said][0], sure, names[said][1]
-    words = short.split()
+def _match_column(type_name: str, column: str) -> tuple[str, int, int] | None:
+    """Return (field, certainty, rank of the name) for a column's name, or None if it matches no field.
+
+    The full name is tried first, then the name without its unit, and last its first words.
+    """
+    names = _fields_by_name(type_name)
+    full_name, without_unit = _normalize(column), _normalize(_UNIT_AFTER.sub("", split_unit(column)[0]))
+    lower_name = _normalize(split_unit(column)[0].partition(" / ")[2])  # of a header in two rows
+    for name, certainty in (
+        (full_name, _EXACT_MATCH),
+        (without_unit, _EXACT_MATCH - 1),
+        (lower_name, _EXACT_MATCH - 1),
+    ):
+        if name in names:
+            return names[name][0], certainty, names[name][1]
+    words = without_unit.split()
     for size in range(len(words) - 1, 0, -1):
-        if (start := " ".join(words[:size])) in names and len(start) > _SURE:
+        if (start := " ".join(words[:size])) in names and len(start) > _EXACT_MATCH:
             return names[start][0], 0, names[start][1]
     return None
 
 
 def proposed(type_name: str, header: Sequence[str]) -> Proposal:
-    """The map that a header suggests: each column for the field whose name it is most surely."""
-    found: dict[str, list[tuple[int, int, int]]] = {}  # field -> (how sure, how early, which column), the least first
-    for at, column in enumerate(header):
-        if column.strip() and (meant := _found(type_name, column)) is not None:
-            found.setdefault(meant[0], []).append((-meant[1], meant[2], at))
-    places = {field: min(columns)[2] for field, columns in found.items()}
-    used = set(places.values())
-    known = [field for field in _columns(type_name) if field in places]
-    sources = [FieldSource(field, (header[places[field]].strip(),)) for field in known]
+    """Propose a map for one type: each field gets the column whose name matches it best."""
+    # field -> (minus certainty, rank, column index); the least is the best
+    candidates: dict[str, list[tuple[int, int, int]]] = {}
+    for index, column in enumerate(header):
+        if column.strip() and (match := _match_column(type_name, column)) is not None:
+            candidates.setdefault(match[0], []).append((-match[1], match[2], index))
+    indexes = {field: min(columns)[2] for field, columns in candidates.items()}
+    used = set(indexes.values())
+    fields = [field for field in _names_by_field(type_name) if field in indexes]
+    sources = [FieldSource(field, (header[indexes[field]].strip(),)) for field in fields]
     if type_name == "seizure":
-        sources = _with_grams([*sources, *_implied_fields(header, places, used)], header, used)
+        sources = _with_grams([*sources, *_implied_fields(header, indexes, used)], header, used)
     needed = {re.split(r"[.\[]", field.field)[0] for field in sources} & set(type_schema(type_name)["required"])
-    unknown = tuple(column.strip() for at, column in enumerate(header) if column.strip() and at not in used)
+    unknown = tuple(column.strip() for index, column in enumerate(header) if column.strip() and index not in used)
     return Proposal(type_name, Map(tuple(sources)), unknown, len(needed))
 
 
-def _implied_fields(header: Sequence[str], places: Mapping[str, int], used: set[int]) -> list[FieldSource]:
-    """The fields that a seizure table's header implies: the region of its places, the unit of its amounts, a form."""
-    found: list[FieldSource] = []
-    if REGION not in places and PLACE in places:
-        found.append(FieldSource(REGION, (header[places[PLACE]].strip(),)))
-    if AMOUNT not in places:  # a column that is called "kg"
-        for at, column in enumerate(header):
-            if at not in used and (unit := unit_of(column)) is not None:
-                found.append(FieldSource(AMOUNT, (column.strip(),)))
-                used.add(at)
-                if UNIT not in places:
-                    found.append(FieldSource(UNIT, value=unit))
+def _implied_fields(header: Sequence[str], indexes: Mapping[str, int], used: set[int]) -> list[FieldSource]:
+    """Return the fields that a seizure table's header implies: the region of its places, a unit, and a form.
+
+    `indexes` has the column of each field so far. A column that is taken here is added to `used`.
+    """
+    sources: list[FieldSource] = []
+    if REGION not in indexes and PLACE in indexes:
+        sources.append(FieldSource(REGION, (header[indexes[PLACE]].strip(),)))
+    if AMOUNT not in indexes:  # a column that is called "kg"
+        for index, column in enumerate(header):
+            if index not in used and (unit := unit_of(column)) is not None:
+                sources.append(FieldSource(AMOUNT, (column.strip(),)))
+                used.add(index)
+                if UNIT not in indexes:
+                    sources.append(FieldSource(UNIT, value=unit))
                 break
-    elif UNIT not in places:
-        unit = split_unit(header[places[AMOUNT]])[1]
-        found += [FieldSource(UNIT, value=unit)] if unit else []
-    if "items[0].form" not in places:
-        found.append(FieldSource("items[0].form", value="unspecified"))
-    return found
+    elif UNIT not in indexes:
+        unit = split_unit(header[indexes[AMOUNT]])[1]
+        sources += [FieldSource(UNIT, value=unit)] if unit else []
+    if "items[0].form" not in indexes:
+        sources.append(FieldSource("items[0].form", value="unspecified"))
+    return sources
 
 
 def split_unit(column: str) -> tuple[str, str]:
-    """(a column's name without the unit at its end, that unit or ""): «Вес, кг» is ("Вес", "kg")."""
+    """Return a column's name without the unit at its end, and that unit or "". «Вес, кг» gives ("Вес", "kg")."""
     last = _LAST_WORD.search(column[:200])
     unit = unit_of(last[1]) if last else None
     return (column[: last.start()], unit) if last and unit else (column, "")
 
 
 def is_mass_beside(amounts: str, column: str) -> bool:
-    """Whether a column has the same weight as the column of amounts, in another unit."""
+    """Return whether the name `column` means the same weight as the column named `amounts`, in another unit of mass."""
     (name, unit), (other_name, other_unit) = split_unit(amounts), split_unit(column)
-    return other_unit in GRAMS and other_unit != unit and _plain(other_name) in ("", _plain(name))
+    return other_unit in GRAMS and other_unit != unit and _normalize(other_name) in ("", _normalize(name))
 
 
 def _with_grams(sources: list[FieldSource], header: Sequence[str], used: set[int]) -> list[FieldSource]:
-    """The sources with the amount read from two columns, if one has kilograms and one grams."""
+    """Return the sources with the amount read from two columns, if one has kilograms and the other grams."""
     by_field = {source.field: source for source in sources}
     if AMOUNT not in by_field or UNIT not in by_field:
         return sources
     amounts = by_field[AMOUNT].columns[0]
-    for at, column in enumerate(header):
+    for index, column in enumerate(header):
         pair = {by_field[UNIT].value: amounts, split_unit(column)[1]: column.strip()}
-        if at not in used and pair.keys() == {"kg", "g"} and is_mass_beside(amounts, column):
-            used.add(at)
+        if index not in used and pair.keys() == {"kg", "g"} and is_mass_beside(amounts, column):
+            used.add(index)
             by_field[AMOUNT] = FieldSource(AMOUNT, (pair["kg"],), grams=pair["g"])
             by_field[UNIT] = FieldSource(UNIT, value="kg")
             break
     return list(by_field.values())
 
 
-def with_one_header(sheet: Sheet, given: Map | None = None) -> Sheet:
-    """The sheet with a header of two rows as one: «Вес» above «кг» and «гр» gives «Вес, кг» and «Вес, гр».
+def with_one_header(sheet: Sheet, users_map: Map | None = None) -> Sheet:
+    """Return the sheet with a header of two rows joined: «Вес» above «кг» and «гр» gives «Вес, кг» and «Вес, гр».
 
-    A map that names the columns of a single row gets the sheet as it is.
+    If `users_map` names the columns of a single row, the sheet is returned unchanged.
     """
     for upper, lower in pairwise(islice(sheet.rows(), HEADER_ROWS)):
         if sum(map(_is_column_name, upper.cells)) > 1:
             names = _joined_names(upper.cells, lower.cells)
-            wanted = {_plain(name) for name in given.wanted() if name[0] != "#"} if given else set()
-            if names and wanted <= set(map(_plain, names)):
+            wanted = {_normalize(name) for name in users_map.wanted() if name[0] != "#"} if users_map else set()
+            if names and wanted <= set(map(_normalize, names)):
                 return replace(sheet, two_headers=(upper, lower, Row(upper.line, names)))
             break
     return sheet
 
 
 def _is_column_name(text: str) -> bool:
-    return any(_found(type_name, text) for type_name in _headers())
+    return any(_match_column(type_name, text) for type_name in _known_headers())
 
 
 def _joined_names(upper: Sequence[str], lower: Sequence[str]) -> list[str]:
-    """The names that two rows give together; none if the lower row may be a record."""
+    """Return the column names that two header rows give together, or [] if the lower row may be a record."""
     pairs = [(above.strip(), below.strip()) for above, below in zip_longest(upper, lower, fillvalue="")]
     parts = [below for above, below in pairs if below not in ("", above)]
-    known = [part for part in parts if unit_of(part) or _is_column_name(part)]
-    spanned = any(below and not above for above, below in pairs) and len(known) > 1
+    recognised = [part for part in parts if unit_of(part) or _is_column_name(part)]
+    has_merged_cells = any(below and not above for above, below in pairs) and len(recognised) > 1
     only_units = bool(parts) and all(map(unit_of, parts))
-    if not (spanned or only_units) or any(map(str.isdigit, "".join(parts))):
+    if not (has_merged_cells or only_units) or any(map(str.isdigit, "".join(parts))):
         return []
     names, group = [], ""
     for above, below in pairs:
@@ -189,13 +200,13 @@ def _joined_names(upper: Sequence[str], lower: Sequence[str]) -> list[str]:
 
 
 def likeliest(header: Sequence[str], type_name: str = "") -> list[Proposal]:
-    """The best proposals for a header: first by required fields, then by columns used; [] if none fits."""
-    found = [proposed(name, header) for name in ([type_name] if type_name else _headers())]
-    found = [one for one in found if any(source.columns for source in one.map.sources)]
+    """Return the best proposals for a header: first by required fields, then by columns used; [] if none fits."""
+    proposals = [proposed(name, header) for name in ([type_name] if type_name else _known_headers())]
+    proposals = [proposal for proposal in proposals if any(source.columns for source in proposal.map.sources)]
 
-    def worth(one: Proposal) -> tuple[bool, int]:
-        lacking = len(set(type_schema(one.type)["required"]) - {"counting_agency"}) - one.needed
-        return lacking <= 0, -len(one.unknown)
+    def score(proposal: Proposal) -> tuple[bool, int]:
+        lacking = len(set(type_schema(proposal.type)["required"]) - {"counting_agency"}) - proposal.needed
+        return lacking <= 0, -len(proposal.unknown)
 
-    most = max(map(worth, found), default=None)
-    return [one for one in found if worth(one) == most]
+    best_score = max(map(score, proposals), default=None)
+    return [proposal for proposal in proposals if score(proposal) == best_score]

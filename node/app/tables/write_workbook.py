@@ -1,7 +1,7 @@
-"""Records for other programs of the office: xlsx, CSV for Excel, and the rows that IBM i2 takes.
+"""Exports records for office programs: xlsx, CSV for Excel, and the rows that IBM i2 imports.
 
-In xlsx dates are dates and amounts numbers; all else is text, so that nothing is run as a formula. CSV is read by Excel
-in its own language: with commas before fractions, and semicolons between cells, where that is Uzbek or Russian.
+In xlsx, dates are dates and amounts are numbers. Everything else is text, so that nothing is run as a formula. Excel
+reads CSV by the rules of its language, so for Uzbek and Russian it has decimal commas, and semicolons between cells.
 """
 
 import csv
@@ -30,14 +30,18 @@ from protocol.schema import happened, resolve, type_names
 from protocol.zone import local as local_time
 
 Rows = Iterator[dict[str, Any]]
-Waiting = Iterator[tuple[list[Any], dict[str, str]]]  # the columns that every record has, and its fields
+Waiting = Iterator[tuple[list[Any], dict[str, str]]]  # for each row: the cells of HEAD, and its fields by column
 HEAD: Final = ("id", "type", "time_ms", "agency", "unit", "author", "retracted", "conflicts", "tags", "marked")
 _NUMBERS: Final = ("amount", "decimal", "count")
-_DIGITS_MAX: Final = 15  # of a number that a spreadsheet keeps whole
+_DIGITS_MAX: Final = 15  # of a number that a spreadsheet keeps exactly
 _COLUMNS_MAX: Final = 10_000  # a sheet has 16,384; further fields share one column, and long texts need more
 _PLAIN: Final = re.compile(r"-?[0-9]+(\.[0-9]+)?")
-_ITSELF: Final = {"vehicle": "plate", "phone": "msisdn", "person": "names"}  # types that are what this field names
-_I2: Final = (
+_IDENTIFYING_FIELDS: Final = {
+    "vehicle": "plate",
+    "phone": "msisdn",
+    "person": "names",
+}  # type -> the field with its name
+_I2_COLUMNS: Final = (
     "Entity 1 type",
     "Entity 1",
     "Link",
@@ -52,65 +56,70 @@ _I2: Final = (
 
 
 def columned(rows: Rows, folder: Path, put: Callable[[list[str], Waiting], None], *, sheet: bool = False) -> int:
-    """Hand `put` the names of all columns, which are known only at the end, and then the rows; returns how many.
+    """Call `put` with the names of all columns and with the rows. Return the number of rows.
 
-    Until then they wait in a file of that folder.
-    sheet: keep to the size of cells and the number of columns that a spreadsheet holds.
+    The columns are known only at the end, so the rows are buffered in a temporary file in `folder`. With `sheet`, cells
+    and the number of columns stay within the limits of a spreadsheet.
     """
     columns: dict[str, None] = {}
     count = 0
-    with tempfile.TemporaryFile("w+", encoding="utf-8", dir=folder) as waiting:
+    with tempfile.TemporaryFile("w+", encoding="utf-8", dir=folder) as buffer:
         for row in rows:
             fields = dict(lines_of(row["fields"], ""))
-            more = [" ".join(row["conflicts"]), " ".join(row["tags"]), row["marked"]]
-            head = [row[name] for name in HEAD[:7]] + more
+            joined_cells = [" ".join(row["conflicts"]), " ".join(row["tags"]), row["marked"]]
+            head = [row[name] for name in HEAD[:7]] + joined_cells
             if sheet:
                 head, fields = _within_limits(head, fields, columns)
             columns.update(dict.fromkeys(fields))
-            waiting.write(json.dumps([head, fields]) + "\n")
+            buffer.write(json.dumps([head, fields]) + "\n")
             count += 1
-        waiting.seek(0)
-        put([*HEAD, *columns], (tuple(json.loads(line)) for line in waiting))
+        buffer.seek(0)
+        put([*HEAD, *columns], (tuple(json.loads(line)) for line in buffer))
     return count
 
 
 def _within_limits(
     head: list[Any], fields: dict[str, str], columns: Mapping[str, None]
 ) -> tuple[list[str], dict[str, str]]:
-    """A row with its long texts cut into several columns. columns: those of the rows before."""
-    new = [name for name in fields if name not in columns]
-    if crowded := [name for at, name in enumerate(new, len(columns)) if at >= _COLUMNS_MAX or len(name) > 255]:
-        fields["other fields"] = "\n".join(f"{name}: {fields.pop(name)}" for name in crowded)
+    """Return a row with its long texts split into several columns, and with surplus fields gathered in one column.
+
+    `columns` has the columns of the earlier rows.
+    """
+    new_columns = [name for name in fields if name not in columns]
+    if overflow := [
+        name for index, name in enumerate(new_columns, len(columns)) if index >= _COLUMNS_MAX or len(name) > 255
+    ]:
+        fields["other fields"] = "\n".join(f"{name}: {fields.pop(name)}" for name in overflow)
     cells: dict[str, str] = {}
     for name, cell in zip(HEAD, head, strict=True):
         cells |= split_long(name, "" if cell is None else str(cell))
-    first = [cells.pop(name) for name in HEAD]
+    head_cells = [cells.pop(name) for name in HEAD]
     for name, text in fields.items():
         cells |= split_long(name, text)
-    return first, cells
+    return head_cells, cells
 
 
 @contextmanager
 def text_into(out: IO[bytes], encoding: str = "utf-8") -> Iterator[TextIO]:
-    """Text for a file that stays open."""
+    """Yield a text stream that writes to `out`, and leave `out` open afterwards."""
     file = TextIOWrapper(out, encoding=encoding, newline="")
     yield file
-    file.detach()  # which writes what waits
+    file.detach()  # this flushes it
 
 
 @cache
 def field_kind(name: str) -> str:
-    """date, number or text: what the types say of a field, all that have it."""
-    found = set()
+    """Return "date" or "number" if every type that has this field agrees on it; otherwise "text"."""
+    kinds = set()
     for schema in filter(None, (schema_of(type_name, name) for type_name in type_names())):
         reference = str(schema.get("$ref", "")).rpartition("/")[2]
-        dated = resolve(schema).get("format") == "date-time"
-        found.add("date" if dated else "number" if reference in _NUMBERS else "text")
-    return found.pop() if len(found) == 1 else "text"
+        is_date = resolve(schema).get("format") == "date-time"
+        kinds.add("date" if is_date else "number" if reference in _NUMBERS else "text")
+    return kinds.pop() if len(kinds) == 1 else "text"
 
 
-def _value(name: str, text: str) -> Cell:
-    """A cell's typed value: a time in the display zone, a number, or text."""
+def _typed_cell(name: str, text: str) -> Cell:
+    """Return a field's text as a time in the display zone or as a number, if nothing is lost; otherwise as text."""
     kind = field_kind(name)
     if kind == "date" and (at_ms := time_ms(text)) is not None and at_ms == local_time(at_ms).timestamp() * 1000:
         return local_time(at_ms).replace(tzinfo=None)
@@ -119,43 +128,50 @@ def _value(name: str, text: str) -> Cell:
 
 
 def write_xlsx(rows: Rows, out: IO[bytes], folder: Path) -> tuple[int, int]:
-    """A workbook with one sheet. Memory: a row."""
+    """Write a workbook with one sheet. Return the rows written and left out. Memory: one row."""
     with workbook_rows(out, folder) as append:
 
-        def put(columns: list[str], waiting: Waiting) -> None:
+        def write_rows(columns: list[str], buffered_rows: Waiting) -> None:
             append(columns)
-            for head, fields in waiting:
-                append(head + [_value(name, fields[name]) if name in fields else "" for name in columns[len(HEAD) :]])
+            for head, fields in buffered_rows:
+                append(
+                    head + [_typed_cell(name, fields[name]) if name in fields else "" for name in columns[len(HEAD) :]]
+                )
 
-        return columned(rows, folder, put, sheet=True), 0
+        return columned(rows, folder, write_rows, sheet=True), 0
 
 
 def write_excel(rows: Rows, out: IO[bytes], folder: Path) -> tuple[int, int]:
-    """CSV that Excel opens as a table, in the language in use."""
-    local = language() != "en"
+    """Write CSV that Excel opens as a table in the current language. Return the rows written and left out."""
+    is_localised = language() != "en"
 
-    def shown(name: str, text: str) -> str:
-        value = _value(name, text)
+    def format_cell(name: str, text: str) -> str:
+        value = _typed_cell(name, text)
         if isinstance(value, datetime):
-            return value.strftime("%d.%m.%Y %H:%M:%S" if local else "%Y-%m-%d %H:%M:%S").removesuffix(":00")
+            return value.strftime("%d.%m.%Y %H:%M:%S" if is_localised else "%Y-%m-%d %H:%M:%S").removesuffix(":00")
         if isinstance(value, Decimal):
-            return text.replace(".", ",") if local else text
+            return text.replace(".", ",") if is_localised else text
         return guarded(text)
 
     with text_into(out, "utf-8-sig") as file:
-        writer = csv.writer(file, delimiter=";" if local else ",")
+        writer = csv.writer(file, delimiter=";" if is_localised else ",")
 
-        def put(columns: list[str], found: Waiting) -> None:
+        def write_rows(columns: list[str], buffered_rows: Waiting) -> None:
             writer.writerow(map(cell_text, columns))
-            for head, fields in found:
-                more = [shown(name, fields[name]) if name in fields else "" for name in columns[len(HEAD) :]]
-                writer.writerow([*map(guarded, head), *more])
+            for head, fields in buffered_rows:
+                field_cells = [
+                    format_cell(name, fields[name]) if name in fields else "" for name in columns[len(HEAD) :]
+                ]
+                writer.writerow([*map(guarded, head), *field_cells])
 
-        return columned(rows, folder, put, sheet=True), 0
+        return columned(rows, folder, write_rows, sheet=True), 0
 
 
 def write_i2(rows: Rows, out: IO[bytes], _folder: Path) -> tuple[int, int]:
-    """One row for each thing that a record names: entity, link, entity, as IBM i2 Analyst's Notebook imports them."""
+    """Write CSV for IBM i2 Analyst's Notebook: a row "entity, link, entity" for each thing that a record names.
+
+    Return the records written and left out. Warn if a spreadsheet would change one of the cells.
+    """
     at_risk = ""
     with text_into(out, "utf-8-sig") as file:
         writer = csv.writer(file)
@@ -165,7 +181,7 @@ def write_i2(rows: Rows, out: IO[bytes], _folder: Path) -> tuple[int, int]:
             at_risk = at_risk or next(filter(would_change, (cells[1], cells[4], cells[6])), "")
             writer.writerow(map(cell_text, cells))
 
-        count = _i2_rows(rows, append)
+        count = _append_i2_rows(rows, append)
     if at_risk:
         warning = _("This file is for i2. A spreadsheet would change {text}; for that, name a file that ends in .xlsx")
         notify(Notice(warning.format(text=at_risk)))
@@ -173,43 +189,48 @@ def write_i2(rows: Rows, out: IO[bytes], _folder: Path) -> tuple[int, int]:
 
 
 def write_i2_xlsx(rows: Rows, out: IO[bytes], folder: Path) -> tuple[int, int]:
-    """The same rows as a workbook of text cells. The rest of a long text follows after the last column."""
+    """Write the rows of `write_i2` as a workbook of text cells. The rest of a long text follows the last column."""
     with workbook_rows(out, folder) as append:
 
-        def append_whole(cells: Sequence[str]) -> None:
+        def append_split(cells: Sequence[str]) -> None:
             texts = [list(split_long("", cell).values()) for cell in cells]
             append([parts[0] for parts in texts] + [part for parts in texts for part in parts[1:]])
 
-        return _i2_rows(rows, append_whole), 0
+        return _append_i2_rows(rows, append_split), 0
 
 
-def _i2_rows(rows: Rows, append: Callable[[Sequence[str]], None]) -> int:
+def _append_i2_rows(rows: Rows, append: Callable[[Sequence[str]], None]) -> int:
+    """Call `append` with the header and with each link of each record. Return the number of records."""
     count = 0
-    append(_I2)
+    append(_I2_COLUMNS)
     for row in rows:
         count += 1
         fields = row["fields"]
-        own = _ITSELF.get(row["type"], "")
-        named = [(kind, text) for name, kind, _link, text in entities_in(fields) if name == own]
-        entity = named[0] if named else ("Event", f"{row['type']} {row['id'][:10]}")
-        about = [str(_event_time(row)), " ".join(str(fields.get("narrative") or "").split())]
+        identifying_field = _IDENTIFYING_FIELDS.get(row["type"], "")
+        own_entities = [(kind, text) for name, kind, _link, text in entities_in(fields) if name == identifying_field]
+        entity = own_entities[0] if own_entities else ("Event", f"{row['type']} {row['id'][:10]}")
+        link_cells = [str(_event_time(row)), " ".join(str(fields.get("narrative") or "").split())]
         marks = (exercise_name(str(fields.get("exercise", ""))), row["marked"])
-        ends = [row["agency"] or "", _short_id(row["id"]), " · ".join(filter(None, marks))]
-        for _name, kind, tie, text in entities_in(fields):
+        last_cells = [row["agency"] or "", _short_id(row["id"]), " · ".join(filter(None, marks))]
+        for _name, kind, relation, text in entities_in(fields):
             if (kind, text) != entity:
-                append([*entity, tie, *about, kind, text, *ends])
+                append([*entity, relation, *link_cells, kind, text, *last_cells])
         for link in row["links"]:
             if isinstance(link, dict) and link.get("to"):
                 other = ("Event", f"record {str(link['to'])[:10]}")
-                append([*entity, str(link.get("relation") or "link"), *about, *other, *ends])
+                append([*entity, str(link.get("relation") or "link"), *link_cells, *other, *last_cells])
     return count
 
 
-def _short_id(whole: str) -> str:
-    """Ten digits of an id, or as many more as keep a spreadsheet from taking it for a number, like 2101406e90."""
-    return next((whole[:size] for size in range(10, len(whole)) if not re.fullmatch(r"\d+e?\d*", whole[:size])), whole)
+def _short_id(record_id: str) -> str:
+    """Return ten digits of an id, or more if a spreadsheet would read those as a number, such as 2101406e90."""
+    return next(
+        (record_id[:size] for size in range(10, len(record_id)) if not re.fullmatch(r"\d+e?\d*", record_id[:size])),
+        record_id,
+    )
 
 
 def _event_time(row: Mapping[str, Any]) -> str:
-    told = happened(row["fields"])
-    return told if isinstance(told, str) else local_time(row["time_ms"]).isoformat()
+    """Return when a record's event happened, or else when the record was written."""
+    event_time = happened(row["fields"])
+    return event_time if isinstance(event_time, str) else local_time(row["time_ms"]).isoformat()

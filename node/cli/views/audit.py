@@ -21,7 +21,7 @@ _LISTED: Final = 5  # findings of each kind
 
 
 def print_audit(found: Mapping[str, Any], network: str) -> None:
-    """The summary: the verdict, what was checked, and findings by kind, the worst first."""
+    """Print an audit's verdict, what was checked, and the findings by kind, the most serious first."""
     for part in audit_parts(found):
         if part.name is not None:
             say(f"{part.name}: {verdict_text(part.report)}")
@@ -31,18 +31,18 @@ def print_audit(found: Mapping[str, Any], network: str) -> None:
                 say("  " + spoken(part.report["damaged"]))
                 say()
                 continue
-            _print_some(compartment_lines(part.report))
+            _print_first(compartment_lines(part.report))
             for title, rows in hit_sections(part.report):
                 say(f"  {title}:")
-                _print_some(rows)
+                _print_first(rows)
         elif part.report["faults"] or part.report["notes"]:
             say(_("Side by side:"))
-        for title, items, count in faults_and_notes(part.report):
+        for title, findings, count in faults_and_notes(part.report):
             say(f"\n{title}: {count}")
-            for kind, group in group_by_kind(items):
+            for kind, group in group_by_kind(findings):
                 say(f"  {_(KINDS.get(kind, kind))} ({kind}): {len(group)}")
-                for item in group[:_LISTED]:
-                    say(f"    {_where(item)}{spoken(item['detail'])}")
+                for finding in group[:_LISTED]:
+                    say(f"    {_location_prefix(finding)}{spoken(finding['detail'])}")
                 if len(group) > _LISTED:
                     message = _("and {count} more: --json, --csv and --html list them")
                     say("    " + message.format(count=len(group) - _LISTED))
@@ -51,18 +51,19 @@ def print_audit(found: Mapping[str, Any], network: str) -> None:
         say(f"{_('all together')}: {verdict_text(found)}")
 
 
-def _print_some(rows: Sequence[str]) -> None:
+def _print_first(rows: Sequence[str]) -> None:
+    """Print the first few lines, and say how many more there are."""
     for line in rows[:_LISTED]:
         say(f"    {safe(line)}")
     if len(rows) > _LISTED:
         say("    " + _("and {count} more: --json and --html list them").format(count=len(rows) - _LISTED))
 
 
-def _where(item: Mapping[str, Any]) -> str:
-    """The log and entry of a finding, as a prefix for its text."""
-    owner = item["owner"] or (str(item["key"])[:12] if item["key"] else "")
-    who = f"{owner} ({item['agency']})" if item["agency"] else owner
-    place = "" if item["seq"] is None else f"seq {item['seq']}"
-    known = str(item["id"])[:12] if item["id"] else ""
-    text = ", ".join(part for part in (" ".join(safe(who).split()), place, known) if part)
+def _location_prefix(finding: Mapping[str, Any]) -> str:
+    """Return the log and entry of a finding, as a prefix for its text; "" if it has neither."""
+    owner = finding["owner"] or (str(finding["key"])[:12] if finding["key"] else "")
+    who = f"{owner} ({finding['agency']})" if finding["agency"] else owner
+    place = "" if finding["seq"] is None else f"seq {finding['seq']}"
+    short_id = str(finding["id"])[:12] if finding["id"] else ""
+    text = ", ".join(part for part in (" ".join(safe(who).split()), place, short_id) if part)
     return f"{text}: " if text else ""

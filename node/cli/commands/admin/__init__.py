@@ -1,1 +1,1 @@
-"""Commands that run a node and look after it."""
+"""Commands that run and maintain a node."""

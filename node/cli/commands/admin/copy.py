@@ -18,14 +18,13 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `copy`."""
     runs(parser, copy, "hamkor copy /media/stick/hq-copy")
     parser.add_argument("folder", type=Path, help=_("a new folder: to audit, to search, or to keep"))
     add_why(parser)
 
 
 def copy(session: Session, *, folder: Path) -> int:
-    """`copy`: the node may run meanwhile."""
+    """Copy the home into a new folder, which is removed again if that fails."""
     home = session.home
     if folder.exists():
         raise LocalError("{path} exists already; nothing was changed", path=folder)
@@ -33,7 +32,7 @@ def copy(session: Session, *, folder: Path) -> int:
         logs = {head.key: 0 for head in ledger.heads}
     log_marked_export(session, logs)
     try:
-        settled = _copy(home, folder)
+        is_complete = _copy_home(home, folder)
     except OSError as error:
         rmtree(folder, ignore_errors=True)
         raise LocalError("{path} cannot be written: {strerror}", path=folder, strerror=error) from None
@@ -45,15 +44,15 @@ def copy(session: Session, *, folder: Path) -> int:
     if session.json:
         print_json({"folder": str(folder), "entries": entries, "root": root})
     else:
-        held = _("{folder}: {entries} entries, ledger root {root}; it has no key, and is not a node")
-        say(held.format(folder=folder, entries=entries, root=root.hex()[:16]))
-    if not settled:
+        text = _("{folder}: {entries} entries, ledger root {root}; it has no key, and is not a node")
+        say(text.format(folder=folder, entries=entries, root=root.hex()[:16]))
+    if not is_complete:
         note(_("other nodes attest entries that have not arrived here; an audit of the copy says which"))
     return 0
 
 
-def _copy(home: Home, folder: Path) -> bool:
-    """Copy the home. Returns whether the copy has every entry that its checkpoints attest."""
+def _copy_home(home: Home, folder: Path) -> bool:
+    """Copy the store, the attached files and the settings. Return whether the copy has every attested entry."""
     owned_folder(folder)
     storage = home.open_store(readonly=True)
     try:
@@ -61,7 +60,7 @@ def _copy(home: Home, folder: Path) -> bool:
             storage.copy_to(folder / "store", view)
     finally:
         storage.close()
-    for chunk in home.files_path.glob("??/[!.]*"):  # not what is being written; and no modes, which a stick refuses
+    for chunk in home.files_path.glob("??/[!.]*"):  # skips unfinished files; copies no modes, which FAT refuses
         target = folder / "files" / chunk.parent.name
         owned_folder(target)
         with suppress(FileNotFoundError):  # erased meanwhile

@@ -10,7 +10,6 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `heads`."""
     runs(parser, heads, "hamkor heads -o imt-4.heads")
     parser.add_argument("-o", "--output", type=Path, required=True, metavar="FILE")
 
@@ -20,6 +19,6 @@ def heads(session: Session, *, output: Path) -> int:
     if session.json:
         print_json({"file": str(output), "logs": count})
     else:
-        written = _("{file}: {count} logs; on the other node run: hamkor export FILE --for {name}")
-        say(written.format(file=output, count=count, name=output.name))
+        text = _("{file}: {count} logs; on the other node run: hamkor export FILE --for {name}")
+        say(text.format(file=output, count=count, name=output.name))
     return 0

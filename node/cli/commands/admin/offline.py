@@ -6,10 +6,8 @@ from node.cli.parsing.arguments import Parser, runs
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `offline`."""
     runs(parser, offline, "hamkor offline")
 
 
 def offline(session: Session) -> int:
-    """`offline`."""
     return set_links(session, up=False)

@@ -9,12 +9,10 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `online`."""
     runs(parser, online, "hamkor online")
 
 
 def online(session: Session) -> int:
-    """`online`."""
     return set_links(session, up=True)
 
 

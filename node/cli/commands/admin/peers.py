@@ -1,4 +1,4 @@
-"""`hamkor peers`: the other nodes: what each runs, whether it is linked, what it lacks, what is wrong with it.
+"""`hamkor peers`: list the other nodes with their version, link, backlog and faults.
 
 A node that runs an older version sends fewer keys, so those that were added since 0.1 are read with `get`.
 """
@@ -31,50 +31,49 @@ _TROUBLES: Final = {
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `peers`."""
     runs(parser, peers, "hamkor peers")
     parser.add_argument("-v", "--verbose", action="store_true", help=_("what came over each link, too"))
 
 
 def peers(session: Session, *, verbose: bool = False) -> int:
-    """`peers`: exit 0 when there is any link, else 1."""
+    """List the other nodes. Exits with 0 if any is linked, otherwise with 1."""
     answer = send(session, PeersRequest())
-    listed = answer["peers"]
+    peer_rows = answer["peers"]
     if session.json:
         print_json(answer)
     else:
-        by_name = sorted(listed, key=lambda peer: (bool(peer.get("ended")), peer["name"]))
-        _fleet_table(by_name)
+        by_name = sorted(peer_rows, key=lambda peer: (bool(peer.get("ended")), peer["name"]))
+        _print_fleet(by_name)
         if verbose:
             say()
-            _traffic_table(by_name)
-        if verbose or answer.get("metered") or any(map(_is_slow, listed)):
-            _month_table(by_name)
+            _print_traffic(by_name)
+        if verbose or answer.get("metered") or any(map(_is_slow, peer_rows)):
+            _print_month_usage(by_name)
         say_lines([line for text in _remarks(by_name, answer) for line in hanging("", text, 2)])
-    return 0 if any(peer["up"] for peer in listed) else 1
+    return 0 if any(peer["up"] for peer in peer_rows) else 1
 
 
-def _fleet_table(listed: Sequence[PeerRow]) -> None:
+def _print_fleet(peer_rows: Sequence[PeerRow]) -> None:
     now_ms, rows = wall_ms(), []
-    for peer in listed:
-        lacks = peer.get("lacks")
+    for peer in peer_rows:
+        backlog = peer.get("lacks")
         rows.append(
             (
                 peer["name"],
                 peer["unit"],
-                _program(peer),
+                _version_text(peer),
                 _link_word(peer),
                 moment(peer["heard_ms"], now_ms),
-                lacks["entries"] if lacks else None,
-                moment(lacks["since_ms"], now_ms) if lacks and lacks["entries"] else "",
+                backlog["entries"] if backlog else None,
+                moment(backlog["since_ms"], now_ms) if backlog and backlog["entries"] else "",
                 _state_word(peer),
             )
         )
     table((_("node"), _("unit"), _("program"), _("link"), _("heard"), _("lacks"), _("since"), _("state")), rows)
 
 
-def _traffic_table(listed: Sequence[PeerRow]) -> None:
-    rows = [(peer["name"], peer.get("admitted"), peer.get("duplicates")) for peer in listed if peer["up"]]
+def _print_traffic(peer_rows: Sequence[PeerRow]) -> None:
+    rows = [(peer["name"], peer.get("admitted"), peer.get("duplicates")) for peer in peer_rows if peer["up"]]
     table((_("node"), _("new"), _("again")), rows)
 
 
@@ -82,10 +81,10 @@ def _is_slow(peer: PeerRow) -> bool:
     return 0 < (peer.get("rate") or 0) < SLOW_RATE
 
 
-def _month_table(listed: Sequence[PeerRow]) -> None:
-    """What each link has cost this month, and for what."""
+def _print_month_usage(peer_rows: Sequence[PeerRow]) -> None:
+    """Print the megabytes that each link has carried this month, by purpose."""
     rows: list[tuple[object, ...]] = []
-    used = [peer for peer in listed if any(peer.get("month_bytes", {}).values())]
+    used = [peer for peer in peer_rows if any(peer.get("month_bytes", {}).values())]
     for peer in used:
         parts = [peer["month_bytes"][purpose] for purpose in _PURPOSES]
         kbit_s = round(Decimal(peer["rate"]) / 125, 1) if peer["rate"] else None
@@ -99,8 +98,8 @@ def _month_table(listed: Sequence[PeerRow]) -> None:
         table((_("node"), _("kbit/s"), _("in all"), _("entries"), _("files"), _("comparing"), _("upkeep")), rows)
 
 
-def _program(peer: PeerRow) -> str:
-    """Its version; nothing for a node that is revoked, or may never have run."""
+def _version_text(peer: PeerRow) -> str:
+    """Return a node's version; "" if it is revoked or may never have run."""
     is_known = (peer["heard_ms"] or peer.get("has_run")) and not peer.get("ended")
     return (peer.get("program") or "").removeprefix("hamkor ") if is_known else ""
 
@@ -121,19 +120,19 @@ def _state_word(peer: PeerRow) -> str:
     return _("well") if peer["up"] and peer.get("troubles") is not None else "?"
 
 
-def _remarks(listed: Sequence[PeerRow], answer: PeersAnswer) -> Iterator[str]:
-    """The lines below the table: troubles, what was not taken from a node, and who was refused."""
-    for peer in listed:
+def _remarks(peer_rows: Sequence[PeerRow], answer: PeersAnswer) -> Iterator[str]:
+    """Yield the lines below the table: faults, queues, entries that were refused, and refused connections."""
+    for peer in peer_rows:
         if troubles := peer.get("troubles"):
             text = _("{node}: {troubles}") if peer["up"] else _("{node}, when last heard: {troubles}")
             words = (_(_TROUBLES[word]) if word in _TROUBLES else word for word in troubles)
             yield text.format(node=peer["name"], troubles="; ".join(words))
-    for peer in listed:
+    for peer in peer_rows:
         waiting = peer.get("waiting") or {"entries": 0, "bytes": 0}
         if waiting["entries"] or waiting["bytes"] >= 1000:
             text = _("waiting for {node}: {count} entries, behind {size} KB that are on their way")
             yield text.format(node=peer["name"], count=waiting["entries"], size=waiting["bytes"] // 1000)
-    for peer in listed:
+    for peer in peer_rows:
         if peer["refused"]:
             yield _("not taken from {node}: {counts}").format(node=peer["name"], counts=counts_text(peer["refused"]))
     for stranger in answer.get("strangers") or ():

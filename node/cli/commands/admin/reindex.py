@@ -21,14 +21,13 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `reindex`."""
     runs(parser, reindex, "hamkor reindex")
 
 
 def reindex(session: Session) -> int:
-    """`reindex`: rebuild the search index. After an interruption it resumes."""
+    """Rebuild the search index. After an interruption, the next run resumes."""
     home = session.home
-    if why := why_closed(home.path):  # before the index that is there is gone
+    if why := why_closed(home.path):  # check this before the old index is deleted
         raise LocalError(why)
     if is_alive(home):
         entries, counts = _reindex_running(home)
@@ -44,7 +43,7 @@ def reindex(session: Session) -> int:
 
 
 def _reindex_running(home: Home) -> tuple[int, dict[str, int]]:
-    """The node does it; this waits."""
+    """Have the running node rebuild its index, and wait. Return the number of entries, and the records by type."""
     with open_node(home) as node, ProgressBar() as bar:
         entries = send(node, ReindexRequest())["entries"]
         done = -1
@@ -56,14 +55,15 @@ def _reindex_running(home: Home) -> tuple[int, dict[str, int]]:
 
 
 def _reindex_stopped(home: Home) -> tuple[int, dict[str, int]]:
-    started = home.path / "reindexing"  # exists while the index is being rebuilt
+    """Rebuild a stopped node's index. Return the number of entries, and the records by type ("" for malformed ones)."""
+    marker = home.path / "reindexing"  # exists while the index is being rebuilt
     projection = Projection(home.search_path)
-    if not started.exists():
-        owned_file(started)
+    if not marker.exists():
+        owned_file(marker)
         projection.start_again()
     with open_reader(home) as ledger, ProgressBar() as bar:
         entries = ledger.arrival()
         while projection.catch_up(ledger):
             bar.count(projection.cursor(), entries)
-    started.unlink(missing_ok=True)
+    marker.unlink(missing_ok=True)
     return entries, projection.counts()

@@ -26,13 +26,12 @@ from node.text.i18n import _, spoken
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `run`."""
     runs(parser, run, "hamkor --home /srv/hamkor run", printing=False)
     add_signing(parser)
 
 
 def run(session: Session) -> int:
-    """`run`. Where systemd has started it, `systemctl status` shows why it failed."""
+    """Run the node. If it fails under systemd, the reason is passed on for `systemctl status`."""
     try:
         return _run(session)
     except HamkorError as error:
@@ -67,7 +66,7 @@ def _run(session: Session) -> int:
 
 
 def _unlock_node(session: Session, home: Home) -> tuple[SigningKey, bytes]:
-    """The node's key, and its passphrase."""
+    """Return the node's key and its passphrase, which comes from --passphrase-fd, systemd or a prompt."""
     from keys.errors import KeyFileError
     from keys.keyfile import read_cost
 
@@ -106,9 +105,9 @@ def _passphrase_from_systemd() -> bytes:
 
 
 def _only_error(group: BaseExceptionGroup[BaseException]) -> BaseException:
-    """The error to report from a group of failed tasks: our own if there is one, else the only one."""
-    ours, _ = group.split(HamkorError)
-    found: BaseException = ours or group
-    while isinstance(found, BaseExceptionGroup) and (ours is not None or len(found.exceptions) == 1):
-        found = found.exceptions[0]
-    return found
+    """Return the error to report for a group of failed tasks: a HamkorError, else the only error, else the group."""
+    hamkor_errors, _ = group.split(HamkorError)
+    error: BaseException = hamkor_errors or group
+    while isinstance(error, BaseExceptionGroup) and (hamkor_errors is not None or len(error.exceptions) == 1):
+        error = error.exceptions[0]
+    return error

@@ -1,4 +1,4 @@
-"""`hamkor stick`: take in what is on a stick, and leave on it what other nodes lack."""
+"""`hamkor stick`: import what is on a stick, and write on it what other nodes lack."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
@@ -16,37 +16,39 @@ from node.text.formatting import moment
 from node.text.i18n import _, spoken
 
 _NAMES_MAX: Final = 6
-_FOR_OLDER: Final = "hamkor export FILE --released"
+_EXPORT_FOR_0_1: Final = "hamkor export FILE --released"
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `stick`."""
     runs(parser, stick, "hamkor stick /media/stick")
     parser.add_argument("folder", type=Path, metavar="FOLDER", help=_("the stick, or a folder on it"))
     add_passphrase(parser)
 
 
 def stick(session: Session, *, folder: Path) -> int:
-    """`stick`: exit 1 where something was not taken in or found no room; an error's where nothing could be left."""
+    """Exchange entries with a stick. Exits with 1 if anything was not imported or did not fit.
+
+    If no new file could be written, its error is raised after the summary is printed.
+    """
     result = exchange_with_stick(session, folder)
-    report, pressing = result.report, result.urgent_counts
-    troubles = list(_troubles(report))
+    report, urgent_counts = result.report, result.urgent_counts
+    warnings = list(_warnings(report))
     if session.json:
-        print_json(_answer(report, pressing))
+        print_json(_json_answer(report, urgent_counts))
     else:
-        rows = [(_("took in"), _taken(report, pressing))]
-        rows += [(_("left"), _left(report))] if report.path is not None else []
+        rows = [(_("took in"), _imported_text(report, urgent_counts))]
+        rows += [(_("left"), _written_text(report))] if report.path is not None else []
         rows += [(_("note"), text) for text in _notes(report)]
         rows += [(_("now"), _next_step(report.path, is_here=result.is_on_own_disk))] if report.path is not None else []
-        _say_rows(rows, troubles)
+        _print_rows(rows, warnings)
     if report.failure is not None:
         raise report.failure
-    return StorageError.exit_code if report.store_damage else int(bool(troubles))
+    return StorageError.exit_code if report.store_damage else int(bool(warnings))
 
 
-def _answer(report: StopReport, pressing: Mapping[str, int]) -> dict[str, object]:
+def _json_answer(report: StopReport, urgent_counts: Mapping[str, int]) -> dict[str, object]:
     load = report.load
-    left = {
+    new_file = {
         "file": str(report.path),
         "bytes": report.size_bytes,
         "entries": load.entries,
@@ -62,8 +64,8 @@ def _answer(report: StopReport, pressing: Mapping[str, int]) -> dict[str, object
         **dict.fromkeys(report.stuck, "stuck"),
     }
     return {
-        "took": {"entries": report.entries, "files": report.files, "heard_ms": report.heard, **pressing},
-        "left": None if report.path is None else left,
+        "took": {"entries": report.entries, "files": report.files, "heard_ms": report.heard, **urgent_counts},
+        "left": None if report.path is None else new_file,
         "stays": {str(path): why for path, why in stays.items()},
         "older": report.older,
         "unheard": report.unheard,
@@ -73,30 +75,32 @@ def _answer(report: StopReport, pressing: Mapping[str, int]) -> dict[str, object
     }
 
 
-def _say_rows(rows: Sequence[tuple[str, str]], troubles: Sequence[str]) -> None:
-    """The rows under their labels, and the troubles before the last of several."""
+def _print_rows(rows: Sequence[tuple[str, str]], warnings: Sequence[str]) -> None:
+    """Print (label, text) rows in two columns. The warnings go before the last row, but never first."""
     label = _("warning")
     width = max(len(name) for name in (label, *(name for name, _text in rows))) + 3
     lines = [hanging(name.ljust(width), text, width) for name, text in rows]
-    at = max(1, len(lines) - 1)
-    lines[at:at] = [hanging(label.ljust(width), text, width, red) for text in troubles]
+    position = max(1, len(lines) - 1)
+    lines[position:position] = [hanging(label.ljust(width), text, width, red) for text in warnings]
     say_lines(line for row in lines for line in row)
 
 
-def _taken(report: StopReport, pressing: Mapping[str, int]) -> str:
-    text = _amount(report.entries, report.files) or _("nothing new")
+def _imported_text(report: StopReport, urgent_counts: Mapping[str, int]) -> str:
+    """Describe what was imported, from which nodes, and what in it is urgent."""
+    text = _amount_text(report.entries, report.files) or _("nothing new")
     if report.heard:
         time = moment(max(report.heard.values()), wall_ms())
-        text += "; " + _("from {nodes}, as of {time}").format(nodes=_names(sorted(report.heard)), time=time)
-    words = {"alerts": _("alerts: {count}"), "questions": _("questions: {count}"), "answers": _("answers: {count}")}
-    counts = ", ".join(words[name].format(count=count) for name, count in pressing.items() if count)
+        text += "; " + _("from {nodes}, as of {time}").format(nodes=_names_text(sorted(report.heard)), time=time)
+    templates = {"alerts": _("alerts: {count}"), "questions": _("questions: {count}"), "answers": _("answers: {count}")}
+    counts = ", ".join(templates[name].format(count=count) for name, count in urgent_counts.items() if count)
     return f"{text}. " + _("For you: {counts}. Read them: hamkor news").format(counts=counts) if counts else text
 
 
-def _left(report: StopReport) -> str:
-    amount, size_kib = _amount(report.load.entries, report.load.files), report.size_bytes >> 10
+def _written_text(report: StopReport) -> str:
+    """Describe the new file: what it holds, for which nodes, and its size."""
+    amount, size_kib = _amount_text(report.load.entries, report.load.files), report.size_bytes >> 10
     if amount:
-        text = _("{amount}; for {nodes}").format(amount=amount, nodes=_names(report.lacking))
+        text = _("{amount}; for {nodes}").format(amount=amount, nodes=_names_text(report.lacking))
     else:
         text = _("only a note of what this node holds")
     size = _("{count} KB").format(count=size_kib) if size_kib < 10_240 else _("{count} MB").format(count=size_kib >> 10)
@@ -115,13 +119,14 @@ def _notes(report: StopReport) -> Iterator[str]:
         yield text.format(count=report.load.files_elsewhere)
     if report.older:
         text = _("{nodes}: an older hamkor runs there, which cannot read this. Hand over a bundle: {command}")
-        yield text.format(nodes=_names(report.older), command=_FOR_OLDER)
+        yield text.format(nodes=_names_text(report.older), command=_EXPORT_FOR_0_1)
     if report.unheard:
         text = _("{nodes}: not heard yet. An older hamkor cannot read this, and needs a bundle: {command}")
-        yield text.format(nodes=_names(report.unheard), command=_FOR_OLDER)
+        yield text.format(nodes=_names_text(report.unheard), command=_EXPORT_FOR_0_1)
 
 
-def _troubles(report: StopReport) -> Iterator[str]:
+def _warnings(report: StopReport) -> Iterator[str]:
+    """Yield a sentence for each thing that went wrong at the stop."""
     for path in report.closed:
         yield _(
             "{file} does not open here, and stays. It is of another network, or its writer did not count this node, "
@@ -143,15 +148,17 @@ def _troubles(report: StopReport) -> Iterator[str]:
         yield _("no receipts go with this stick: {why}").format(why=spoken(report.no_receipts))
     if report.load.is_cut:
         text = _("no room for the rest ({amount}): it goes with a later stick, or a larger one")
-        yield text.format(amount=_amount(report.load.entries_over, report.load.files_over))
+        yield text.format(amount=_amount_text(report.load.entries_over, report.load.files_over))
     yield from (notice.text for notice in damage_notices(report.store_damage, report.path))
 
 
-def _amount(entries: int, files: int) -> str:
+def _amount_text(entries: int, files: int) -> str:
+    """Return "entries: N, files: M", without any count that is 0."""
     counts = ((_("entries: {count}"), entries), (_("files: {count}"), files))
     return ", ".join(text.format(count=count) for text, count in counts if count)
 
 
-def _names(names: Sequence[str]) -> str:
+def _names_text(names: Sequence[str]) -> str:
+    """Join the first few names, and say how many more there are."""
     first, rest = ", ".join(names[:_NAMES_MAX]), len(names) - _NAMES_MAX
     return f"{first} {_('and {count} more').format(count=rest)}" if rest > 0 else first

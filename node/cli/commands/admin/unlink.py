@@ -9,14 +9,12 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `unlink`."""
     runs(parser, unlink, "hamkor unlink scc")
     parser.add_argument("agency")
     parser.add_argument("--undo", action="store_true", help=_("link with them again"))
 
 
 def unlink(session: Session, *, agency: str, undo: bool) -> int:
-    """`unlink`."""
     answer = send(session, UnlinkRequest(agency=agency, undo=undo))
     if session.json:
         print_json(answer)

@@ -24,7 +24,6 @@ from node.text.i18n import _, language
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `report`."""
     runs(parser, report, _("hamkor report last month"))
     text = _("a period, and words as for find; the annex lists seizures, or what type: names")
     list_of(parser, "words", str, "QUERY", nargs="*", text=text)
@@ -38,8 +37,8 @@ def declare(parser: Parser) -> None:
 
 
 def report(session: Session, *, words: list[str], output: Path | None, sealed: bool = False, full: bool = False) -> int:
-    """`report`: one HTML file that needs nothing else."""
-    is_new, output = output is None, output or _free_name()
+    """Write the report as one self-contained HTML file, and print a summary of it."""
+    is_new, output = output is None, output or _unused_file_name()
     check_target(output)
     query = _ask_period() if not words and can_ask() and not session.json else " ".join(words)
     content = gather_report(session, query, sealed=sealed, full=full)
@@ -72,13 +71,13 @@ def report(session: Session, *, words: list[str], output: Path | None, sealed: b
     return 0
 
 
-def _free_name() -> Path:
+def _unused_file_name() -> Path:
     stem = f"report-{when(wall_ms()).replace(' ', '-').replace(':', '')}"
     return next(path for path in numbered_paths(Path(stem), ".html") if not path.exists())
 
 
 def _ask_period() -> str:
-    """The words of a period, chosen or typed; "" for all time."""
+    """Ask for a period, and return it as the words of a query; "" for all time."""
     offered = (_("this month"), _("last month"), _("last week"), _("this year"), _("all time"))
     note(_("For which period? Type a number, or say it: December, 2025, from 1 to 15 March"))
     note("  " + "  ".join(f"{number} {words}" for number, words in enumerate(offered, 1)))
