@@ -157,8 +157,10 @@ def _summary_html(audit: Mapping[str, Any]) -> str:
     faults = sum(int(source["fault_count"]) for source in sources if "damaged" not in source)
     faults += int(audit["fault_count"]) if "sources" in audit else 0
     damaged = [str(source["source"]) for source in sources if "damaged" in source]
-    reasons = [f"{_('faults')}: {faults}"] if faults else [] if damaged else [_("No fault was found.")]
-    reasons += [_("damaged in transit, get them again: {names}").format(names=", ".join(damaged))] if damaged else []
+    reasons = [f"{_('faults')}: {faults}"] if faults else []
+    if damaged:
+        reasons.append(_("damaged in transit, get them again: {names}").format(names=", ".join(damaged)))
+    reasons = reasons or [_("No fault was found.")]
     return f"<strong>{_escaped(verdict_text(audit))}</strong> · {_escaped('; '.join(reasons))}"
 
 
@@ -220,11 +222,7 @@ def group_by_kind(findings: Sequence[Mapping[str, Any]]) -> list[tuple[str, list
     def rank(finding: Mapping[str, Any]) -> tuple[int, str]:
         return order.get(str(finding["kind"]), len(order)), str(finding["kind"])
 
-    return [
-        (str(group[0]["kind"]), group)
-        for _, members in groupby(sorted(findings, key=rank), rank)
-        for group in [[*members]]
-    ]
+    return [(kind, list(group)) for (_position, kind), group in groupby(sorted(findings, key=rank), rank)]
 
 
 def _csv_cell(value: object) -> object:

@@ -98,7 +98,7 @@ class ReportContent(TypedDict):
     entries: int
     records: list[ReportRecord]
     records_total: int  # including those beyond the list's limit
-    found: int  # records of any type that match
+    match_count: int  # records of any type that match
     cut: str  # a sentence that says so if the list is incomplete
     regions: dict[str, ReportTotals]
     substances: list[SubstanceTotals]

@@ -337,17 +337,10 @@ def _signers_table(view: Mapping[str, Any], _: Translate) -> str:
             )
             lines.append(" – ".join(text for text in (last, ended["reason"]) if text))
         rows.append((escaped(who(person, _)), f"<code>{person['key']}</code>", escaped("\n".join(lines))))
-    decided = _("The council decided: {change} ({names})")
-    notes_html = "".join(
-        '<p class="note">'
-        f"{escaped(decided.format(change=decision['change'], names=', '.join(decision['agencies'])))}</p>"
-        for decision in view["council"]
-    )
-    certified = _("Nodes that {agency} has certified: {names}")
-    notes_html += "".join(
-        f'<p class="note">{escaped(certified.format(agency=agency, names=", ".join(names)))}</p>'
-        for agency, names in sorted(nodes.items())
-    )
+    decided, certified = _("The council decided: {change} ({names})"), _("Nodes that {agency} has certified: {names}")
+    notes = [decided.format(change=act["change"], names=", ".join(act["agencies"])) for act in view["council"]]
+    notes += [certified.format(agency=agency, names=", ".join(names)) for agency, names in sorted(nodes.items())]
+    notes_html = "".join(f'<p class="note">{escaped(text)}</p>' for text in notes)
     return table((_("who"), _("key"), _("authority, up to the charter")), rows, ("", "", "w")) + notes_html
 
 

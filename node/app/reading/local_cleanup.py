@@ -30,7 +30,8 @@ def note_subjects(session: Session, query: str, hits: Sequence[Mapping[str, Any]
     if session.past is not None:
         return
     home, seen_path = session.home, own_file(session, "seen")
-    saved, seen = [name for name, words in read_own(home.searches_path).items() if words == query], read_own(seen_path)
+    saved = [name for name, words in read_own(home.searches_path).items() if words == query]
+    seen = read_own(seen_path)
     if not saved and "plate" not in seen:
         return
     from ledger.search.language.selectors import plate_key

@@ -51,16 +51,19 @@ def write_bundle(
     `whole`, see `Ledger.run`. Memory: one frame.
     """
     writer = BundleWriter(put, ledger.network_id)
-    rank = {"agency": 0, "admin": 1}
-    standing_of = ledger.authority.of
+
+    def certifiers_first(key: PublicKey) -> tuple[int, PublicKey]:
+        standing = ledger.authority.of(key)
+        return {"agency": 0, "admin": 1}.get(standing.rank, 2) if standing else 3, key
+
     count = frame_number = 0
-    for key in sorted(
-        logs, key=lambda log_key: (rank.get(owner.rank, 2) if (owner := standing_of(log_key)) else 3, log_key)
-    ):
+    for key in sorted(logs, key=certifiers_first):
         first = logs[key]
         while run := ledger.run(key, first, ledger.heads.get(key).size, whole=whole):
             writer.add(Frame(frame_number, encode_frame([run], compress=False)))
-            count, frame_number, first = count + len(run.rows), frame_number + 1, run.end
+            count += len(run.rows)
+            frame_number += 1
+            first = run.end
     for key, _seq, proof in ledger.forks():
         if key in logs:
             writer.add(proof)

@@ -51,7 +51,7 @@ def gather_report(session: Session, words: str, *, sealed: bool, full: bool) -> 
         rfis = send(node, RfisRequest(due=True, **scope))["rows"] if full else []
         doubles = stats["region"]  # an older node sends none of the keys that `twins` adds
         repeated_ids = set(doubles.get("repeated", ()))
-        found_count = len(search["hits"] if full else _counted_matches(search["hits"], repeated_ids))
+        match_count = len(search["hits"] if full else _counted_matches(search["hits"], repeated_ids))
         if not full and not query.types:
             search = _only_seizures(search, node, words, scope)
         matches = search["hits"]
@@ -80,7 +80,7 @@ def gather_report(session: Session, words: str, *, sealed: bool, full: bool) -> 
         "entries": status["entries"],
         "records": [_record_row(match, titles, readers, doubtful_ids) for match in listed],
         "records_total": total,
-        "found": found_count,
+        "match_count": match_count,
         "cut": cut,
         "regions": _region_totals(stats["region"]["rows"]),
         "substances": [

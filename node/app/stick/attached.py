@@ -40,7 +40,9 @@ def note_holders(ledger: Ledger, store: FileStore, attached: Attached, words: It
     }
     for word in words:
         holding, wants = word.holding(), hashes_in(word.wants)
-        for list_hash in only_here - wants if len(wants) < STICK_FILES_MAX else ():  # a full list may be incomplete
+        if len(wants) >= STICK_FILES_MAX:
+            continue  # a full list may be incomplete
+        for list_hash in only_here - wants:
             key, seq = attached[list_hash]
             if seq < holding.get(key, (0, b""))[0]:
                 store.note_holder(list_hash, word.node)

@@ -41,7 +41,7 @@ class Intake:
     """One file on the stick, and what became of it."""
 
     path: Path
-    opened: OpenedStick
+    stick_file: OpenedStick
     entries: int = 0  # new here
     files: int = 0
     damage: str = ""  # what is wrong with the file
@@ -51,7 +51,7 @@ class Intake:
     def parts(self) -> Iterator[tuple[int, bytes]]:
         """Yield the kind and content of each part. At any damage, note it and stop."""
         try:
-            yield from self.opened.parts()
+            yield from self.stick_file.parts()
         except FormatError as error:
             self.damage = error.told
         except OSError as error:

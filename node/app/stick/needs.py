@@ -82,11 +82,13 @@ class Needs:
         word, checkpoint = self.words.get(node), None
         with suppress(FormatError, StorageError), self._ledger.storage.read() as view:  # an audit reports these
             checkpoint = latest(view, node)
-        if checkpoint is None or (
-            word is not None and (checkpoint.seq < word.signed or checkpoint.time_ms <= word.time_ms)
+        if word is not None and (
+            checkpoint is None or checkpoint.seq < word.signed or checkpoint.time_ms <= word.time_ms
         ):
-            self.unknown |= {node} if word is None else set()
-            return {} if word is None else word.holding()
+            return word.holding()
+        if checkpoint is None:
+            self.unknown.add(node)
+            return {}
         holding = {key: (size, (entry_id or b"")[:PRINT_BYTES]) for key, (size, entry_id) in checkpoint.state.items()}
         own_head = self._ledger.heads.get(node)  # it has all that it wrote, including the checkpoint
         return holding | {node: (own_head.size, (own_head.id or b"")[:PRINT_BYTES])}

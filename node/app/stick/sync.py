@@ -63,12 +63,14 @@ class StopReport:
     arrival: int = 0  # of the first entry that came
     entries: int = 0  # new here
     files: int = 0
-    heard: dict[str, int] = field(default_factory=dict)  # nodes with a new word -> its time
+    heard_ms: dict[str, int] = field(default_factory=dict)  # nodes with a new word -> its time
     is_behind: bool = False  # others hold more of this node's own log
     no_receipts: str = ""  # why none were written
     closed: list[Path] = field(default_factory=list)  # files without a box for this node
     damaged: dict[Path, str] = field(default_factory=dict)  # files that stay -> what is wrong
-    kept: dict[Path, set[str]] = field(default_factory=dict)  # files that stay for others -> `Intake.left_out`
+    kept_for_others: dict[Path, set[str]] = field(
+        default_factory=dict
+    )  # files that stay for others -> `Intake.left_out`
     stuck: dict[Path, str] = field(default_factory=dict)  # files that could not be deleted -> why
     path: Path | None = None  # the new file
     size_bytes: int = 0
@@ -179,7 +181,7 @@ class Stop:
             for intake in intakes:
                 self._record_outcome(intake, ledger)
             new_words = [word for node, word in words.others().items() if word != earlier_words.get(node)]
-            report.heard = {ledger.authority.standings[word.node].name: word.time_ms for word in new_words}
+            report.heard_ms = {ledger.authority.standings[word.node].name: word.time_ms for word in new_words}
             report.is_behind = words.own_log_size() > ledger.heads.get(self._me).size
             may_sign = has_met(ledger, self._me, words, new_words, awaited=is_awaited(home))
             request = words_request(ledger, words.others(), met=may_sign)
@@ -209,7 +211,7 @@ class Stop:
         elif intake.damage:
             report.damaged[intake.path] = intake.damage
         else:
-            report.kept[intake.path] = intake.left_out
+            report.kept_for_others[intake.path] = intake.left_out
 
     def _report_to_node(self, request: StickRequest) -> None:
         """Have the node note the words and write its receipts.

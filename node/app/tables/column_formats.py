@@ -72,7 +72,8 @@ class Column:
 
     def __post_init__(self) -> None:
         """Start with every format, unless the map gives one."""
-        self.ways = {self.said} if self.said else {".", ","} if self.kind == "number" else {"dmy", "mdy"}
+        all_formats = {".", ","} if self.kind == "number" else set(ORDERS)
+        self.ways = {self.said} if self.said else all_formats
 
     def see(self, text: str) -> None:
         """Drop the formats that do not fit this value. A value that fits no format is ignored."""
@@ -146,7 +147,9 @@ class Column:
         if self.spans is None and len(readings) > 1 and can_ask():
             question = _("{text}: which is it?").format(text=f"{self.name}: {text}")
             self.spans = choose(f"{question} {_('The answer applies to the whole column.')}", readings) == 0
-        return span[1] if self.spans else readings[-1] if readings and self.spans is False else text
+        if self.spans:
+            return span[1]
+        return readings[-1] if readings and self.spans is False else text
 
     def _date_readings(self, text: str) -> dict[str, str]:
         """Return a date such as 03/04/2026 in ISO form, under each order of day and month that still fits."""

@@ -25,7 +25,7 @@ import re
 import tomllib
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from dataclasses import field as made
+from dataclasses import field as dataclass_field
 from pathlib import Path
 from typing import Any, Final
 
@@ -58,7 +58,7 @@ class FieldSource:
     field: str
     columns: tuple[str, ...] = ()
     value: str = ""
-    values: Mapping[str, str] = made(default_factory=dict)
+    values: Mapping[str, str] = dataclass_field(default_factory=dict)
     default: str = ""
     joined: str = " "
     split: str = ""
@@ -77,7 +77,7 @@ class Map:
     """A column map with its options. `name` is its file's name, for messages."""
 
     sources: tuple[FieldSource, ...]
-    options: Mapping[str, Any] = made(default_factory=dict)
+    options: Mapping[str, Any] = dataclass_field(default_factory=dict)
     name: str = ""
 
     def option(self, name: str) -> str:
@@ -109,16 +109,22 @@ def parse_map(text: str, name: str) -> Map:
     fields, options = document.get("fields"), document.get("options", {})
     if not isinstance(fields, dict) or not fields or set(document) - {"fields", "options"}:
         raise UsageError('{file} has a table [fields]: FIELD = "COLUMN", and may have [options]', file=name)
-    has_wrong_option = not isinstance(options, dict) or [
-        option for option, value in options.items() if option not in _OPTIONS or not isinstance(value, _OPTIONS[option])
-    ]
-    if has_wrong_option or options.get("decimal", ".") not in (".", ",") or options.get("dates", "dmy") not in ORDERS:
+    if not _are_valid_options(options):
         raise UsageError("{file}: [options] may have: {names}", file=name, names=", ".join(_OPTIONS))
     sources = {field_name: _parse_source(name, field_name, definition) for field_name, definition in fields.items()}
     for source in [source for source in sources.values() if source.grams]:
         unit = source.field.removesuffix("amount") + "unit"
         sources[unit] = FieldSource(unit, value="kg")
     return Map(tuple(sources.values()), options, name)
+
+
+def _are_valid_options(options: object) -> bool:
+    return (
+        isinstance(options, dict)
+        and all(name in _OPTIONS and isinstance(setting, _OPTIONS[name]) for name, setting in options.items())
+        and options.get("decimal", ".") in (".", ",")
+        and options.get("dates", "dmy") in ORDERS
+    )
 
 
 def _parse_source(file: str, name: str, definition: object) -> FieldSource:
@@ -142,7 +148,8 @@ def _parse_source(file: str, name: str, definition: object) -> FieldSource:
             and all(isinstance(text, str) for text in (*columns, *texts, separator))
         ):
             value_map = {str(cell): str(value) for cell, value in values.items()}
-            return FieldSource(name, tuple(columns), texts[0], value_map, texts[1], separator, texts[2], texts[3])
+            constant, default, split, grams = texts
+            return FieldSource(name, tuple(columns), constant, value_map, default, separator, split, grams)
     raise UsageError(
         '{file}: {field} is "COLUMN", or a table with column, values, default, or with value alone',
         file=file,

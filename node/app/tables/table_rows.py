@@ -57,12 +57,12 @@ class _FieldPlan:
     """How to read one field: the indexes of its columns, and their format."""
 
     source: FieldSource
-    places: tuple[int, ...]
+    indexes: tuple[int, ...]
     column: Column | None = None
-    many: bool = False  # the field is a list of texts
-    coded: bool = False  # those texts contain no commas, so a comma separates them
-    beside: str = ""  # the field that keeps the cell's original text
-    words: bool = False  # it names a drug, for which "unknown" is a real value
+    is_list: bool = False  # the field is a list of texts
+    has_codes: bool = False  # those texts contain no commas, so a comma separates them
+    original_field: str = ""  # the field that keeps the cell's original text
+    is_substance: bool = False  # it names a drug, for which "unknown" is a real value
     grams: "_FieldPlan | None" = None  # the column with the grams of a weight in kilograms
     is_copied: bool = False  # it is the text of one column, which the map does not change
 
@@ -131,14 +131,19 @@ class Table:
         self._plans = [self._field_plan(source) for source in found.sources]
         self._plans_0_1 = {f"{quoted(plan.source.field)}: ": plan for plan in sorted(self._plans, key=_field_name)}
         self._all_plans = [*self._plans, *(plan.grams for plan in self._plans if plan.grams)]
-        self._width = 1 + max((index for plan in self._plans for index in plan.places), default=0)
+        self._width = 1 + max((index for plan in self._plans for index in plan.indexes), default=0)
         self._key_column = self._required_column(found.option("key")) if found.option("key") else None
         self._group_column = self._required_column(found.option("group")) if found.option("group") else None
         self._row_id_column = self._column_index(FROM)
         self._repeats, self._repeats_0_1 = _RepeatCounter(), _RepeatCounter()
-        self.rows, self.total = 0, 0  # total: the line of a row of totals, which is skipped
+        self.rows = 0
+        self.total = 0  # the line of a row of totals, which is skipped
         self._blank_columns = {index for index, name in enumerate(self.names) if not name.strip()}
-        columns = [(plan.places[0], plan.column) for plan in self._all_plans if plan.column is not None]
+        self._scan()
+
+    def _scan(self) -> None:
+        """Read all rows once, to count them and to find repeated rows, blank columns and each column's format."""
+        columns = [(plan.indexes[0], plan.column) for plan in self._all_plans if plan.column is not None]
         last: Row | None = None
         for row in self._data_rows():
             self.rows += 1
@@ -146,7 +151,7 @@ class Table:
             if self._blank_columns:
                 self._blank_columns = {index for index in self._blank_columns if not self._cell(row, index)}
             self._repeats.note(self._row_identity(row))
-            if by_0_1:
+            if self._by_0_1:
                 self._repeats_0_1.note(self._texts_0_1(row))
             for index, column in columns:
                 if not is_empty(text := self._cell(row, index)):
@@ -162,7 +167,7 @@ class Table:
 
     def place_of(self, field_name: str) -> int | None:
         """Return the index of the column from which a field is read, or None."""
-        indexes = [index for plan in self._plans if plan.source.field == field_name for index in plan.places]
+        indexes = [index for plan in self._plans if plan.source.field == field_name for index in plan.indexes]
         return next((index for index in indexes if index < len(self.names)), None)
 
     def unread(self) -> list[int]:
@@ -170,7 +175,7 @@ class Table:
         read_columns = {
             self._key_column,
             self._group_column,
-            *(index for plan in self._all_plans for index in plan.places),
+            *(index for plan in self._all_plans for index in plan.indexes),
         }
         ignored = {same_name(str(name)) for name in self.map.options.get("ignore", ())}
         return [
@@ -308,15 +313,15 @@ class Table:
                         put_field(fields, plan.source.field, weight)
                 elif value := self._field_value(plan, row):
                     put_field(fields, plan.source.field, value)
-                    if plan.beside and (original := self._original_text(plan, row, value)):
-                        put_field(fields, plan.beside, original)
+                    if plan.original_field and (original := self._original_text(plan, row, value)):
+                        put_field(fields, plan.original_field, original)
         except UsageError as error:
             return Brought(row.line, row.cells, problem=spoken(error.told), known_as=known_as)
         return Brought(row.line, row.cells, fields, known_as=known_as, before=self._import_id_0_1(row))
 
     def _original_text(self, plan: _FieldPlan, row: Row, value: Value) -> str:
         """Return the cell's original text if a code or a date replaced it; otherwise ""."""
-        original = self._cell(row, plan.places[0])
+        original = self._cell(row, plan.indexes[0])
         if plan.column is not None:
             return (
                 original
@@ -329,17 +334,17 @@ class Table:
         """Return a row's value for a field; "" if it has none."""
         source = plan.source
         if plan.is_copied:
-            text, has_value = self._cell(row, plan.places[0]), True
+            text, has_value = self._cell(row, plan.indexes[0]), True
             if _is_placeholder(text, plan):
                 return ""
         else:
-            texts = [self._cell(row, index) for index in plan.places]
+            texts = [self._cell(row, index) for index in plan.indexes]
             values = [text if text in source.values or not _is_placeholder(text, plan) else "" for text in texts]
             text, has_value = source.of(values), any(values)
         if plan.column is not None and text and has_value:
             return plan.column.read(text)
-        if plan.many and text:
-            parts = _splitter(source.split or (",;" if plan.coded else ";")).split(text)
+        if plan.is_list and text:
+            parts = _splitter(source.split or (",;" if plan.has_codes else ";")).split(text)
             return [part for part in map(str.strip, parts) if not is_empty(part)]
         return text
 
@@ -366,7 +371,7 @@ class Table:
         cells = [*map(str.strip, row.cells), *[""] * (self._width - len(row.cells))]
         return tuple(
             [
-                cells[plan.places[0]] if plan.is_copied else plan.source.of([cells[index] for index in plan.places])
+                cells[plan.indexes[0]] if plan.is_copied else plan.source.of([cells[index] for index in plan.indexes])
                 for plan in self._plans_0_1.values()
             ]
         )
@@ -411,7 +416,7 @@ def _combine_weight(kilograms: Value, grams: Value) -> str:
 
 def _is_placeholder(text: str, plan: _FieldPlan) -> bool:
     """Return whether a cell is a placeholder for no value. For a drug, "unknown" is a real value."""
-    return text in ("", "-", "—", "–", "?") if plan.words else is_empty(text)
+    return text in ("", "-", "—", "–", "?") if plan.is_substance else is_empty(text)
 
 
 def _merge_group(first: Brought, later: Brought) -> Brought:

@@ -60,11 +60,11 @@ def _json_answer(report: StopReport, urgent_counts: Mapping[str, int]) -> dict[s
     stays = {
         **dict.fromkeys(report.closed, "closed"),
         **dict.fromkeys(report.damaged, "damaged"),
-        **dict.fromkeys(report.kept, "kept"),
+        **dict.fromkeys(report.kept_for_others, "kept"),
         **dict.fromkeys(report.stuck, "stuck"),
     }
     return {
-        "took": {"entries": report.entries, "files": report.files, "heard_ms": report.heard, **urgent_counts},
+        "took": {"entries": report.entries, "files": report.files, "heard_ms": report.heard_ms, **urgent_counts},
         "left": None if report.path is None else new_file,
         "stays": {str(path): why for path, why in stays.items()},
         "older": report.older,
@@ -88,9 +88,9 @@ def _print_rows(rows: Sequence[tuple[str, str]], warnings: Sequence[str]) -> Non
 def _imported_text(report: StopReport, urgent_counts: Mapping[str, int]) -> str:
     """Describe what was imported, from which nodes, and what in it is urgent."""
     text = _amount_text(report.entries, report.files) or _("nothing new")
-    if report.heard:
-        time = moment(max(report.heard.values()), wall_ms())
-        text += "; " + _("from {nodes}, as of {time}").format(nodes=_names_text(sorted(report.heard)), time=time)
+    if report.heard_ms:
+        time = moment(max(report.heard_ms.values()), wall_ms())
+        text += "; " + _("from {nodes}, as of {time}").format(nodes=_names_text(sorted(report.heard_ms)), time=time)
     templates = {"alerts": _("alerts: {count}"), "questions": _("questions: {count}"), "answers": _("answers: {count}")}
     counts = ", ".join(templates[name].format(count=count) for name, count in urgent_counts.items() if count)
     return f"{text}. " + _("For you: {counts}. Read them: hamkor news").format(counts=counts) if counts else text
@@ -135,7 +135,7 @@ def _warnings(report: StopReport) -> Iterator[str]:
     for path, why in report.damaged.items():
         text = _("{file} is damaged: {why}. It stays; you may delete it. What is missing comes with the next stick")
         yield text.format(file=path.name, why=spoken(why))
-    for path, reasons in report.kept.items():
+    for path, reasons in report.kept_for_others.items():
         if reasons == {"gap"}:
             text = _("{file} stays for others: this node lacks earlier entries. They come with the next stick")
         else:

@@ -50,13 +50,13 @@ def report(session: Session, *, words: list[str], output: Path | None, sealed: b
     except OSError as error:
         raise LocalError("{file} cannot be written: {why}", file=output, why=error) from None
     if session.json:
-        print_json({"file": str(output), "records": content["found"]})
+        print_json({"file": str(output), "records": content["match_count"]})
         return 0
     is_paper_seen = sys.stdout.isatty() and not full
     say(
         "\n".join(paper_lines(content))
         if is_paper_seen
-        else _("{file}: {count} records").format(file=output, count=content["found"])
+        else _("{file}: {count} records").format(file=output, count=content["match_count"])
     )
     tell_masked(content["masked"])
     if content["cut"]:
