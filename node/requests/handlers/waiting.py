@@ -3,15 +3,19 @@
 The index knows which records are open, so the oldest of them is found behind any number of newer ones.
 """
 
-from collections.abc import Iterable, Mapping
-from typing import Any, Final
+from collections.abc import Iterable
+from typing import Final, cast
 
 from ledger.records.field_values import names
 from ledger.search.language.folding import fold
+from node.api.calls.rows import RecordRow
 from node.api.calls.teamwork import (
+    AlertRow,
     CustodyStep,
+    ExhibitRow,
     ProgressAnswer,
     ProgressRequest,
+    RfiRow,
     WaitingAnswer,
     WaitingRequest,
     WaitingRow,
@@ -57,14 +61,14 @@ def progress(sources: Sources, request: ProgressRequest) -> ProgressAnswer:
     return {"rows": [{"id": row["id"], "time_ms": row["time_ms"], "units": row["units"]} for row in rows]}
 
 
-def units_owing(row: Mapping[str, Any], *, marked_too: bool = True) -> list[str]:
-    """Return the units that still have to answer a question or acknowledge an alert.
+def units_owing(row: RecordRow, *, marked_too: bool = True) -> list[str]:
+    """Return the units that still have to answer a question or acknowledge an alert, given its row on a board.
 
     No unit has to acknowledge an expired alert, or one whose cancellation or update was sent to it. Without
     `marked_too`, the content of marked records is not used to decide that.
     """
     if row["type"] == "rfi":
-        return [unit["unit"] for unit in row["units"] if unit["state"] not in ("replied", "refused")]
+        return [unit["unit"] for unit in cast("RfiRow", row)["units"] if unit["state"] not in ("replied", "refused")]
     if row.get("ended_ms") and (marked_too or not row["marked"]):
         return []
     relieved = {
@@ -74,21 +78,22 @@ def units_owing(row: Mapping[str, Any], *, marked_too: bool = True) -> list[str]
         if not later.get("masked")  # a masked alert does not say which one it ends, so that one stays in view
         for unit in later["to"]
     }
-    return [unit["unit"] for unit in row["units"] if unit["acknowledged_ms"] is None and unit["unit"] not in relieved]
+    units = cast("AlertRow", row)["units"]
+    return [unit["unit"] for unit in units if unit["acknowledged_ms"] is None and unit["unit"] not in relieved]
 
 
-def pending_gives(row: Mapping[str, Any]) -> list[CustodyStep]:
+def pending_gives(row: ExhibitRow) -> list[CustodyStep]:
     """Return the steps by which an exhibit was given and that nobody has taken yet."""
     return [move["give"] for move in row.get("moves") or () if move["take"] is None]
 
 
-def given_to(row: Mapping[str, Any], takers: Iterable[str]) -> list[CustodyStep]:
+def given_to(row: ExhibitRow, takers: Iterable[str]) -> list[CustodyStep]:
     """Return the pending steps by which an exhibit was given to one of these units or officers."""
     folded_takers = {fold(name) for name in takers if name}
     return [give for give in pending_gives(row) if fold(str(give.get("to"))) in folded_takers]
 
 
-def holder(row: Mapping[str, Any]) -> str:
+def holder(row: ExhibitRow) -> str:
     """Return the unit that has an exhibit, according to the last handover that both sides recorded."""
-    completed = [move for move in row["moves"] or () if move["take"] is not None]
+    completed = [move for move in row["moves"] if move["take"] is not None]
     return str(completed[-1]["give"].get("to") if completed else row["author"]["unit"])
