@@ -3,37 +3,47 @@
 from collections.abc import Mapping
 from typing import Any, Final
 
+from node.text.audience import notice_text
 from node.text.i18n import _
 from node.text.labels import item_text
+from node.text.notices import Notice
 
-_SHOWN_MAX: Final = 5
+_LISTED_MAX: Final = 5
+
+
+def uncounted_notices(stats: Mapping[str, Any]) -> list[Notice]:
+    """Name the drugs that are not counted, report by report, with the command that gets them counted."""
+    text = _("NOT COUNTED: {drugs}. Report {report} names it, but this joint seizure is counted by report {counted}.")
+    advice = _("An officer of {agency} can add it: hamkor fix {counted}")
+    rows = stats.get("uncounted", [])
+    notices = [
+        Notice(text.format(drugs=", ".join(map(item_text, row["items"])), **row), advice.format(**row))
+        for row in rows[:_LISTED_MAX]
+    ]
+    return [*notices, *map(Notice, _count_unlisted(len(rows)) + _describe_uncompared(stats))]
 
 
 def uncounted_lines(stats: Mapping[str, Any]) -> list[str]:
-    """For a screen: each report's drugs, with the command that gets them counted."""
-    text = _(
-        "NOT COUNTED: {drugs}. Report {report} names it, but this joint seizure is counted by report {counted}. "
-        "An officer of {agency} can add it: hamkor fix {counted}"
-    )
-    lines = [text.format(drugs=", ".join(map(item_text, row["items"])), **row) for row in stats.get("uncounted", ())]
-    return _cut(lines) + _uncompared(stats)
+    """Return `uncounted_notices` as lines of text."""
+    return [notice_text(notice) for notice in uncounted_notices(stats)]
 
 
 def uncounted_notes(stats: Mapping[str, Any]) -> list[str]:
-    """The same for paper, which has no ids."""
+    """Name the drugs that are not counted, for a printed report, which has no ids."""
     text = _(
         "Not counted, because only the second report of a joint seizure names it: {drugs}. "
         "The agency that counts the seizure should add it to its report."
     )
-    drugs = [item_text(item) for row in stats.get("uncounted", ()) for item in row["items"]]
-    return ([text.format(drugs=", ".join(_cut(drugs)))] if drugs else []) + _uncompared(stats)
+    drugs = [item_text(drug) for row in stats.get("uncounted", ()) for drug in row["items"]]
+    listing = ", ".join(drugs[:_LISTED_MAX] + _count_unlisted(len(drugs)))
+    return ([text.format(drugs=listing)] if drugs else []) + _describe_uncompared(stats)
 
 
-def _uncompared(stats: Mapping[str, Any]) -> list[str]:
+def _describe_uncompared(stats: Mapping[str, Any]) -> list[str]:
     text = _("Sealed second reports: {count}. Their drugs count only if the unsealed report names them, too.")
     return [text.format(count=stats["uncompared"])] if stats.get("uncompared") else []
 
 
-def _cut(texts: list[str]) -> list[str]:
-    rest = len(texts) - _SHOWN_MAX
-    return [*texts[:_SHOWN_MAX], _("and {count} more").format(count=rest)] if rest > 0 else texts
+def _count_unlisted(total: int) -> list[str]:
+    """Return "and N more" if a list of `total` things was cut."""
+    return [_("and {count} more").format(count=total - _LISTED_MAX)] if total > _LISTED_MAX else []

@@ -5,6 +5,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
 from keys.translatable import joined
+from node.text.audience import audience
 from node.text.i18n import _, spoken
 from protocol.zone import written
 
@@ -13,14 +14,11 @@ if TYPE_CHECKING:
 
 
 def when(time_ms: "Value") -> str:
-    """A time in Uzbekistan's zone, to the minute; see `tell_zone`."""
+    """Format a time in Uzbekistan's zone, to the minute. Anything but a number is "never"."""
     if not isinstance(time_ms, int):
         return _("never")
-    _told.add("time")
+    audience().note_time_shown()
     return written(time_ms)
-
-
-_told: set[str] = set()  # what this command has shown
 
 
 def last_heard(item: Mapping[str, Any]) -> str:
@@ -109,19 +107,18 @@ def entry_note(entry: Mapping[str, Any]) -> str:
 
 
 def masked_text(row: Mapping[str, Any]) -> str:
-    """The placeholder for a marked record's hidden content; "" if the row is not masked."""
-    return _("marked {mark}: --why shows it").format(mark=row.get("marked")) if row.get("masked") else ""
+    """Return the placeholder for a marked record's hidden content; "" if the row is not masked."""
+    if not row.get("masked"):
+        return ""
+    text = _("marked {mark}: --why shows it") if audience().can_type_commands else _("marked {mark}")
+    return text.format(mark=row.get("marked"))
 
 
 def gist(hit: Mapping[str, Any]) -> str:
-    """A record's summary. Its plates come first, so that a narrow terminal does not cut them."""
-    from node.text.labels import in_words  # not above: it needs this module
+    """Return `summary_text`."""
+    from node.text.labels import summary_text  # imported late: help needs none of it
 
-    text, vehicles = in_words(str(hit.get("summary", ""))), (hit.get("fields") or {}).get("vehicles")
-    plates = [plate for plate in vehicles if isinstance(plate, str)] if isinstance(vehicles, list) else []
-    for plate in plates:
-        text = text.replace(f", {plate}", "")
-    return ", ".join([*plates, text.removeprefix(f"{hit.get('type')}, ")])
+    return summary_text(hit)
 
 
 def bytes_as_hex(value: object) -> str:

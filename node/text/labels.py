@@ -4,15 +4,17 @@ Typed codes are the same in every language. Pages and proofs translate them, bec
 """
 
 import re
-import sys
 from collections.abc import Mapping
 from datetime import datetime
-from typing import Final
+from functools import lru_cache
+from typing import Any, Final
 
 from ledger.search.language.gazetteer import region_codes, region_name, substance_codes, substance_name
+from node.text.audience import shows_codes
 from node.text.field_lines import lines_of
 from node.text.i18n import _, language, noted
 from protocol.codec import Value
+from protocol.schema import resolve, type_names, type_schema
 from protocol.zone import ZONE
 
 LABELS: Final[Mapping[str, str]] = {
@@ -162,6 +164,16 @@ def step_label(name: str) -> str:
     return _(_STEPS.get(name, name))
 
 
+def entry_type_text(row: Mapping[str, Any]) -> str:
+    """Return the type of a record or step, or the kind of any other entry, in the reader's words."""
+    name = str(row.get("type") or row.get("kind"))
+    if shows_codes():
+        return name
+    if row.get("kind") == "step":
+        return step_label(name)
+    return type_label(name) if name in TYPES else _(name)
+
+
 def relation_label(name: str) -> str:
     """The translated name of a link's relation; one that users made up stays."""
     return _(_RELATIONS[name]) if name in _RELATIONS else name.replace("_", " ")
@@ -240,11 +252,7 @@ def amount_text(amount: str, unit: str = "") -> str:
 
 def amount_shown(amount: str, unit: str = "") -> str:
     """`amount_text`; but as it is stored in English in a pipe, where scripts read it."""
-    return f"{amount} {unit_text(unit)}".strip() if _is_for_scripts() else amount_text(amount, unit)
-
-
-def _is_for_scripts() -> bool:
-    return language() == "en" and not sys.stdout.isatty()
+    return f"{amount} {unit_text(unit)}".strip() if shows_codes() else amount_text(amount, unit)
 
 
 def item_text(item: Value) -> str:
@@ -260,7 +268,7 @@ def item_told(item: Value) -> str:
     """The same in a sentence: the form only where it is known, and the unit does not say it."""
     if not isinstance(item, dict):
         return str(item)
-    is_unknown = item.get("form") == "unspecified" and not _is_for_scripts()
+    is_unknown = item.get("form") == "unspecified" and not shows_codes()
     return item_text(item | {"form": ""} if is_unknown or item.get("unit") == item.get("form") else item)
 
 
@@ -309,7 +317,7 @@ def code_text(field: str, code: str) -> str:
 
 def in_words(summary: str) -> str:
     """A summary as nodes make it, "heroin 2.5 kg, Sariosiyo", with the reader's words for drugs and units."""
-    if _is_for_scripts():
+    if shows_codes():
         return summary
     return _AMOUNT.sub(
         lambda found: (
@@ -319,6 +327,27 @@ def in_words(summary: str) -> str:
         ),
         summary,
     )
+
+
+def summary_text(hit: Mapping[str, Any]) -> str:
+    """Return a row's summary in the reader's words. Plates come first, so that a narrow line does not cut them off.
+
+    It starts from the node's summary, because the rows of news and boards do not have the record's fields.
+    """
+    type_name = str(hit.get("type"))
+    vehicles = (hit.get("fields") or {}).get("vehicles")
+    plates = [plate for plate in vehicles if isinstance(plate, str)] if isinstance(vehicles, list) else []
+    summary = in_words(str(hit.get("summary") or "")).removeprefix(f"{type_name}, ")
+    kinds = () if shows_codes() else _kind_codes(type_name)
+    parts = [code_label("kind", part) if part in kinds else part for part in summary.split(", ") if part not in plates]
+    return ", ".join([*plates, *parts])
+
+
+@lru_cache(maxsize=64)
+def _kind_codes(type_name: str) -> tuple[str, ...]:
+    """Return the codes of a type's field "kind", which a node puts into summaries untranslated."""
+    properties = type_schema(type_name)["properties"] if type_name in type_names() else {}
+    return tuple(resolve(properties.get("kind", {})).get("enum", ()))
 
 
 def page_lines(field: str, value: Value) -> str:

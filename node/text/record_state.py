@@ -1,107 +1,162 @@
-"""What a reader must know before a record's content: that it was cancelled, replaced, retracted, or has expired.
+"""What a reader must know besides a record's content: that it has ended, is due for review, or is incomplete.
 
-The functions take a row of any answer of a node (`node/requests/views/alert_chain.py`) and return text; none prints.
+`node/requests/views/alert_chain.py` computes the keys that say whether a record is still in force.
 """
 
-import sys
 from collections.abc import Mapping
-from typing import Any, Final
+from typing import Any
 
-from ledger.records.field_values import message_of, names, time_ms
-from node.text.i18n import _
+from ledger.records.field_values import message_of, time_ms
+from node.text.audience import notice_text
+from node.text.formatting import when
+from node.text.i18n import _, spoken
+from node.text.notices import Notice
 from protocol.schema import happened
 from protocol.zone import written
 
 _Row = Mapping[str, Any]
-_REPORT_CHARS_MAX: Final = 600  # a third of a screen
 
 
 def has_ended(row: _Row) -> bool:
-    """Whether nobody is to act on the record any longer."""
-    return bool(row.get("retracted") or row.get("ended_ms") or _last_word(row))
+    """Return whether a record was retracted, cancelled or replaced, or has expired."""
+    return bool(row.get("retracted") or row.get("ended_ms") or _binding_successor(row))
 
 
-def is_alert_in_force(hit: _Row) -> bool:
-    """Whether a hit of a search is an alert on which somebody is still to act."""
-    return hit["type"] == "alert" and not has_ended(hit) and hit["fields"].get("kind") != "cancel"
+def is_alert_in_force(match: _Row) -> bool:
+    """Return whether a search match is an alert on which somebody still has to act."""
+    return match["type"] == "alert" and not has_ended(match) and match["fields"].get("kind") != "cancel"
 
 
 def state_word(row: _Row) -> str:
-    """CANCELLED, REPLACED, RETRACTED or EXPIRED; empty while the record holds."""
-    later = _last_word(row)
-    if later is not None:
-        return _("CANCELLED") if later["relation"] == "cancels" else _("REPLACED")
-    return _("RETRACTED") if row.get("retracted") else _("EXPIRED") if row.get("ended_ms") else ""
+    """Return CANCELLED, REPLACED, RETRACTED or EXPIRED, translated; "" while the record is in force."""
+    successor = _binding_successor(row)
+    if successor is not None:
+        return _("CANCELLED") if successor["relation"] == "cancels" else _("REPLACED")
+    if row.get("retracted"):
+        return _("RETRACTED")
+    return _("EXPIRED") if row.get("ended_ms") else ""
 
 
 def state_sentences(row: _Row, now_ms: int) -> list[str]:
-    """The same with when, by whom and why; and what other agencies say, which does not end it."""
+    """Say when, by whom and why a record has ended.
+
+    If it has not, report other agencies' cancellations and updates, which do not end it.
+    """
     sentences = []
-    if (later := _last_word(row)) is not None:
-        sentences.append(f"{state_word(row)} {_quoted(later, now_ms)}")
+    if (successor := _binding_successor(row)) is not None:
+        sentences.append(f"{state_word(row)} {_quote_alert(successor, now_ms)}")
     if row.get("retracted"):
         sentences.append(f"{_('RETRACTED')}: {row['retracted']}")
-    if row.get("ended_ms") and not sentences:
-        sentences.append(f"{_('EXPIRED')} {clock_time(row['ended_ms'], now_ms)}")
-    for other in () if sentences else row.get("followed_by") or ():
+    if sentences:
+        return sentences
+    if ended_ms := row.get("ended_ms"):
+        return [f"{_('EXPIRED')} {clock_time(ended_ms, now_ms)}"]
+    for alert in row.get("followed_by") or ():
         sentence = (
             _("CANCELLED BY ANOTHER AGENCY, not confirmed by {unit}")
-            if other["relation"] == "cancels"
+            if alert["relation"] == "cancels"
             else _("CHANGED BY ANOTHER AGENCY, not confirmed by {unit}")
         )
-        sentences.append(f"{sentence.format(unit=sender(row))}; {_quoted(other, now_ms)}")
+        sentences.append(f"{sentence.format(unit=sender(row))}; {_quote_alert(alert, now_ms)}")
     return sentences
 
 
+def clock_notices(entry: _Row) -> list[Notice]:
+    """Say if an entry's header has another date than the entry, because its writer's clock was once ahead."""
+    header_ms = entry.get("header_ms")
+    text = _("its log is dated {time} there: the writer's clock had been ahead before")
+    return [Notice(text.format(time=when(header_ms)))] if header_ms else []
+
+
+def exposure_notices(entry: _Row) -> list[Notice]:
+    """Warn if a record is marked for few readers and yet not sealed, or if its agency has hidden its text."""
+    notices = []
+    is_for_few = {"RED", "AMBER+STRICT"} & set(str(entry.get("marked")).split())
+    if is_for_few and entry.get("kind") == "record" and not entry.get("sealed"):
+        notices.append(Notice(_("written in plain: every agency of this network has it"), is_alarm=True))
+    if entry.get("withdrawn"):
+        notices.append(Notice(_("TAKEN BACK: its text is hidden from other agencies"), is_alarm=True))
+    return notices
+
+
+def review_notices(entry: _Row) -> list[Notice]:
+    """Warn if a record's review is due (SPEC.md 10.3)."""
+    if not entry.get("due"):
+        return []
+    if entry.get("closed"):
+        text = _("closed to searches: its review is due since {day}")
+    else:
+        text = _("to be reviewed since {day}")
+    command = _("hamkor review keep {id}, or erase").format(id=entry["short"])
+    return [Notice(text.format(day=when(entry.get("review_ms"))[:10]), command=command, is_alarm=True)]
+
+
+def fault_notices(entry: _Row) -> list[Notice]:
+    """Say if some steps on a record have no effect, or if the record of a step has not arrived."""
+    notices = []
+    if count := entry.get("left_out"):
+        text = _("{count} steps have no effect: their agency has reached its size limit in this record")
+        notices.append(Notice(text.format(count=count), is_alarm=True))
+    if record_id := entry.get("waits_for"):
+        notices.append(Notice(_("waits for record {id}, which is not here").format(id=record_id[:12])))
+    return notices
+
+
+def ground_text(ground: str | None) -> str:
+    """Translate the ground of an order to erase a text. An order without one cancels an earlier order."""
+    from protocol.sentences import GROUNDS_TOLD  # imported late: a search does not need it
+
+    return spoken(GROUNDS_TOLD[ground]) if ground else _("taken back")
+
+
 def message(row: _Row) -> str:
-    """The whole text of an alert or a question, after what kind of alert it is; empty for other records."""
-    fields = row.get("fields") or row
+    """Return the whole text of an alert or a question, or "" for any other record.
+
+    An alert's text begins by saying if it is an exercise, a test, an update or a cancellation.
+    """
+    fields: Mapping[str, Any] = row.get("fields") or row  # the row of a board has the fields among its own keys
     text = str(row.get("message") or message_of(str(row.get("type")), fields))
     if row.get("type") != "alert" or not text:
         return text
-    earlier = ", ".join(one["short"] for one in row.get("follows") or ())
+    earlier_ids = ", ".join(alert["short"] for alert in row.get("follows") or ())
     kinds = {"cancel": _("CANCELLATION"), "update": _("UPDATE")}
+    drills = {"exercise": _("EXERCISE"), "test": _("TEST")}
     kind = kinds.get(str(row.get("alert_kind") or fields.get("kind")), "")
-    drill = {"exercise": _("EXERCISE"), "test": _("TEST")}.get(str(row.get("alert_status") or fields.get("status")), "")
-    prefix = " ".join(filter(None, (drill, kind, earlier and f"({earlier})")))
+    drill = drills.get(str(row.get("alert_status") or fields.get("status")), "")
+    prefix = " ".join(filter(None, (drill, kind, earlier_ids and f"({earlier_ids})")))
     return f"{prefix}: {text}" if prefix else text
 
 
-def report_text(row: _Row) -> str:
-    """An intelligence report's plates, number and text, for a terminal; empty for other records, and in a pipe."""
-    fields = row.get("fields") or row
-    narrative = str(fields.get("narrative") or "")
-    if row.get("type") != "intel" or not narrative or not sys.stdout.isatty():
-        return ""
-    plates = [plate for plate in names(fields.get("vehicles")) if plate not in narrative[:_REPORT_CHARS_MAX]]
-    text = ", ".join([*plates, *names(fields.get("report_no")), narrative])
-    return text if len(text) <= _REPORT_CHARS_MAX else f"{text[:_REPORT_CHARS_MAX]}… hamkor show {row['short']}"
-
-
 def days_of(row: _Row) -> tuple[str, str]:
-    """(the day when it happened, the day of writing); the second is empty where both are the same."""
+    """Return the day of a record's event and the day when it was written. The second is "" if they are the same."""
     day_written = written(row["time_ms"])[:10]
-    stated = row.get("happened") or happened(row.get("fields") or {})
-    at_ms = time_ms(stated)
-    day = written(at_ms)[:10] if at_ms is not None else stated[:10] if isinstance(stated, str) else day_written
+    stated_time = row.get("happened") or happened(row.get("fields") or {})
+    if (at_ms := time_ms(stated_time)) is not None:
+        day = written(at_ms)[:10]
+    else:
+        day = stated_time[:10] if isinstance(stated_time, str) else day_written
     return day, "" if day == day_written else day_written
 
 
 def sender(row: _Row) -> str:
-    """The unit of a row's author, else the agency."""
+    """Return the unit of a row's author, or the agency if the author has no unit."""
     return str(row["author"]["unit"] or row["author"]["agency"] or "?")
 
 
 def clock_time(at_ms: int, now_ms: int) -> str:
-    """The hour, with the day unless that is today."""
+    """Format a time to the minute, with its day unless that is today."""
     return written(at_ms).removeprefix(written(now_ms)[:11])
 
 
-def _last_word(row: _Row) -> _Row | None:
-    return next((later for later in row.get("followed_by") or () if later["binding"]), None)
+def _binding_successor(row: _Row) -> _Row | None:
+    """Return the alert by which this alert's own agency has cancelled or replaced it."""
+    return next((alert for alert in row.get("followed_by") or () if alert.get("binding")), None)
 
 
-def _quoted(later: _Row, now_ms: int) -> str:
-    hint = _("its text is marked; to read it: hamkor show {id} --why TEXT")
-    text = hint.format(id=later["short"]) if later.get("masked") else later["text"]
-    return f"{clock_time(later['time_ms'], now_ms)}, {sender(later)} ({later['short']}): {text}"
+def _quote_alert(alert: _Row, now_ms: int) -> str:
+    """Return the time, sender, id and text of an alert."""
+    text = alert["text"]
+    if alert.get("masked"):
+        advice = _("to read it: hamkor show {id} --why TEXT").format(id=alert["short"])
+        text = notice_text(Notice(_("its text is marked"), advice))
+    return f"{clock_time(alert['time_ms'], now_ms)}, {sender(alert)} ({alert['short']}): {text}"

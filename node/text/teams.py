@@ -1,14 +1,13 @@
-"""Joint teams as lines for people."""
+"""Describe joint teams."""
 
 from collections.abc import Iterable, Mapping
 from typing import Any
 
 from node.text.i18n import _
-from protocol.codec import Value
 
 
 def team_lines(rows: Iterable[Mapping[str, Any]]) -> list[str]:
-    """A line for each word."""
+    """Return a line for each agency's definition of a team."""
     return [
         _("{unit}: {agencies} (as {agency} says)").format(
             unit=row["unit"], agencies=", ".join(row["agencies"]) or "-", agency=row["by"]
@@ -17,12 +16,8 @@ def team_lines(rows: Iterable[Mapping[str, Any]]) -> list[str]:
     ]
 
 
-def team_rows(answer: Mapping[str, Value]) -> list[tuple[str, str]]:
-    """(label, text) for `status`: what this node's own agency says."""
-    me, rows = answer.get("node"), answer.get("teams")
-    own = [
-        row
-        for row in (rows if isinstance(rows, list) else [])
-        if isinstance(row, dict) and isinstance(me, dict) and row["by"] == me.get("agency")
-    ]
-    return [(_("team"), line) for line in team_lines(own)]
+def team_rows(answer: Mapping[str, Any]) -> list[tuple[str, str]]:
+    """Return the label and text of the lines of `status` on the teams that this node's own agency has defined."""
+    owner = answer.get("node")
+    own_teams = [team for team in answer.get("teams") or () if owner and team["by"] == owner.get("agency")]
+    return [(_("team"), line) for line in team_lines(own_teams)]

@@ -42,6 +42,7 @@ class FileRow(TypedDict):
     chunks: NotRequired[FieldValue]
     media: NotRequired[FieldValue]
     key: NotRequired[FieldValue]
+    here: NotRequired[bool | None]  # added by the client: this home has all of it; None if the account cannot look
     sealed: NotRequired[bool]
 
 

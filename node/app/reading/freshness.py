@@ -1,61 +1,66 @@
-"""Tells a person at a terminal that an answer may be old, because the node hears nobody (`node/daemon/links/ping.py`).
+"""Warn a person that an answer may be out of date, because the node's links are dead (`node/daemon/links/ping.py`).
 
-Any command whose answer must be up to date ends with `tell_freshness(session)`.
+A command or screen whose answer must be up to date ends with `tell_freshness(session)`.
 """
 
-import sys
 from collections.abc import Sequence
-from typing import Any, NamedTuple
+from typing import Final, NamedTuple
 
 from keys.errors import UsageError
+from node.api.calls.operating import HeardRequest, QuietLink
+from node.api.calls.rows import SilentNode
+from node.api.request import send
+from node.app.core.interaction import notify
 from node.app.core.session import Session
-from node.app.reading.reader import answer_map, answer_rows
-from node.cli.terminal.output import alarm
 from node.client import Node
 from node.system.clock import wall_ms
+from node.text.audience import audience
 from node.text.i18n import _
+from node.text.notices import Notice
 from node.text.record_state import clock_time
+
+_NAMES_MAX: Final = 4
 
 
 class Freshness(NamedTuple):
-    """warning: empty where all links answer. silent: how many links seem to be there and do not."""
-
-    warning: str = ""
-    silent: int = 0
+    warning: str = ""  # empty if all links answer
+    silent: int = 0  # how many links seem to be up and do not answer
 
 
 def freshness(session: Session, node: Node) -> Freshness:
-    """Have the node ask its links, which takes at most a second. For a program nothing is asked or sent."""
-    if session.json or session.past is not None or not sys.stdout.isatty():
+    """Have the node check its links, which takes at most a second. For a script, nothing is checked or sent."""
+    if session.json or session.past is not None or not audience().is_person():
         return Freshness()
     try:
-        answer = answer_map(node.ask("heard"))
+        answer = send(node, HeardRequest())
     except UsageError:
-        return Freshness()  # the node still runs the program before an upgrade
-    silent, resting, absent = (answer_rows(answer[name]) for name in ("silent", "resting", "not_heard"))
+        return Freshness()  # the node has not been restarted since an upgrade
+    silent, resting, unlinked = answer["silent"], answer["resting"], answer["not_heard"]
+    nodes: Sequence[QuietLink | SilentNode]
     if answer["answering"] or (silent and resting):
         text, nodes = _("NO ANSWER from {names} since {time}: their latest records may be missing."), silent
     elif resting:
         text, nodes = _("The link is paid for, and was not checked. It was last heard at {time}."), resting
     elif node.running:
-        text, nodes = _("NO LINK since {time}: newer records, alerts and answers are not here."), silent or absent
+        text, nodes = _("NO LINK since {time}: newer records, alerts and answers are not here."), silent or unlinked
     else:
-        text, nodes = _("The node is stopped: records, alerts and answers after {time} are not here."), absent
-    return Freshness(_filled(text, nodes) if nodes else "", len(silent))
+        text, nodes = _("The node is stopped: records, alerts and answers after {time} are not here."), unlinked
+    return Freshness(_fill_warning(text, nodes) if nodes else "", len(silent))
 
 
 def tell_freshness(session: Session) -> None:
-    """Print the warning, if there is one."""
-    if sys.stdout.isatty():
+    """Check the links, and notify the person if any is dead. Call it after showing the answer, as it may wait."""
+    if audience().is_person():
         with session.node() as node:
             if warning := freshness(session, node).warning:
-                alarm(warning)
+                notify(Notice(warning, is_alarm=True))
 
 
-def _filled(text: str, nodes: Sequence[dict[str, Any]]) -> str:
-    last_ms = max((one["heard_ms"] for one in nodes if one["heard_ms"] is not None), default=None)
+def _fill_warning(template: str, nodes: Sequence[QuietLink | SilentNode]) -> str:
+    """Fill in the names of the nodes and the time when any of them was last heard."""
+    last_ms = max((node["heard_ms"] for node in nodes if node["heard_ms"] is not None), default=None)
     if last_ms is None:
         return _("NO LINK so far: records, alerts and answers of others do not reach you.")
-    names = sorted(one["name"] for one in nodes)
-    listed = ", ".join(names[:4]) + ", …" * (len(names) > 4)
-    return text.format(names=listed, time=clock_time(last_ms, wall_ms()))
+    names = sorted(node["name"] for node in nodes)
+    listing = ", ".join(names[:_NAMES_MAX]) + (", …" if len(names) > _NAMES_MAX else "")
+    return template.format(names=listing, time=clock_time(last_ms, wall_ms()))

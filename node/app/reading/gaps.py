@@ -4,9 +4,12 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Final
 
 from node.api.arguments import COUNTED_MAX, LIMIT_MAX
-from node.app.reading.reader import answer_map
+from node.api.calls.rows import SilentNode
+from node.api.calls.status import StatusRequest
+from node.api.request import send
 from node.client import Node
 from node.text.access import awaited_text
+from node.text.audience import audience
 from node.text.formatting import last_heard
 from node.text.i18n import _
 from node.text.notices import Notice
@@ -61,17 +64,22 @@ def cut_notices(shown: int, total: int | None, *, counted: bool = False, more: s
     return [Notice(sentence, _("more: {command}").format(command=more) if more else "")]
 
 
-def nothing_notice(node: Node) -> Notice:
-    """Say that nothing was found, and whether that is in doubt because of the index or a stopped node."""
-    if node.coverage.is_partial:
+def nothing_notice(node: Node, *, awaits_keys: bool = False) -> Notice:
+    """Say that nothing was found, and whether that is in doubt because of the index, missing keys or a stopped node."""
+    if awaits_keys or node.coverage.is_partial:
         return Notice(_("nothing found in what was searched"))
     return Notice(_("nothing on record here") if node.running else _("nothing on record here; the node is stopped"))
 
 
-def unheard_nodes(node: Node) -> Sequence[Mapping[str, Any]]:
+def not_found_notices(node: Node) -> list[Notice]:
+    """Say that nothing was found, and which nodes are not heard from. It costs a request for the status."""
+    unheard = unheard_nodes(node)
+    return [nothing_notice(node), *unheard_notices(unheard, is_brief=audience().is_person())]
+
+
+def unheard_nodes(node: Node) -> Sequence[SilentNode]:
     """Return the nodes from which a running node has no current news."""
-    status: dict[str, Any] = answer_map(node.ask("status")) if node.running else {}
-    return status.get("not_heard") or ()
+    return send(node, StatusRequest()).get("not_heard") or () if node.running else ()
 
 
 def unheard_notices(nodes: Sequence[Mapping[str, Any]], *, is_brief: bool = False) -> list[Notice]:

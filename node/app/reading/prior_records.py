@@ -1,20 +1,23 @@
-"""Looks up earlier records of the plates, phones and persons in a new record. The result is not stored."""
+"""Look up earlier records of the plates, phones and persons in a new record. The result is not stored."""
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import groupby, islice
-from typing import Any, Final
+from typing import Final, NamedTuple
 
 from ledger.search.language.selectors import phone_key
+from node.api.calls.search import FindRequest, SearchMatch
+from node.api.request import send
+from node.app.core.interaction import notify
 from node.app.core.session import Session
-from node.app.reading.reader import answer_map, answer_rows, fit_text
-from node.cli.terminal.output import note
+from node.app.reading.reader import fit_text
 from node.text.i18n import _
 from node.text.labels import type_label
-from node.text.record_state import days_of, state_word
+from node.text.notices import Notice
+from node.text.record_state import days_of, sender, state_word
 from protocol.codec import Value
 
-_NAMED: Final = {
+_SUBJECT_FIELDS: Final = {  # what each field names
     "plate": "plate",
     "vehicles": "plate",
     "msisdn": "phone",
@@ -22,88 +25,104 @@ _NAMED: Final = {
     "suspects": "name",
     "names": "name",
 }
-_TELLING: Final = ("alert", "seizure")  # the types that are listed first
-_HITS_MAX: Final = 50
-_GROUPS_MAX: Final = 3  # of records that fit the same words, in a line
-_UNITS_MAX: Final = 4  # that know of somebody, in a line
+_TYPES_LISTED_FIRST: Final = ("alert", "seizure")
+_MATCHES_MAX: Final = 50
+_GROUPS_MAX: Final = 3  # in one line; a group is the records that match the same words
+_UNITS_MAX: Final = 4  # named for one group
 LOOKED_UP_MAX: Final = 100  # for one command
 
 
+class _PriorRecord(NamedTuple):
+    match: SearchMatch
+    is_group_cut: bool  # the limit may have cut off more records that match the same words
+
+
 def known(session: Session, about: str, value: str) -> str:
-    """Whether a plate, phone or person is known here, and to whom."""
-    hits = _look_up(session, about, value)
-    if hits is None:
+    """Say whether a plate, phone or person is on record here, and who wrote about it.
+
+    `about` is "plate", "phone" or "name". Returns "" if `value` is too short to look for.
+    """
+    records = _look_up(session, about, value)
+    if records is None:
         return ""
-    if any("fits" not in hit for hit in hits):
-        return _("{what}: KNOWN: {told}").format(what=value, told=_summary(hits))
-    if any(not hit["weak"] for hit in hits):
-        return _("{what}: KNOWN IN PART: {told}").format(what=value, told=_summary(hits))
-    return "; ".join(filter(None, (_("{what}: not known here").format(what=value), _summary(hits))))
+    summary = _summarize(records)
+    if any("fits" not in record.match for record in records):
+        return _("{what}: KNOWN: {told}").format(what=value, told=summary)
+    if any(not record.match["weak"] for record in records):
+        return _("{what}: KNOWN IN PART: {told}").format(what=value, told=summary)
+    return "; ".join(filter(None, (_("{what}: not known here").format(what=value), summary)))
 
 
 def known_as(session: Session, about: str, value: str) -> str | None:
-    """What records there are of a plate, phone or person, except those that share a single word with it.
+    """Summarize the records of a plate, phone or person, except those that share only one word with it.
 
-    None: nothing was asked.
+    Returns None if `value` is too short to look for.
     """
-    hits = _look_up(session, about, value)
-    return None if hits is None else _summary([hit for hit in hits if not hit.get("weak")])
+    records = _look_up(session, about, value)
+    return None if records is None else _summarize([record for record in records if not record.match.get("weak")])
 
 
-def _look_up(session: Session, about: str, value: str) -> list[dict[str, Any]] | None:
-    """What `find` shows for it; None if there is nothing to look for."""
+def _look_up(session: Session, about: str, value: str) -> list[_PriorRecord] | None:
+    """Search as `find` does, leaving out retracted records. Returns None if there is nothing to look for."""
     if about == "name":
         words = re.sub('[":]', " ", value) if re.search(r"\w{3}", value) else ""
     else:
         words = f"{about}:{phone_key(value) or value}" if about == "phone" else f"{about}:{value}"
     if not words:
         return None
-    answer = answer_map(session.ask("find", words=words, limit=_HITS_MAX, partly=True, **session.purpose()))
-    hits = answer_rows(answer["hits"])
-    cut = hits[-1].get("fits", []) if len(hits) >= _HITS_MAX else None
-    return [hit | {"cut": hit.get("fits", []) == cut} for hit in hits if not hit.get("retracted")]
+    matches = send(session, FindRequest(words=words, limit=_MATCHES_MAX, partly=True, **session.purpose()))["hits"]
+    cut_group = matches[-1].get("fits", []) if len(matches) >= _MATCHES_MAX else None
+    return [_PriorRecord(match, match.get("fits", []) == cut_group) for match in matches if not match.get("retracted")]
 
 
-def _summary(hits: Sequence[Mapping[str, Any]]) -> str:
-    """The records that fit all of it, then those that fit some words, the best first."""
-    groups = [(words, list(group)) for words, group in groupby(hits, key=lambda hit: hit.get("fits"))]
-    parts = [(f"{fit_text(group[0])}: " if words else "") + _counted(group) for words, group in groups[:_GROUPS_MAX]]
-    return "; ".join([*parts, "…"] if groups[_GROUPS_MAX:] else parts)
+def _summarize(records: Sequence[_PriorRecord]) -> str:
+    """Describe the full matches, and then the best groups of partial matches, in one line."""
+    groups = [(words, list(group)) for words, group in groupby(records, key=lambda record: record.match.get("fits"))]
+    parts = [
+        (f"{fit_text(group[0].match)}: " if words else "") + _describe_group(group)
+        for words, group in groups[:_GROUPS_MAX]
+    ]
+    return "; ".join([*parts, "…"] if len(groups) > _GROUPS_MAX else parts)
 
 
-def _counted(hits: Sequence[Mapping[str, Any]]) -> str:
-    """How many records of which type, when, and who wrote them."""
-    at_least = "+" if hits[0]["cut"] else ""
-    kinds: dict[str, list[str]] = {}
-    for hit in sorted(hits, key=lambda hit: (hit["type"] not in _TELLING, hit["type"])):
-        kinds.setdefault(f"{type_label(hit['type'])} {state_word(hit)}".strip(), []).append(days_of(hit)[0])
-    records = ", ".join(
-        _("{count} {type} {day}").format(count=f"{len(days)}{at_least}", type=name, day=max(days))
-        for name, days in kinds.items()
+def _describe_group(records: Sequence[_PriorRecord]) -> str:
+    """Say how many records there are of each type, the day of the latest, and which units wrote them."""
+    at_least = "+" if records[0].is_group_cut else ""
+    matches = [record.match for record in records]
+    days_by_type: dict[str, list[str]] = {}
+    for match in sorted(matches, key=lambda match: (match["type"] not in _TYPES_LISTED_FIRST, match["type"])):
+        type_name = f"{type_label(match['type'])} {state_word(match)}".strip()
+        days_by_type.setdefault(type_name, []).append(days_of(match)[0])
+    counts = ", ".join(
+        _("{count} {type} {day}").format(count=f"{len(days)}{at_least}", type=type_name, day=max(days))
+        for type_name, days in days_by_type.items()
     )
-    units = list(dict.fromkeys(str(hit["author"]["unit"] or hit["author"]["agency"] or "?") for hit in hits))
-    more = ", …" if len(units) > _UNITS_MAX else ""
-    return f"{records} ({', '.join(units[:_UNITS_MAX])}{more})"
+    units = list(dict.fromkeys(map(sender, matches)))
+    ellipsis = ", …" if len(units) > _UNITS_MAX else ""
+    return f"{counts} ({', '.join(units[:_UNITS_MAX])}{ellipsis})"
 
 
 def named_in(fields: Mapping[str, Value]) -> list[tuple[str, str]]:
-    """("plate", "phone" or "name", value) for each value in such a field."""
-    found = []
-    for name, about in _NAMED.items():
-        value = fields.get(name)
-        for one in value if isinstance(value, list) else [value]:
-            text = one.get("name") if isinstance(one, dict) else one
+    """Return ("plate", "phone" or "name", text) for each plate, phone and person in a record's fields."""
+    subjects = []
+    for name, about in _SUBJECT_FIELDS.items():
+        content = fields.get(name)
+        for element in content if isinstance(content, list) else [content]:
+            text = element.get("name") if isinstance(element, dict) else element
             if isinstance(text, str) and text:
-                found.append((about, text))
-    return found
+                subjects.append((about, text))
+    return subjects
 
 
 def tell_known(session: Session, records: Iterable[Mapping[str, Value]], left: int = LOOKED_UP_MAX) -> int:
-    """Say which of them are known here, before they are written; returns how many more may be looked up."""
+    """Before records are signed, notify the person of each plate, phone or person in them that is on record.
+
+    At most `left` are looked up. Returns how many more may be.
+    """
     if session.json or not left:
         return left
-    things = dict.fromkeys(thing for fields in records for thing in named_in(fields))
-    for about, value in islice(things, left):
-        if told := known_as(session, about, value):
-            note(_("{what} is also known: {told}").format(what=value, told=told))
-    return max(0, left - len(things))
+    subjects = dict.fromkeys(subject for fields in records for subject in named_in(fields))
+    for about, text in islice(subjects, left):
+        if summary := known_as(session, about, text):
+            notify(Notice(_("{what} is also known: {told}").format(what=text, told=summary)))
+    return max(0, left - len(subjects))

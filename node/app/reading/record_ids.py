@@ -1,82 +1,93 @@
-"""Resolves short forms of a record's id: its first digits in any field, a plate or phone on the command line."""
+"""Resolve the short ways to name a record: the first digits of its id, or a plate or phone that it contains."""
 
-from collections.abc import Mapping
-from typing import Any, Final
+from typing import Final
 
 from keys.errors import UsageError
+from keys.translatable import told
 from ledger.search.language.selectors import phones, plates
-from node.app.core.interaction import choose
+from node.api.calls.records import RecordRequest
+from node.api.calls.search import FindRequest, SearchMatch
+from node.api.request import send
+from node.app.core.interaction import choose, notify
 from node.app.core.session import Session
-from node.app.reading.reader import answer_map, answer_rows, open_reading
-from node.cli.views.gaps import tell_left_out, tell_unread
+from node.app.reading.gaps import left_out_notices, unread_notices
+from node.app.reading.reader import open_reading
 from node.client import Node
-from node.text.formatting import fit, gist
+from node.text.formatting import fit
 from node.text.i18n import _
-from node.text.labels import type_label
+from node.text.labels import summary_text, type_label
 from node.text.record_state import days_of, state_word
 from protocol.codec import Value
 from protocol.schema import Schema, resolve, type_names, type_schema
 
-_SHOWN: Final = 9  # records to choose from
+_OPTIONS_MAX: Final = 9
+_OPTION_CHARS_MAX: Final = 68
 _ID_DIGITS: Final = 64
 
 
-def record_named(session: Session, given: str) -> str:
-    """The id of the record that has this plate or phone; any other text is returned as it is.
+def record_named(session: Session, text: str) -> str:
+    """Return the id of the record that has this plate or phone, and ask if several do. Other text is returned as it is.
 
-    Also of a marked one, for a purpose, and of a sealed one that the node or the officer's own key opens.
+    Marked records are included if a purpose was given, and sealed ones if the node or the officer's key opens them.
     """
-    words = [f"plate:{plate}" for plate in plates(given)] or [f"phone:{phone}" for phone in phones(given)]
-    if len(words) != 1:
-        return given  # the caller reports an invalid id
+    queries = [f"plate:{plate}" for plate in plates(text)] or [f"phone:{phone}" for phone in phones(text)]
+    if len(queries) != 1:
+        return text  # the caller reports an invalid id
     with open_reading(session) as node:
-        answer = answer_map(node.ask("find", words=words[0], limit=_SHOWN, **session.purpose()))
-        hits = [hit for hit in answer_rows(answer["hits"]) if not hit.get("alike")]
-    if not hits:
-        tell_unread(answer)
-        tell_left_out(answer)
-        raise UsageError("{what}: not known here", what=given)
-    hits = [hit for hit in hits if not hit.get("retracted")] or hits
-    parts = [(hit["short"], state_word(hit), type_label(hit["type"]), days_of(hit)[0], gist(hit)) for hit in hits]
-    options = [fit(" ".join(filter(None, words)), 68) for words in parts]
-    asked = _("{what}: which record?").format(what=given)
-    return str(hits[0 if len(hits) == 1 else choose(asked, options)]["id"])
+        answer = send(node, FindRequest(words=queries[0], limit=_OPTIONS_MAX, **session.purpose()))
+    matches = [match for match in answer["hits"] if not match.get("alike")]
+    if not matches:
+        for notice in (*unread_notices(answer), *left_out_notices(answer.get("marked_left_out", 0))):
+            notify(notice)
+        raise UsageError("{what}: not known here", what=text)
+    matches = [match for match in matches if not match.get("retracted")] or matches
+    if len(matches) == 1:
+        return matches[0]["id"]
+    question = _("{what}: which record?").format(what=text)
+    return matches[choose(question, [_describe_option(match) for match in matches])]["id"]
+
+
+def _describe_option(match: SearchMatch) -> str:
+    parts = (match["short"], state_word(match), type_label(match["type"]), days_of(match)[0], summary_text(match))
+    return fit(" ".join(filter(None, parts)), _OPTION_CHARS_MAX)
 
 
 def whole_ids(session: Session, type_name: str, fields: dict[str, Value]) -> dict[str, Value]:
-    """The fields of a record with whole ids where the first digits of one were given."""
-    if type_name not in type_names() or not _short_ones(type_schema(type_name), fields):
+    """Return a record's fields with each id prefix replaced by the whole id. Raises UsageError if one is unknown."""
+    if type_name not in type_names() or not _has_id_prefix(type_schema(type_name), fields):
         return fields
     with session.node() as node:
-        filled = _expand_ids(node, type_schema(type_name), fields)
-    return filled if isinstance(filled, dict) else fields
+        expanded_fields = _expand_ids(node, type_schema(type_name), fields)
+    return expanded_fields if isinstance(expanded_fields, dict) else fields
 
 
-def _is_id(schema: Schema) -> bool:
+def _is_record_id(schema: Schema) -> bool:
     return str(schema.get("$ref", "")).endswith("/record")
 
 
-def _parts(schema: Schema, value: Value) -> list[tuple[Schema, Value]]:
-    full: Mapping[str, Any] = resolve(schema)
+def _split_value(schema: Schema, value: Value) -> list[tuple[Schema, Value]]:
+    """Return the elements of a map or list, each with its schema. Any other value has none."""
+    resolved = resolve(schema)
     if isinstance(value, dict):
-        return [(full.get("properties", {}).get(name, {}), item) for name, item in value.items()]
-    return [(full.get("items", {}), item) for item in value] if isinstance(value, list) else []
+        return [(resolved.get("properties", {}).get(name, {}), element) for name, element in value.items()]
+    return [(resolved.get("items", {}), element) for element in value] if isinstance(value, list) else []
 
 
-def _short_ones(schema: Schema, value: Value) -> bool:
-    if _is_id(schema):
+def _has_id_prefix(schema: Schema, value: Value) -> bool:
+    """Return whether a value is, or contains, only the beginning of a record's id."""
+    if _is_record_id(schema):
         return isinstance(value, str) and len(value) < _ID_DIGITS
-    return any(_short_ones(part, item) for part, item in _parts(schema, value))
+    return any(_has_id_prefix(*part) for part in _split_value(schema, value))
 
 
 def _expand_ids(node: Node, schema: Schema, value: Value) -> Value:
-    if _is_id(schema) and isinstance(value, str) and len(value) < _ID_DIGITS:
-        found = node.ask("record", prefix=value.strip().lower())
-        record = found.get("record") if isinstance(found, dict) else None
-        if not isinstance(record, bytes):
-            raise UsageError("no entry here begins with {id}; look for it with: hamkor find WORDS", id=value)
-        return record.hex()
-    items = [_expand_ids(node, part, item) for part, item in _parts(schema, value)]
+    if _is_record_id(schema) and isinstance(value, str) and len(value) < _ID_DIGITS:
+        answer = send(node, RecordRequest(prefix=value.strip().lower()))
+        if answer is None or "record" not in answer:
+            hint = told("look for it with: hamkor find WORDS")
+            raise UsageError("no entry here begins with {id}", hint=hint, id=value)
+        return answer["record"].hex()
+    elements = [_expand_ids(node, *part) for part in _split_value(schema, value)]
     if isinstance(value, dict):
-        return dict(zip(value, items, strict=True))
-    return items if isinstance(value, list) else value
+        return dict(zip(value, elements, strict=True))
+    return elements if isinstance(value, list) else value

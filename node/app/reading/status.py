@@ -3,58 +3,71 @@
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from node.requests.status.facts import lines, needs_somebody
+from keys.translatable import split_advice
+from node.requests.status.facts import needs_somebody, status_notices
 from node.text.i18n import _
+from node.text.notices import Notice
 from node.text.transfers import coming_text
-from protocol.codec import Value
 
 
-def sentence(answer: Mapping[str, Value], start: str = "hamkor run") -> str:
-    """How the node is, in one line. start: the command that would start it."""
-    me: Any = answer.get("node")
-    if not (isinstance(me, dict) and me.get("name")):
-        if any(row.get("part") == "store" for row in _parts(answer)):
-            return _("this node lost its store, and gets it back from the others")
-        return _("this node is not certified yet: send its card (node.card) to its agency")
-    name = f"{me['name']} ({me['agency']})"
+def status_notice(answer: Mapping[str, Any], start: str = "hamkor run") -> Notice:
+    """Say in one line how the node is. `start` is the command that would start it."""
+    owner = answer.get("node")
+    if not (owner and owner.get("name")):
+        if any(failure.get("part") == "store" for failure in answer.get("unwell") or ()):
+            return Notice(_("this node lost its store, and gets it back from the others"))
+        return Notice(_("this node is not certified yet: send its card (node.card) to its agency"))
+    name = f"{owner['name']} ({owner['agency']})"
     if needs_somebody(answer):
-        return _("{node} NEEDS YOU").format(node=name)
+        return Notice(_("{node} NEEDS YOU").format(node=name))
     if not answer["running"]:
-        return _("{node} is stopped, and hears nothing new; start it with: {command}").format(node=name, command=start)
+        advice = _("start it with: {command}").format(command=start)
+        return Notice(_("{node} is stopped, and hears nothing new").format(node=name), advice)
     if answer.get("offline"):
-        return _("{node} is offline until: hamkor online").format(node=name)
-    if isinstance(coming := answer.get("coming"), dict):
-        return _("{node} is catching up: {coming}").format(node=name, coming=coming_text(coming))
+        return Notice(_("{node} is offline").format(node=name), _("to link again: hamkor online"))
+    if coming := answer.get("coming"):
+        return Notice(_("{node} is catching up: {coming}").format(node=name, coming=coming_text(coming)))
     linked, others = links(answer)
     if others and not linked:
-        return _("{node} is running, and no other node is linked").format(node=name)
-    message = _("{node} is well: running, linked to {linked} of {all}").format(node=name, linked=linked, all=others)
+        return Notice(_("{node} is running, and no other node is linked").format(node=name))
+    text = _("{node} is well: running, linked to {linked} of {all}").format(node=name, linked=linked, all=others)
     if answer.get("far"):
-        message += _(", and reaches {count} more through them").format(count=answer["far"])
-    return message + (_(", all hold the same") if _all_agree(answer) else "")
+        text += _(", and reaches {count} more through them").format(count=answer["far"])
+    return Notice(text + (_(", all hold the same") if _all_nodes_agree(answer) else ""))
 
 
-def _parts(answer: Mapping[str, Value]) -> list[dict[str, Value]]:
-    listed = answer.get("unwell")
-    return [row for row in listed if isinstance(row, dict)] if isinstance(listed, list) else []
+def sentence(answer: Mapping[str, Any], start: str = "hamkor run") -> str:
+    """Return `status_notice` as a terminal shows it."""
+    return status_notice(answer, start).with_advice()
 
 
-def links(answer: Mapping[str, Value]) -> tuple[int, int]:
-    """How many other nodes are linked now, and how many there are."""
-    missing = answer.get("not_heard")
-    linked = int(str(answer["peers"]))
-    return linked, linked + int(str(answer.get("far") or 0)) + (len(missing) if isinstance(missing, list) else 0)
+def links(answer: Mapping[str, Any]) -> tuple[int, int]:
+    """Return how many other nodes are linked now, and how many there are."""
+    linked = answer["peers"]
+    return linked, linked + (answer.get("far") or 0) + len(answer.get("not_heard") or ())
 
 
-def _all_agree(answer: Mapping[str, Value]) -> bool:
-    found: Any = answer.get("checkpoints")
-    nodes = [row for row in found["nodes"] if not row["me"]] if isinstance(found, dict) else []
+def _all_nodes_agree(answer: Mapping[str, Any]) -> bool:
+    """Return whether every other node's last checkpoint agrees with this node and covers all its entries."""
+    checkpoints = answer.get("checkpoints")
+    nodes = [row for row in checkpoints["nodes"] if not row["me"]] if checkpoints else []
     return bool(nodes) and all(
         row["checkpoint"] and row["checkpoint"]["verdict"] == "agrees" and not row["behind"]["entries"] for row in nodes
     )
 
 
-def troubles(answer: Mapping[str, Value]) -> Iterator[tuple[str, str]]:
-    """(label, text) of what somebody has to look at, the gravest first."""
-    yield from lines(answer, "trouble")
-    yield from lines(answer, "lag")
+def troubles(answer: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
+    """Yield the label and text of each problem that somebody has to look at, the gravest first."""
+    return ((label, notice.with_advice()) for label, notice in _list_problems(answer))
+
+
+def trouble_notices(answer: Mapping[str, Any]) -> Iterator[Notice]:
+    """Yield `troubles` as alarms, each beginning with its label."""
+    for label, notice in _list_problems(answer):
+        text, advice = split_advice(notice.text)  # `clock_rows` is released as plain text, so it joins the two
+        yield Notice(f"{label}: {text}", advice or notice.advice, notice.command, is_alarm=True)
+
+
+def _list_problems(answer: Mapping[str, Any]) -> Iterator[tuple[str, Notice]]:
+    yield from status_notices(answer, "trouble")
+    yield from status_notices(answer, "lag")

@@ -1,4 +1,4 @@
-"""Suggests the nearest match for a mistyped selector, code or id."""
+"""Suggest the nearest match for a mistyped selector, code or id."""
 
 import re
 from collections.abc import Mapping
@@ -6,6 +6,7 @@ from difflib import get_close_matches
 from typing import Final
 
 from keys.errors import LocalError, UsageError
+from keys.translatable import told
 from ledger.search.language.gazetteer import (
     region_codes,
     region_name,
@@ -15,13 +16,15 @@ from ledger.search.language.gazetteer import (
     substance_of,
 )
 from ledger.search.query import NAMES
+from node.api.calls.members import UnitsRequest
+from node.api.calls.search import FindRequest
+from node.api.request import send
 from node.client import Node
 from node.text.i18n import language
-from protocol.codec import Value
 from protocol.schema import type_names
 
 _SELECTOR: Final = re.compile(r'(?<!\S)([^\W\d_]{2,}):("[^"]*"|[^\s"]+)')
-_WORDS: Final = ("name", "place", "text")  # what may stand before words
+_TEXT_SELECTORS: Final = ("name", "place", "text")  # these take any words
 _STATUSES: Final = (
     "open",
     "suspended",
@@ -40,79 +43,75 @@ _STATUSES: Final = (
     "uncertified",
     "void",
 )
-_ALIKE: Final = 0.6  # of letters, so that a web address is no selector
-_IDS_MAX: Final = 1000  # of the newest records
+_SIMILARITY_MIN: Final = 0.6  # high enough that a web address is not taken for a mistyped selector
+_RECENT_RECORDS_MAX: Final = 1000
 
 
 def refuse_unknown(node: Node, words: str) -> None:
     """After an empty search, raise UsageError with suggestions if a selector or its value is unknown."""
-    for typed, given in _SELECTOR.findall(words):
-        name = typed.casefold()
-        if name not in NAMES and name not in _WORDS:
-            if near := get_close_matches(name, NAMES, 1, _ALIKE):
-                raise UsageError(
-                    "there is no selector {name}; the nearest is {near}", name=f"{name}:", near=f"{near[0]}:"
-                )
-            continue
-        values = _known(node, name)
-        for value in given.strip('"').split(",") if values else ():
-            if value and not _is_known(name, value, values):
-                folded = value.casefold()
-                near = get_close_matches(folded, values, 3, _ALIKE) or get_close_matches(folded, values, 1, 0.0)
-                raise UsageError(
-                    "nothing is known of {name}:{value}; the nearest is {name}:{near}",
-                    name=name,
-                    value=value,
-                    near=", ".join(dict.fromkeys(values[one] for one in near)),
-                )
+    for typed_name, typed_values in _SELECTOR.findall(words):
+        name = typed_name.casefold()
+        if name in NAMES or name in _TEXT_SELECTORS:
+            _check_values(name, typed_values.strip('"').split(","), _load_choices(node, name))
+        elif similar := get_close_matches(name, NAMES, 1, _SIMILARITY_MIN):
+            raise UsageError(
+                "there is no selector {name}; the nearest is {near}", name=f"{name}:", near=f"{similar[0]}:"
+            )
+
+
+def _check_values(name: str, values: list[str], choices: Mapping[str, str]) -> None:
+    """Raise UsageError with the nearest choices if the selector `name` has fixed choices and a value is none."""
+    for value in filter(None, values if choices else ()):
+        if not _is_valid(name, value, choices):
+            folded = value.casefold()
+            similar = get_close_matches(folded, choices, 3, _SIMILARITY_MIN)
+            similar = similar or get_close_matches(folded, choices, 1, 0.0)
+            raise UsageError(
+                "nothing is known of {name}:{value}; the nearest is {name}:{near}",
+                name=name,
+                value=value,
+                near=", ".join(dict.fromkeys(choices[spelling] for spelling in similar)),
+            )
 
 
 def nearest_ids(node: Node, digits: str) -> str:
-    """The ids of recent records that are close to this prefix; "" if there are none."""
-    answer = node.ask("find", words="since:1971", limit=_IDS_MAX)
-    hits = answer.get("hits") if isinstance(answer, dict) else None
-    ids = [hit["id"] for hit in hits if isinstance(hit, dict)] if isinstance(hits, list) else []
-    begins = {str(one if isinstance(one, str) else bytes(one).hex())[: len(digits)]: None for one in ids}  # type: ignore[arg-type]
-    return ", ".join(get_close_matches(digits, begins, 2, 0.7))
+    """List the id prefixes of recent records that are similar to `digits`; "" if there are none."""
+    matches = send(node, FindRequest(words="since:1971", limit=_RECENT_RECORDS_MAX))["hits"]
+    prefixes = dict.fromkeys(match["id"][: len(digits)] for match in matches)
+    return ", ".join(get_close_matches(digits, prefixes, 2, 0.7))
 
 
 def no_such(node: Node, digits: str) -> LocalError:
-    """The error for an id prefix that matches no entry."""
-    near = nearest_ids(node, digits)
-    if near:
-        return LocalError("no entry here begins with {id}; the nearest is {near}", id=digits, near=near)
-    return LocalError("no entry here begins with {id}; look for it with: hamkor find WORDS", id=digits)
+    """Return the error for an id prefix that matches no entry."""
+    if similar_ids := nearest_ids(node, digits):
+        return LocalError("no entry here begins with {id}; the nearest is {near}", id=digits, near=similar_ids)
+    return LocalError("no entry here begins with {id}", hint=told("look for it with: hamkor find WORDS"), id=digits)
 
 
-def _known(node: Node, name: str) -> Mapping[str, str]:
-    """Every value of a selector, as it may be typed, and as it is written; none where they are not to be listed."""
+def _load_choices(node: Node, name: str) -> Mapping[str, str]:
+    """Map each way to type a selector's value to its code. The map is empty if the selector takes any value."""
     match name:
         case "type":
-            return {one: one for one in type_names()}
+            return {type_name: type_name for type_name in type_names()}
         case "status":
-            return {one: one for one in _STATUSES}
+            return {status: status for status in _STATUSES}
         case "region":
             return {key.casefold(): code for code in region_codes() for key in (code, region_name(code, language()))}
         case "substance":
             return {
                 key.casefold(): code for code in substance_codes() for key in (code, substance_name(code, language()))
             }
-        case "unit" | "agency":
-            rows = node.ask("units")
-            found = [row for row in rows if isinstance(row, dict)] if isinstance(rows, list) else []
-            if name == "unit":
-                return {str(row["unit"]): str(row["unit"]) for row in found}
-            return {str(one): str(one) for row in found for one in _list(row["agencies"])}
+        case "unit":
+            return {row["unit"]: row["unit"] for row in send(node, UnitsRequest())}
+        case "agency":
+            return {agency: agency for row in send(node, UnitsRequest()) for agency in row["agencies"]}
         case _:
             return {}
 
 
-def _is_known(name: str, value: str, known: Mapping[str, str]) -> bool:
+def _is_valid(name: str, value: str, choices: Mapping[str, str]) -> bool:
+    """Return whether the selector `name` accepts a value. A type may be abbreviated."""
     if name == "type":
-        return any(one.startswith(value.casefold()) for one in known)
-    named = {"region": region_of, "substance": substance_of}.get(name)
-    return value.casefold() in known or (named is not None and named(value) is not None)
-
-
-def _list(value: Value) -> list[Value]:
-    return value if isinstance(value, list) else []
+        return any(choice.startswith(value.casefold()) for choice in choices)
+    find_code = {"region": region_of, "substance": substance_of}.get(name)
+    return value.casefold() in choices or (find_code is not None and find_code(value) is not None)

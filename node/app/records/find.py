@@ -1,31 +1,149 @@
-"""Search the records."""
+"""Search the records, and say what the list of matches does not show."""
 
-from typing import Any
+import json
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any, Final, cast
 
-from keys.errors import UsageError
+from keys.errors import LocalError, UsageError
+from keys.files import replace_file
+from keys.translatable import told
+from node.api.arguments import LIMIT_MAX
+from node.api.calls.rows import SilentNode
+from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
+from node.api.request import send
 from node.app.core.officer_files import saved_searches
-from node.cli.terminal.output import note
+from node.app.core.session import Session
+from node.app.reading.gaps import nothing_notice
+from node.app.reading.local_cleanup import forget_subjects, note_subjects
+from node.app.reading.reader import add_awaited
+from node.client import Node
 from node.home import Home
+from node.text.formatting import last_heard
 from node.text.i18n import _
+from node.text.notices import Notice
+from node.text.record_state import is_alert_in_force
+
+_SAVED_SEARCHES_MAX: Final = 200
+_NAME_CHARS_MAX: Final = 40
 
 
-def tell_unsearched(answer: dict[str, Any]) -> None:
-    """Say how many records are closed to searches, and how many cannot be read."""
-    if answer.get("closed"):
-        told = _("closed to searches, as nobody has reviewed them: {count} (hamkor review)")
-        note(told.format(count=answer["closed"]))
-    if answer.get("unreadable"):
-        note(_("{count} more cannot be read: the store is damaged (hamkor status)").format(count=answer["unreadable"]))
+@dataclass(frozen=True, slots=True)
+class SearchResult:
+    """The matches of one search, and the warnings that go with them."""
+
+    answer: FindAnswer
+    matches: Sequence[SearchMatch]
+    partial_matches: Sequence[SearchMatch]  # they match only some of the words
+    older_alerts: Sequence[SearchMatch]  # matching alerts in force that the limit has cut off
+    empty_notice: Notice  # what to say if nothing matches; it admits if not everything was searched
+    alert_notices: Sequence[Notice]  # a listed alert may have been cancelled by a node that is not heard from
+    skipped_notices: Sequence[Notice]  # records that are closed to searches or damaged
+
+
+def search(
+    session: Session,
+    node: Node,
+    query: str,
+    *,
+    limit: int,
+    total: bool = True,
+    partly: bool = True,
+    with_older_alerts: bool = True,
+    refuses_unknown: bool = True,
+) -> SearchResult:
+    """Return at most `limit` records that match `query`, newest first.
+
+    `total` also counts the matches beyond the limit, and `partly` fills the list with partial matches.
+    With `with_older_alerts`, a full list costs a second request.
+
+    Raises:
+        UsageError: the query is malformed; or, with `refuses_unknown`, a mistyped selector is why nothing matches.
+    """
+    answer = send(node, FindRequest(words=query, limit=limit, total=total, partly=partly, **session.purpose()))
+    matches = [row for row in answer["hits"] if "fits" not in row]
+    note_subjects(session, query, matches)
+    add_awaited(session, node, cast("Any", answer))
+    if refuses_unknown and not matches and ":" in query:
+        from node.app.reading.suggestions import refuse_unknown  # imported late: only selectors need it
+
+        refuse_unknown(node, query)
+    may_hide_alerts = with_older_alerts and len(matches) == limit and "type:" not in query
+    older_alerts = _find_older_alerts(session, node, query, matches) if may_hide_alerts else []
+    return SearchResult(
+        answer,
+        matches,
+        [row for row in answer["hits"] if "fits" in row],
+        older_alerts,
+        nothing_notice(node, awaits_keys=bool(answer.get("keys_awaited"))),
+        _warn_of_unheard_senders([*answer["hits"], *older_alerts], answer["not_heard"]),
+        _count_skipped(answer),
+    )
+
+
+def _find_older_alerts(session: Session, node: Node, query: str, matches: Sequence[SearchMatch]) -> list[SearchMatch]:
+    """Return the matching alerts in force that `matches` lacks. A list without them would suggest there are none."""
+    listed_ids = {match["id"] for match in matches}
+    alerts = send(node, FindRequest(words=f"type:alert {query}", limit=LIMIT_MAX, **session.purpose()))["hits"]
+    return [alert for alert in alerts if alert["id"] not in listed_ids and is_alert_in_force(alert)]
+
+
+def _warn_of_unheard_senders(rows: Sequence[SearchMatch], unheard_nodes: Sequence[SilentNode]) -> list[Notice]:
+    """Warn of each alert in force whose cancellation could not have arrived."""
+    units = {row["author"]["unit"] for row in rows if is_alert_in_force(row)}
+    text = _("the alert may have changed since: {heard}")
+    return [Notice(text.format(heard=last_heard(node))) for node in unheard_nodes if node["unit"] in units]
+
+
+def _count_skipped(answer: FindAnswer) -> list[Notice]:
+    notices = []
+    if count := answer.get("closed"):
+        text = _("closed to searches, as nobody has reviewed them: {count}")
+        notices.append(Notice(text.format(count=count), command="hamkor review"))
+    if count := answer.get("unreadable"):
+        text = _("{count} more cannot be read: the store is damaged")
+        notices.append(Notice(text.format(count=count), command="hamkor status"))
+    return notices
 
 
 def with_saved(home: Home, words: str) -> str:
-    """The query with each @NAME replaced by the search that was saved so."""
+    """Replace each @NAME in a query with the saved search of that name. Raises UsageError if there is none."""
     if "@" not in words:
         return words
-    known = saved_searches(home)
+    queries = saved_searches(home)
     parts = []
     for word in words.split(" "):
-        if word.startswith("@") and word[1:] not in known:
-            raise UsageError("there is no saved search {name}; see: hamkor searches", name=word)
-        parts.append(known[word[1:]] if word.startswith("@") else word)
+        if word.startswith("@") and word[1:] not in queries:
+            raise _unknown_search_error(word)
+        parts.append(queries[word[1:]] if word.startswith("@") else word)
     return " ".join(parts)
+
+
+def save_search(home: Home, name: str, words: str) -> None:
+    """Save a query, so that it can be used as @NAME."""
+    queries = saved_searches(home)
+    if not name.isidentifier() or len(name) > _NAME_CHARS_MAX or len(queries) >= _SAVED_SEARCHES_MAX:
+        raise UsageError("a saved search has a short name of letters and digits, such as surxon")
+    forget_subjects(home, name)
+    _write_searches(home, queries | {name: words})
+
+
+def forget_search(home: Home, name: str) -> None:
+    """Delete a saved search. Raises UsageError if there is none of that name."""
+    queries = saved_searches(home)
+    if queries.pop(name, None) is None:
+        raise _unknown_search_error(name)
+    forget_subjects(home, name)
+    _write_searches(home, queries)
+
+
+def _write_searches(home: Home, queries: Mapping[str, str]) -> None:
+    try:
+        text = json.dumps(dict(sorted(queries.items())), ensure_ascii=False, indent=1)
+        replace_file(home.searches_path, (text + "\n").encode())
+    except OSError as error:
+        raise LocalError("{searches_path}: {strerror}", searches_path=home.searches_path, strerror=error) from None
+
+
+def _unknown_search_error(name: str) -> UsageError:
+    return UsageError("there is no saved search {name}", hint=told("see: hamkor searches"), name=name)

@@ -1,54 +1,104 @@
-"""Describe what happened to a record, step by step."""
+"""Load what happened to a record, and describe it step by step."""
 
-from collections.abc import Mapping
-from typing import Any, Final
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Final
 
-from node.text.changes import change_lines
+from node.api.calls.records import HistoryAnswer, HistoryRequest, HistoryRow
+from node.api.calls.rows import EntryView
+from node.app.core.input_errors import digits
+from node.app.core.session import Session
+from node.app.reading.gaps import not_found_notices
+from node.app.reading.purpose import read_one
+from node.client import Node
+from node.text.changes import change_lines, difference_lines
 from node.text.i18n import _
 from node.text.labels import GIST, code_label, gist, label, step_sentence, tie_text, value_text
+from node.text.notices import Notice
 from protocol.codec import Value
 
-BY_NODES: Final = ("receipt", "read")  # steps that `alert list` sums up
+BY_NODES: Final = ("receipt", "read")  # the steps that nodes write by themselves; `alert list` sums them up
+_ONLY_FOR_LISTS: Final = ("region", "counting_agency", "position")
 
 
-def history_sentences(row: Mapping[str, Any]) -> list[str]:
-    """What one operation wrote or changed, after its state where it does not simply count."""
-    first, *rest = [_first(row)] if row["step"] == "created" else _change_texts(row)
-    return [f"[{_(str(row['state']))}] {first}" if row["state"] else first, *rest]
+@dataclass(frozen=True, slots=True)
+class HistoryResult:
+    """A record's history; or None, with the reasons why the record may exist all the same."""
+
+    answer: HistoryAnswer | None
+    notices: Sequence[Notice] = ()
 
 
-def _first(row: Mapping[str, Any]) -> str:
-    """The line for a record's creation: its summary, then the other fields except codes that only lists need."""
-    fields: dict[str, Value] = {}
-    rest = []
+def load_history(session: Session, node: Node, id_prefix: str) -> HistoryResult:
+    """Return who changed which field of a record when. Raises LocalError if it is sealed for other people."""
+    request = HistoryRequest(prefix=digits(id_prefix))
+    answer = request.answer_from(read_one(session, node, request.op, **request.fields()))
+    if answer is None:
+        return HistoryResult(None, () if session.json else not_found_notices(node))
+    if "history" not in answer:
+        from node.app.reading.sealed import closed  # imported late: it loads the ciphers
+
+        raise closed(answer["sealed"])
+    return HistoryResult(answer)
+
+
+def history_sentences(row: HistoryRow) -> list[str]:
+    """Say what one operation wrote or changed. If it does not simply apply, its state comes first."""
+    first, *rest = [_describe_creation(row)] if row["step"] == "created" else _describe_changes(row)
+    return [f"[{_(row['state'])}] {first}" if row["state"] else first, *rest]
+
+
+def missing_entry_sentences(row: HistoryRow) -> list[str]:
+    """Name the entries that an operation refers to and that have not arrived."""
+    text = _("names entry {id}, which is not here")
+    return [text.format(id=entry_id[:12]) for entry_id in row.get("not_here") or ()]
+
+
+def handover_warnings(steps: Sequence[EntryView]) -> dict[str, list[str]]:
+    """Return, by the id of each step that takes an exhibit, how its seal and mass differ from what was given."""
+    gives = {step["id"]: step["fields"] for step in steps if step["type"] == "give"}
+    return {
+        step["id"]: difference_lines(give_fields, step["fields"])
+        for step in steps
+        if step["type"] == "take" and (give_fields := gives.get(str(step["fields"].get("give"))))
+    }
+
+
+def _describe_creation(row: HistoryRow) -> str:
+    """Return the line for a record's creation: its summary, then the other fields that matter to a reader."""
+    summary_fields: dict[str, Value] = {}
+    other_texts = []
     for change in row["changes"]:
         name, value = change["field"], change.get("value")
-        kind, blank, tied = name.partition(" ")
+        kind, blank, tie = name.partition(" ")
         if blank:
-            rest.append(tie_text(kind, tied, gone=False))
+            other_texts.append(tie_text(kind, tie, gone=False))
         elif name in GIST:
-            fields[name] = value
-        elif name not in ("region", "counting_agency", "position") and not name.endswith(("_as_written", "import_id")):
-            rest.append(f"{label(name)} {code_label(name, value)}")
-    return ": ".join(filter(None, (_("written"), "; ".join(filter(None, (gist(fields), *rest))))))
+            summary_fields[name] = value
+        elif name not in _ONLY_FOR_LISTS and not name.endswith(("_as_written", "import_id")):
+            other_texts.append(f"{label(name)} {code_label(name, value)}")
+    content = "; ".join(filter(None, (gist(summary_fields), *other_texts)))
+    return f"{_('written')}: {content}" if content else _("written")
 
 
-def _change_texts(row: Mapping[str, Any]) -> list[str]:
+def _describe_changes(row: HistoryRow) -> list[str]:
+    """Return a line for each field, tag, link or file that a step changed; if it changed none, what the step says."""
     before: dict[str, Value] = {}
     after: dict[str, Value] = {}
-    ties = []
+    tie_lines = []
     names = {change["field"] for change in row["changes"]}
     for change in row["changes"]:
-        if change["field"].removesuffix("_as_written") in names - {change["field"]}:
-            continue  # the words for a code go with it
-        name, value = change["field"], None if change.get("removed") else change.get("value")
-        stood = [old.get("value") for old in change["replaces"] if not old.get("removed")]
+        name = change["field"]
+        if name.removesuffix("_as_written") in names - {name}:
+            continue  # the words that were typed for a code change together with that code
+        value = None if change.get("removed") else change.get("value")
         if isinstance(value, dict) and "chunks" in value:
             return [f"{_('file')}: {value.get('name')}"]
-        kind, blank, tied = name.partition(" ")
+        kind, blank, tie = name.partition(" ")
         if blank and kind in ("tag", "link"):
-            ties.append(tie_text(kind, tied, gone=value is None))
+            tie_lines.append(tie_text(kind, tie, gone=value is None))
             continue
-        before[name] = stood[0] if len(stood) == 1 else " / ".join(map(value_text, stood)) or None
+        old_values = [version.get("value") for version in change["replaces"] if not version.get("removed")]
+        before[name] = old_values[0] if len(old_values) == 1 else " / ".join(map(value_text, old_values)) or None
         after[name] = value
-    return [*ties, *change_lines(before, after)] or [step_sentence(row["step"], row["fields"])]
+    return [*tie_lines, *change_lines(before, after)] or [step_sentence(row["step"], row["fields"])]

@@ -1,24 +1,63 @@
-"""Warn about seizures that may be counted twice."""
+"""Count seizures, and warn of what the figures leave out or may count twice."""
 
-from collections.abc import Mapping
-from typing import Any, Final
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Final
 
-from node.text.double_counting import uncounted_lines
+from ledger.search.query import with_period
+from node.api.calls.seizures import StatsAnswer, StatsRequest
+from node.api.request import send
+from node.app.core.session import Session
+from node.app.reading.gaps import unread_notices
+from node.client import Node
+from node.system.clock import wall_ms
+from node.text.double_counting import uncounted_notices
 from node.text.i18n import _
+from node.text.notices import Notice
 
-_PAIRS_SHOWN: Final = 5
+_PAIRS_LISTED_MAX: Final = 5
 
 
-def double_count_lines(answer: Mapping[str, Any]) -> list[str]:
-    """What the figures count once though it was reported twice, and what they may count twice."""
+@dataclass(frozen=True, slots=True)
+class StatsResult:
+    """The figures, and the warnings that go with them."""
+
+    answer: StatsAnswer
+    gap_notices: Sequence[Notice]  # sealed and erased records that the figures lack
+    double_count_notices: Sequence[Notice]
+
+    @property
+    def is_empty(self) -> bool:
+        """Whether nothing was counted, and nothing is known to be left out as a second report."""
+        return not self.answer["rows"] and not uncounted_notices(self.answer)
+
+
+def count_seizures(session: Session, node: Node, words: str, *, by: str) -> StatsResult:
+    """Count the seizures that match a query and add up their masses, by substance, region, month or agency."""
+    query = with_period(words, wall_ms())
+    answer = send(node, StatsRequest(words=query, by=by, twins=True, **session.purpose()))
+    answer.pop("repeated", None)
+    gap_notices = unread_notices(answer)
+    if count := answer.get("erased"):
+        text = _("records erased since, which may have been counted before: {count}")
+        gap_notices.append(Notice(text.format(count=count)))
+    return StatsResult(answer, gap_notices, double_count_notices(answer))
+
+
+def double_count_notices(answer: StatsAnswer) -> list[Notice]:
+    """Say what the figures count once although it was reported twice, and what they may count twice."""
+    notices = []
+    if count := answer["same"]:
+        notices.append(Notice(_("{count} reports left out: the same event is counted once").format(count=count)))
+    notices += uncounted_notices(answer)
     pairs = [*answer["possibly"], *answer.get("alike", ())]
-    doubt = _("possibly the same, counted twice: {one} and {other}")
-    counts = (
-        (_("and {count} more"), len(pairs[_PAIRS_SHOWN:])),
-        (_("Only the latest {count} seizures were checked for double reports."), answer.get("compared")),
-    )
-    once = _("{count} reports left out: the same event is counted once").format(count=answer["same"])
-    lines = [once] if answer["same"] else []
-    lines += uncounted_lines(answer)
-    lines += [doubt.format(one=one, other=other) for one, other in pairs[:_PAIRS_SHOWN]]
-    return lines + [text.format(count=count) for text, count in counts if count]
+    text = _("possibly the same, counted twice: {one} and {other}")
+    notices += [Notice(text.format(one=first, other=second)) for first, second in pairs[:_PAIRS_LISTED_MAX]]
+    if len(pairs) > _PAIRS_LISTED_MAX:
+        notices.append(Notice(_("and {count} more").format(count=len(pairs) - _PAIRS_LISTED_MAX)))
+    if count := answer.get("compared", 0):
+        text = _("Only the latest {count} seizures were checked for double reports.")
+        notices.append(Notice(text.format(count=count)))
+    if pairs:
+        notices.append(Notice(_("They count twice until both sides answer"), command="hamkor same"))
+    return notices

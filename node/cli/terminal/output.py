@@ -17,8 +17,10 @@ from typing import Any, Final, TextIO
 
 from keys.errors import LocalError
 from node.system.clock import wall_ms
-from node.text.formatting import _one_line, _told, bytes_as_hex, fit, safe
-from node.text.i18n import _, language
+from node.text.audience import TextAudience, set_process_audience, shows_codes
+from node.text.formatting import _one_line, bytes_as_hex, fit, safe
+from node.text.i18n import _
+from node.text.notices import Notice
 from protocol.zone import ZONE, ZONE_NAME
 
 _CELL_CHARS_MAX: Final = 60
@@ -29,6 +31,25 @@ _PIPE_CHARS: Final = 1000  # of a line that goes to no terminal: others look thr
 _UNSEEN: Final = re.compile("[\x7f-\x9f\xad\u061c\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]")
 _STYLES: Final = re.compile("\x1b\\[[0-9]*m")
 _BOLD, _DIM, _RED, _END = "\x1b[1m", "\x1b[2m", "\x1b[31m", "\x1b[0m"
+
+
+class TerminalAudience(TextAudience):
+    """Whoever reads standard output: a person if it is a terminal, and otherwise a script."""
+
+    has_seen_time = False
+
+    def is_person(self) -> bool:
+        return sys.stdout is not None and sys.stdout.isatty()
+
+    def note_time_shown(self) -> None:
+        self.has_seen_time = True
+
+    def notify(self, notice: Notice) -> None:
+        (alarm if notice.is_alarm else note)(notice.with_advice())
+
+
+_AUDIENCE: Final = TerminalAudience()
+set_process_audience(_AUDIENCE)  # any process that loads this module writes to its standard streams
 
 
 class Styled(str):
@@ -91,19 +112,11 @@ def height() -> int:
     return max(10, get_terminal_size().lines - 1) if sys.stdout.isatty() else _PIPE_CHARS
 
 
-def shows_codes() -> bool:
-    """Whether types and fields keep their codes: in English in a pipe, where scripts look for them."""
-    return language() == "en" and not sys.stdout.isatty()
-
-
 def type_shown(row: Mapping[str, Any]) -> str:
-    """What a record or an entry is, in the reader's words."""
-    from node.text.labels import TYPES, step_label, type_label  # not above: help needs none of it
+    """Return the type of a record or entry in the reader's words, on one line."""
+    from node.text.labels import entry_type_text  # imported late: help needs none of it
 
-    name = str(row.get("type") or row.get("kind"))
-    if not shows_codes():
-        name = step_label(name) if row.get("kind") == "step" else type_label(name) if name in TYPES else _(name)
-    return _one_line(name)
+    return _one_line(entry_type_text(row))
 
 
 def _write(text: str) -> None:
@@ -178,9 +191,9 @@ _COMMAND: Final = re.compile(r"hamkor [a-z][a-z-]*(?: --?[a-z-]+)*")
 def tell_zone(*, quiet: bool = False) -> None:
     """Name the zone of the times that were shown, where this machine's clock shows others. quiet: only forget them."""
     here = datetime.fromtimestamp(wall_ms() // 1000, UTC).astimezone().utcoffset()
-    if "time" in _told and not quiet and here != ZONE.utcoffset(None):
+    if _AUDIENCE.has_seen_time and not quiet and here != ZONE.utcoffset(None):
         note(_("times are Uzbekistan's ({zone}), here and in what you type").format(zone=ZONE_NAME))
-    _told.clear()
+    _AUDIENCE.has_seen_time = False
 
 
 def room() -> int:

@@ -10,19 +10,20 @@ import sys
 from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
+from ledger.records.field_values import names
+from node.api.calls.search import SearchMatch
 from node.cli.terminal.output import bold, hanging, red, room, say_lines, type_shown
 from node.system.clock import wall_ms
 from node.text.changes import step_told, take_differences
-from node.text.entities import people_in
-from node.text.formatting import fit, gist, masked_text, place_of, when
+from node.text.formatting import fit, place_of, when
 from node.text.i18n import _
-from node.text.labels import code_label
-from node.text.record_state import clock_time, days_of, message, report_text, sender, state_sentences
+from node.text.record_state import clock_time, days_of, message, sender, state_sentences
+from node.text.summaries import detail_lines, row_marks, row_text
 
 _Row = Mapping[str, Any]
 _TEXT_CHARS_MIN: Final = 30  # with less room a summary is wrapped, not cut
 _PLACE_CHARS: Final = 24
-_PEOPLE_MAX: Final = 6
+_REPORT_CHARS_MAX: Final = 600  # a third of a screen
 
 
 def row_lines(row: _Row, text: str, now_ms: int, indent: int = 0) -> list[str]:
@@ -41,76 +42,56 @@ def step_lines(step: _Row, record: _Row, now_ms: int, indent: int) -> list[str]:
     """What somebody added to a record: when, who, and all their words."""
     state = "" if step["status"] == "ok" else f"[{_(str(step['status']))}] "
     start = " " * indent + bold(f"{clock_time(step['time_ms'], now_ms)} {sender(step)}") + " "
-    return hanging(start, state + step_told(step, record), indent + 2) + warning_lines(step, indent + 2)
+    lines = hanging(start, state + step_told(step, record), indent + 2)
+    return lines + warning_lines(take_differences(step), indent + 2)
 
 
-def warning_lines(step: _Row, indent: int) -> list[str]:
-    """What differed when a step took an exhibit over."""
-    return [line for text in take_differences(step) for line in hanging(" " * indent, text, indent + 2, red)]
+def warning_lines(warnings: Sequence[str], indent: int) -> list[str]:
+    """Lay out warnings in red, each beginning on a new line."""
+    return [line for text in warnings for line in hanging(" " * indent, text, indent + 2, red)]
 
 
-def people_text(people: Sequence[str], shown: str) -> str:
-    """The persons and phones of a record that the text `shown` lacks."""
-    rest = [name for name in people if name not in shown]
-    more = [_("and {count} more").format(count=len(rest) - _PEOPLE_MAX)] if len(rest) > _PEOPLE_MAX else []
-    return "; ".join([*rest[:_PEOPLE_MAX], *more])
+def report_text(row: _Row) -> str:
+    """Return an intelligence report's plates, number and text. It is "" for other records, and in a pipe."""
+    fields: Mapping[str, Any] = row.get("fields") or row  # a row of news has these fields among its own keys
+    narrative = str(fields.get("narrative") or "")
+    if row.get("type") != "intel" or not narrative or not sys.stdout.isatty():
+        return ""
+    plates = [plate for plate in names(fields.get("vehicles")) if plate not in narrative[:_REPORT_CHARS_MAX]]
+    text = ", ".join([*plates, *names(fields.get("report_no")), narrative])
+    return text if len(text) <= _REPORT_CHARS_MAX else f"{text[:_REPORT_CHARS_MAX]}… hamkor show {row['short']}"
 
 
-def hit_line(hit: _Row, query: str = "") -> None:
-    """Print a hit: id, the day when it happened, by whom, type, what it is about, what is unsettled.
+def hit_line(hit: SearchMatch, query: str = "") -> None:
+    """Print a search match: its id, the day of its event, its author, type and summary, and what is unsettled.
 
-    A terminal also gets its people, its region, and the place where it has what `query` looked for.
+    A terminal also gets its people, its region, the sentence that matches `query`, and the latest remarks.
     """
-    now_ms, terminal = wall_ms(), sys.stdout.isatty()
+    now_ms, is_terminal = wall_ms(), sys.stdout.isatty()
     day, day_written = days_of(hit)
-    marks = row_marks(hit)
+    marks = row_marks(hit, with_ended=not is_terminal)
     if day_written:
-        marks.append(_("written {day}").format(day=day_written) if terminal else _("happened {day}").format(day=day))
-    region = str((hit.get("fields") or {}).get("region", ""))
-    start = "  ".join(
-        (
-            day if terminal else when(hit["time_ms"]),
-            f"{fit(place_of(hit), _PLACE_CHARS):<13}",
-            f"{type_shown(hit):<7}",
-            *([] if terminal else [f"{region:<5}"]),
-            "",
-        )
-    )
-    whole = message(hit) or report_text(hit)
-    text, left = masked_text(hit) or whole or gist(hit), room() - len(hit["short"]) - 2 - len(start)
+        marks.append(_("written {day}").format(day=day_written) if is_terminal else _("happened {day}").format(day=day))
+    fields = hit.get("fields") or {}
+    columns = f"{fit(place_of(hit), _PLACE_CHARS):<13}  {type_shown(hit):<7}  "
+    if is_terminal:
+        start = f"{day}  {columns}"
+    else:
+        start = f"{when(hit['time_ms'])}  {columns}{fields.get('region', '')!s:<5}  "
+    report = report_text(hit)
+    text, width = report or row_text(hit), room() - len(hit["short"]) - 2 - len(start)
     if marks:
         tail = " ".join(f"[{mark}]" for mark in marks)
-        text += ("\n" if terminal and len(text) <= left < len(text) + 2 + len(tail) else "  ") + tail
-    elif not whole and left >= _TEXT_CHARS_MIN:
-        text = fit(text, left)
+        needs_own_line = is_terminal and len(text) <= width < len(text) + 2 + len(tail)
+        text += ("\n" if needs_own_line else "  ") + tail
+    elif not (report or message(hit)) and width >= _TEXT_CHARS_MIN:
+        text = fit(text, width)
     say_lines(row_lines(hit, start + text, now_ms))
-    if terminal:
-        say_lines(line for detail in _details(hit, query, text) for line in hanging("    ", detail, 6))
-    for step in hit.get("remarks") or () if terminal else ():
+    if not is_terminal:
+        return
+    say_lines(line for detail in detail_lines(fields, query, text) for line in hanging("    ", detail, 6))
+    for step in hit.get("remarks") or ():
         say_lines(step_lines(step, hit, now_ms, 4))
-    if terminal and hit.get("remarks_more"):
-        more = _("and {count} more: {command}").format(count=hit["remarks_more"], command=f"hamkor show {hit['short']}")
-        say_lines([f"    {more}"])
-
-
-def _details(hit: _Row, query: str, shown: str) -> list[str]:
-    from node.text.matches import matched_text  # not above: a pipe needs none of it
-
-    fields = hit.get("fields") or {}
-    region = code_label("region", fields["region"]) if fields.get("region") else ""
-    first = " · ".join(filter(None, (people_text(people_in(fields), shown), region)))
-    return [*filter(None, (first, matched_text(query, fields, f"{shown} {first}")))]
-
-
-def row_marks(hit: _Row) -> list[str]:
-    """Words for what is unsettled in a row, or limits it."""
-    flags = {
-        "conflicts": _("conflict"),
-        "proposals": _("proposed"),
-        "sealed": _("sealed"),
-        "alike": _("similar spelling"),
-    }
-    if not sys.stdout.isatty():  # scripts filter by these
-        flags |= {"retracted": _("retracted"), "ended_ms": _("expired")}
-    status = [] if "units" in hit or hit.get("status", "ok") == "ok" else [_(str(hit.get("status")))]
-    return status + [word for flag, word in flags.items() if hit.get(flag)]
+    if count := hit.get("remarks_more"):
+        command = f"hamkor show {hit['short']}"
+        say_lines(["    " + _("and {count} more: {command}").format(count=count, command=command)])

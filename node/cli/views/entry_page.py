@@ -1,7 +1,7 @@
 """Print an entry or a record, as one line or as a page."""
 
 import sys
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from textwrap import wrap
 from typing import TYPE_CHECKING, Any
 
@@ -24,6 +24,17 @@ from node.text.access import reader_lines
 from node.text.field_lines import lines_of
 from node.text.formatting import _one_line, entry_note, fit, masked_text, place_of, short_ids, when, who_of
 from node.text.i18n import _
+from node.text.labels import gist, relation_label, step_sentence
+from node.text.notices import Notice
+from node.text.record_state import (
+    clock_notices,
+    exposure_notices,
+    fault_notices,
+    review_notices,
+    state_sentences,
+    state_word,
+)
+from node.text.summaries import printable_fields
 
 if TYPE_CHECKING:
     from protocol.codec import Value  # what help is written with loads nothing heavy
@@ -31,23 +42,19 @@ if TYPE_CHECKING:
 
 def entry_line(entry: Mapping[str, Any]) -> None:
     """One entry in one line: id, time, author, type, and the start of its content."""
-    from node.text.record_state import state_word  # not above: help needs none of it
-
     status = entry.get("status")
     mark = "" if status == "ok" else red(f" [{_(str(status))}]")
     if state_word(entry):
         mark += red(f" [{state_word(entry)}]")
-    gist = masked_text(entry) or entry_note(entry) or _content_text(entry)
+    text = masked_text(entry) or entry_note(entry) or _content_text(entry)
     what = f"  {when(entry.get('time_ms'))}  {fit(place_of(entry), 24):<10} {type_shown(entry):<10}"
     left = room() - len(str(entry.get("short"))) - len(what) - len(_STYLES.sub("", mark)) - 1
-    say_row(bold(str(entry.get("short"))) + what + mark + f" {fit(gist, max(left, 1))}")
+    say_row(bold(str(entry.get("short"))) + what + mark + f" {fit(text, max(left, 1))}")
 
 
 def _content_text(entry: Mapping[str, Any]) -> str:
     """What an entry holds: for a terminal what it is about, for a pipe all its values."""
-    from node.text.labels import gist, step_sentence  # not above: help needs none of it
-
-    fields = _printable(entry) or {}
+    fields = printable_fields(entry)
     values = " ".join(_leaves(fields))
     if not sys.stdout.isatty():
         return values
@@ -58,7 +65,7 @@ def _content_text(entry: Mapping[str, Any]) -> str:
 def entry_page(entry: Mapping[str, Any], indent: str = "") -> None:
     """Print a whole entry; for a record, its current state."""
     entry_head(entry, indent)
-    for name, value in lines_of(_printable(entry), ""):
+    for name, value in lines_of(printable_fields(entry), ""):
         text = value.replace("\n", f"\n{indent}    ")  # indented, so that users' lines cannot pass for ours
         say(f"{indent}  {field_shown(name)}: {text}")
     entry_ties(entry, indent)
@@ -70,8 +77,6 @@ def entry_page(entry: Mapping[str, Any], indent: str = "") -> None:
 
 def entry_head(entry: Mapping[str, Any], indent: str = "") -> None:
     """Print an entry's type, author and time, and any warnings about it."""
-    from node.text.record_state import state_sentences  # not above: help needs none of it
-
     for sentence in state_sentences(entry, wall_ms()):
         say_lines(hanging(indent, sentence, len(indent) + 4, red))
     author = entry.get("author")
@@ -90,19 +95,23 @@ def entry_head(entry: Mapping[str, Any], indent: str = "") -> None:
         say(f"{indent}  " + said.format(name=name, agency=author.get("agency") or _("uncertified"), unit=unit))
     at = _("written at {time}") if brief else _("at {time}, entry {seq} of that log")
     say(f"{indent}  " + at.format(time=when(entry.get("time_ms")), seq=entry.get("seq")))
-    if entry.get("header_ms"):
-        told = _("its log is dated {time} there: the writer's clock had been ahead before")
-        say(f"{indent}  " + told.format(time=when(entry["header_ms"])))
-    _print_handling(entry, indent)
-    if entry.get("withdrawn"):
-        _warn(indent, _("TAKEN BACK: its text is hidden from other agencies"))
+    _print_notices(clock_notices(entry), indent)
+    if entry.get("marked"):
+        say(f"{indent}  " + _("marked {mark}").format(mark=entry["marked"]))
+    _print_notices(exposure_notices(entry), indent)
     if (said := entry_note(entry)) and not (isinstance(entry.get("sealed"), Mapping) and entry.get("fields")):  # opened
         say(f"{indent}  {said}")
     _readers(entry.get("sealed"), indent)
-    if entry.get("due"):
-        closed = _("closed to searches: its review is due since {day} (hamkor review keep {id}, or erase)")
-        told = closed if entry.get("closed") else _("to be reviewed since {day} (hamkor review keep {id}, or erase)")
-        _warn(indent, told.format(day=when(entry["review_ms"])[:10], id=entry["short"]))
+    _print_notices(review_notices(entry), indent)
+
+
+def _print_notices(notices: Iterable[Notice], indent: str) -> None:
+    """Print notices as lines of the page, on standard output."""
+    for notice in notices:
+        if notice.is_alarm:
+            _warn(indent, notice.with_advice())
+        else:
+            say(f"{indent}  {notice.with_advice()}")
 
 
 def _warn(indent: str, text: str) -> None:
@@ -113,8 +122,6 @@ def _warn(indent: str, text: str) -> None:
 
 def entry_ties(entry: Mapping[str, Any], indent: str = "") -> None:
     """Print a record's conflicts, proposals, links, tags and files."""
-    from node.text.labels import relation_label  # not above: help needs none of it
-
     _print_conflicts(entry, indent)
     for item in entry.get("links") or ():
         say_row(f"{indent}  → {relation_label(item['relation'])} {item['to'][:12]} ({', '.join(item['by'])})")
@@ -132,28 +139,7 @@ def entry_ties(entry: Mapping[str, Any], indent: str = "") -> None:
 
 def entry_faults(entry: Mapping[str, Any], indent: str = "") -> None:
     """Print warnings about steps that have no effect, or whose record is missing."""
-    if entry.get("left_out"):
-        message = _("{count} steps have no effect: their agency has reached its size limit in this record")
-        _warn(indent, message.format(count=entry["left_out"]))
-    if entry.get("waits_for"):
-        say(f"{indent}  " + _("waits for record {id}, which is not here").format(id=entry["waits_for"][:12]))
-
-
-def _print_handling(entry: Mapping[str, Any], indent: str) -> None:
-    if not entry.get("marked"):
-        return
-    say(f"{indent}  " + _("marked {mark}").format(mark=entry["marked"]))
-    few = {"RED", "AMBER+STRICT"} & set(str(entry["marked"]).split())
-    if few and entry.get("kind") == "record" and not entry.get("sealed"):
-        _warn(indent, _("written in plain: every agency of this network has it"))
-
-
-def _printable(entry: Mapping[str, Any]) -> Any:
-    if entry.get("type") != "attach":
-        return entry.get("fields")
-    from protocol.sealed_file import without_file_key  # imported late: it loads the ciphers
-
-    return without_file_key(entry.get("fields") or {})
+    _print_notices(fault_notices(entry), indent)
 
 
 def _readers(sealed: Any, indent: str) -> None:

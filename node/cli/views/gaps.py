@@ -10,6 +10,7 @@ from node.cli.terminal.output import note, print_json
 from node.cli.terminal.prompter import print_notices
 from node.client import Node
 from node.text.i18n import _
+from node.text.notices import Notice
 
 
 def tell_unread(answer: Mapping[str, Any]) -> None:
@@ -45,6 +46,14 @@ def tell_nothing(node: Node, missing: Any = None, *, as_json: bool = False) -> N
     unheard = gaps.unheard_nodes(node) if missing is None else missing
     print_notices([gaps.nothing_notice(node)])
     tell_missing(unheard)
+
+
+def print_not_found(notices: Iterable[Notice], *, as_json: bool) -> int:
+    """Report that the one entry that was asked for is not here, and return the exit status."""
+    if as_json:
+        print_json(None)
+    print_notices(notices)
+    return 1
 
 
 def tell_missing(missing: Any) -> None:

@@ -2,17 +2,18 @@
 
 import sys
 from collections import Counter
-from collections.abc import Iterator, Sequence
-from typing import Final
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any, Final
 
 from node.app.teamwork.inbox import Gathered, NewsRow, clock_of, lost_sentence, owed_sentence
 from node.cli.terminal.output import bold, hanging, red, room, say, say_lines
-from node.cli.terminal.row_lines import people_text, row_lines, step_lines
+from node.cli.terminal.row_lines import report_text, row_lines, step_lines
 from node.requests.handlers.waiting import pending_gives
+from node.text import summaries
 from node.text.formatting import fit, masked_text, moment, when
 from node.text.i18n import _
-from node.text.labels import amount_shown, in_words, step_sentence, type_label
-from node.text.record_state import clock_time, days_of, has_ended, message, report_text, sender, state_word
+from node.text.labels import amount_shown, step_sentence, type_label
+from node.text.record_state import clock_time, days_of, has_ended, sender, state_word
 
 _EDGE_CHARS: Final = 118  # of a line, where a command stands at its end
 _FIRST_LINES: Final = 20
@@ -27,7 +28,7 @@ def news_lines(row: NewsRow, now_ms: int, *, clock: bool = False, named: bool = 
     kind = " ".join(filter(None, (type_label(row["type"]) if named else "", day_written and day)))
     text = "".join(f"[{mark}] " for mark in marks) + (f"{kind}: " if kind else "") + row_text(row)
     lines = row_lines(row, f"{moment(row['time_ms'], now_ms)}  {sender(row)}  {text}", now_ms, 2)
-    if sys.stdout.isatty() and (people := people_text(row.get("people") or (), text)):
+    if sys.stdout.isatty() and (people := summaries.people_text(row.get("people") or (), text)):
         lines += hanging(" " * 6, people, 8)
     if row.get("new") and row.get("narrative") and str(row["narrative"]) not in text:
         lines += hanging(" " * 6, str(row["narrative"]), 8)
@@ -75,9 +76,9 @@ def news_line(row: NewsRow, now_ms: int, *, clock: bool = False, named: bool = T
     return "  " + "  ".join(line.strip() for line in news_lines(row, now_ms, clock=clock, named=named))
 
 
-def row_text(row: NewsRow) -> str:
-    """All of an alert or a question; the summary of any other record."""
-    return masked_text(row) or message(row) or report_text(row) or in_words(row["summary"])
+def row_text(row: Mapping[str, Any]) -> str:
+    """Return a record's line. A terminal gets the text of an intelligence report in place of its summary."""
+    return report_text(row) or summaries.row_text(row)
 
 
 def step_text(step: NewsRow) -> str:

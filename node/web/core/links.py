@@ -4,19 +4,20 @@ A tie is firm where a field names the entity. It is loose where only a text ment
 Two people of one name are one entity here: the ledger cannot tell them apart either.
 """
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from itertools import chain
-from typing import Any, Final
+from typing import Final
 
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.selectors import phone_key, phones, plate_key, plates
+from node.api.calls.rows import Fields
+from node.api.calls.search import SearchMatch
 from node.text.entities import entities_in
 from node.text.field_lines import lines_of
 
 POINTS_MAX: Final = 250  # records and entities together
 KINDS: Final = ("Person", "Vehicle", "Phone", "Location")
-_Row = Mapping[str, Any]
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,7 +40,7 @@ class Entity:
         return next(_numbers_in(text), None) or cls.named("Person", text)
 
     @classmethod
-    def sought(cls, words: str, hits: Iterable[_Row]) -> "Entity | None":
+    def sought(cls, words: str, hits: Iterable[SearchMatch]) -> "Entity | None":
         """The entity that a search was for: the plate or phone in it, or one of its hits' that has all its words."""
         wanted = set(words_of(fold(words)))
         named = (entity for hit in hits for _name, entity in entities_of(hit["fields"]))
@@ -55,7 +56,7 @@ class Entity:
         return self.text.replace(":", " ").replace('"', " ").replace("@", " ")
 
 
-def entities_of(fields: _Row) -> Iterator[tuple[str, Entity]]:
+def entities_of(fields: Fields) -> Iterator[tuple[str, Entity]]:
     """(field, entity) for each that a record's fields name. A region would tie together what has nothing in common."""
     named = [(name, Entity.named(kind, text)) for name, kind, _tie, text in entities_in(fields) if name != "region"]
     targets = fields.get("targets")
@@ -73,11 +74,11 @@ class LinkGraph:
 
     def __init__(self, start: Entity) -> None:
         self.points: dict[Entity | str, int] = {start: 0}
-        self.records: dict[str, _Row] = {}
+        self.records: dict[str, SearchMatch] = {}
         self.ties: dict[tuple[int, int], bool] = {}  # -> whether it is firm
         self.left_out: set[str] = set()  # records for which there was no room
 
-    def add(self, entity: Entity, hit: _Row) -> None:
+    def add(self, entity: Entity, hit: SearchMatch) -> None:
         """Add a record that a search for `entity` found, with all that it names."""
         fields = hit.get("fields") or {}
         text = "\n".join(line for _name, line in lines_of(fields, ""))

@@ -1,6 +1,5 @@
 """Templates and static files. Whatever a template prints is cleaned and escaped."""
 
-from collections.abc import Mapping
 from functools import cache
 from hashlib import sha256
 from pathlib import Path
@@ -9,21 +8,21 @@ from typing import Any, Final
 from jinja2 import Environment, FileSystemLoader
 from markupsafe import Markup
 
+from node.app.core.interaction import notify
 from node.app.records.duplicates import seizure_text
-from node.app.records.history import history_sentences
+from node.app.records.history import history_sentences, missing_entry_sentences
 from node.app.teamwork.inbox import clock_of, lost_sentence, owed_sentence
 from node.app.teamwork.operations import operation_text
-from node.cli.terminal.row_lines import row_marks
 from node.reports.html import cleaned
 from node.system.clock import wall_ms
 from node.text.access import reader_lines
+from node.text.audience import TextAudience, writing_for
 from node.text.changes import difference_lines, step_told, take_differences
-from node.text.formatting import moment, time_left, when, who_of
+from node.text.formatting import entry_note, moment, time_left, when, who_of
 from node.text.i18n import _, language
 from node.text.labels import (
     code_label,
-    gist,
-    in_words,
+    entry_type_text,
     is_bookkeeping,
     label,
     page_lines,
@@ -31,15 +30,30 @@ from node.text.labels import (
     type_label,
     value_text,
 )
-from node.text.record_state import clock_time, days_of, is_alert_in_force, message, sender, state_sentences
+from node.text.notices import Notice
+from node.text.record_state import clock_time, days_of, ground_text, is_alert_in_force, sender, state_sentences
+from node.text.summaries import detail_lines, printable_fields, row_marks, row_text
 from node.web.core.links import entities_of
-from protocol.schema import resolve, type_names, type_schema
+from protocol.schema import type_names
 
 _HERE: Final = Path(__file__).parents[1]
 _MEDIA: Final = {".css": "text/css", ".js": "text/javascript", ".svg": "image/svg+xml"}
 _COMMON_TYPES: Final = ["seizure", "rfi", "alert", "intel", "person", "vehicle", "phone"]
 
 
+class PageAudience(TextAudience):
+    """The officer in front of the page, who has no command line."""
+
+    can_type_commands = False
+
+    def is_person(self) -> bool:
+        return True
+
+    def notify(self, notice: Notice) -> None:
+        notify(notice)
+
+
+@writing_for(PageAudience())
 def render(template: str, /, **values: object) -> str:
     """The HTML of a template."""
     return _environment().get_template(f"{template}.html").render(values)
@@ -51,23 +65,6 @@ def static_files() -> dict[str, tuple[bytes, str]]:
     files = {path: path.read_bytes() for path in sorted((_HERE / "static").iterdir()) if path.suffix in _MEDIA}
     version = sha256(b"".join(files.values())).hexdigest()[:8]
     return {f"/static/{version}/{path.name}": (content, _MEDIA[path.suffix]) for path, content in files.items()}
-
-
-def row_text(row: Mapping[str, Any]) -> str:
-    """All of an alert or a question; what any other record is about."""
-    if row.get("masked"):
-        return _("marked {mark}").format(mark=row["marked"])
-    fields = row.get("fields") if row.get("type") == "seizure" else None
-    parts = in_words(str(row.get("summary") or "")).split(", ")
-    kinds = _kinds(row["type"]) if row.get("type") in type_names() else ()
-    summary = ", ".join(code_label("kind", part) if part in kinds else part for part in parts)
-    return message(row) or gist(fields or {}) or summary
-
-
-@cache
-def _kinds(type_name: str) -> list[str]:
-    """The codes of a type's field "kind", which a node puts into summaries as they are."""
-    return [*resolve(type_schema(type_name)["properties"].get("kind", {})).get("enum", ())]
 
 
 def question_title(name: str) -> str:
@@ -100,6 +97,11 @@ def _environment() -> Environment:
         clock_time,
         code_label,
         days_of,
+        detail_lines,
+        entry_note,
+        entry_type_text,
+        ground_text,
+        missing_entry_sentences,
         entities_of,
         history_sentences,
         is_bookkeeping,
@@ -110,6 +112,7 @@ def _environment() -> Environment:
         operation_text,
         owed_sentence,
         page_lines,
+        printable_fields,
         question_title,
         reader_lines,
         relation_label,

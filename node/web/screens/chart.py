@@ -1,14 +1,18 @@
 """The chart of links. The browser places its points (`static/layout.js`)."""
 
 from textwrap import wrap
-from typing import Any, Final
+from typing import Final
 
 from starlette.responses import Response
 
+from node.api.calls.search import FindRequest, SearchMatch
+from node.api.request import send
+from node.text.audience import writing_for
 from node.text.labels import type_label
 from node.text.record_state import days_of, state_word
+from node.text.summaries import row_text
 from node.web.core.links import KINDS, POINTS_MAX, Entity, LinkGraph
-from node.web.core.rendering import row_text
+from node.web.core.rendering import PageAudience
 from node.web.core.request import PageCall
 
 _LABEL_CHARS: Final = 16
@@ -22,6 +26,7 @@ def follow(call: PageCall) -> Response:
     return call.go(f"/links/{call.shift.charts.add(followed)}")
 
 
+@writing_for(PageAudience())
 def chart(call: PageCall) -> Response:
     """The records of every entity that was followed, and all that these name."""
     followed = call.shift.charts.get(call.part("token"))
@@ -29,7 +34,7 @@ def chart(call: PageCall) -> Response:
         return call.go("/")
     graph, complete = LinkGraph(followed[0]), set()
     for entity in followed:
-        for hit in call.ask("find", words=entity.query, limit=POINTS_MAX, links=True)["hits"]:
+        for hit in send(call, FindRequest(words=entity.query, limit=POINTS_MAX, links=True))["hits"]:
             graph.add(entity, hit)
         if graph.left_out:
             break
@@ -53,12 +58,12 @@ def chart(call: PageCall) -> Response:
     )
 
 
-def _entity_point(entity: Entity, *, followed: bool) -> dict[str, Any]:
+def _entity_point(entity: Entity, *, followed: bool) -> dict[str, object]:
     lines = wrap(entity.text, _LABEL_CHARS, max_lines=2, placeholder="…")
     return {"kind": entity.kind, "title": entity.text, "lines": lines, "followed": followed}
 
 
-def _record_point(hit: Any) -> dict[str, Any]:
+def _record_point(hit: SearchMatch) -> dict[str, object]:
     name, day, state = type_label(hit["type"]), days_of(hit)[0], state_word(hit)
     title = f"{state} {name} {day}: {row_text(hit)}".strip()
     return {

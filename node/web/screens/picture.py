@@ -1,6 +1,5 @@
 """For a commander: seizures and operations on the map, figures, and the report to print."""
 
-from collections.abc import Mapping
 from decimal import Decimal
 from typing import Any, Final, NamedTuple
 
@@ -9,9 +8,13 @@ from starlette.responses import HTMLResponse, Response
 
 from ledger.records.workflow import area
 from ledger.search.language.gazetteer import region_name, substance_name
+from node.api.calls.seizures import StatsRequest, StatsRow
+from node.api.calls.teamwork import OperationsRequest
+from node.api.request import send
+from node.app.core.interaction import notify
+from node.app.reading.gaps import unheard_notices
 from node.app.records.report import gather_report
-from node.app.records.stats import double_count_lines
-from node.cli.views.gaps import tell_missing, tell_unread
+from node.app.records.stats import count_seizures
 from node.reports.map import MAP_REGIONS, region_map
 from node.reports.paper import render_paper
 from node.reports.seizures import map_region, mass_text
@@ -37,27 +40,26 @@ class FigureRow(NamedTuple):
 def picture(call: PageCall) -> Response:
     """The screen."""
     since = _period(call)
-    answers = {
-        by: call.ask("stats", words=f"since:{since}", by=by, twins=by == "region")
-        for by in ("region", "substance", "month")
-    }
-    operations = call.ask("operations")["rows"]
-    tell_missing(answers["region"].get("not_heard"))
-    tell_unread(answers["region"])
+    with call.reading() as node:
+        outcome = count_seizures(call.session, node, f"since:{since}", by="region")
+    answers = {"region": outcome.answer}
+    answers |= {by: send(call, StatsRequest(words=f"since:{since}", by=by)) for by in ("substance", "month")}
+    operations = send(call, OperationsRequest())["rows"]
+    for notice in (*unheard_notices(outcome.answer["not_heard"]), *outcome.gap_notices):
+        notify(notice)
     rows = {row["key"]: row for row in answers["region"]["rows"]}
     regions = {
         code: map_region(code, {**rows.get(code, {}), "name": region_name(code, language())}, _) for code in MAP_REGIONS
     }
-    pins = {
-        number: (place.longitude, place.latitude) for number, row in enumerate(operations, 1) if (place := area(row))
-    }
+    places = [area({"window": row["window"], "area": row["area"]}) for row in operations]
+    pins = {number: (place.longitude, place.latitude) for number, place in enumerate(places, 1) if place}
     months = answers["month"]["rows"]
     return call.screen(
         "picture",
         since=since,
         periods=_PERIODS,
         operations=operations,
-        doubles=double_count_lines(answers["region"]),
+        doubles=[notice.text for notice in outcome.double_count_notices],
         map=Markup(region_map(regions, _mass, _, fills=_FILLS, pins=pins)),  # noqa: S704  # it escapes its texts
         figures={by: figures(answer, by) for by, answer in answers.items()},
         count=sum(row["count"] for row in months),
@@ -87,7 +89,7 @@ def figures(answer: Any, by: str) -> list[FigureRow]:
     ]
 
 
-def _amount(row: Mapping[str, Any]) -> str:
+def _amount(row: StatsRow) -> str:
     counted = [f"{amount} {unit_text(unit)}" for unit, amount in row["other"].items()]
     return "\n".join([_mass(grams), *counted] if (grams := Decimal(row["mass_g"])) else counted)
 

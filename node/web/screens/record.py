@@ -1,18 +1,15 @@
-"""One record as it stands, with its history. It takes one request, so one look is written down once."""
-
-from collections.abc import Mapping
-from typing import Any
+"""The screen of one record: its current state, its history, and the steps that the officer can take."""
 
 from starlette.responses import Response
 
+from node.api.calls.records import ShowAnswer
+from node.api.calls.rows import Fields
+from node.api.calls.teamwork import ProgressRequest
+from node.api.request import as_value, send
 from node.api.signed_reading import check_purpose
-from node.app.core.input_errors import digits
 from node.app.records.duplicates import TwinCheck
-from node.app.records.history import BY_NODES
-from node.cli.commands.read.show import show
-from node.cli.views.entry_page import entry_faults
-from node.cli.views.gaps import tell_nothing
-from node.text.labels import is_bookkeeping
+from node.app.records.history import BY_NODES, handover_warnings
+from node.app.records.show import displayed_fields, load_entry
 from node.web.core.request import PageCall
 from node.web.screens.files import listed_files
 from node.web.screens.steps import offered_steps
@@ -20,31 +17,32 @@ from protocol.schema import type_names, type_schema
 
 
 def record(call: PageCall) -> Response:
-    """The screen."""
-    view = call.ask("show", prefix=digits(call.part("id")), history=True)
+    """Show a record, or say why its content cannot be shown. The id of a step leads to its record."""
+    with call.reading() as node:
+        outcome = load_entry(call.session, node, call.part("id"), with_history=True, asks_purpose=False)
+    view = outcome.entry
     if view is None:
-        with call.reading() as node:
-            tell_nothing(node)
-        return call.screen("entry", lines=call.dialogue.take_lines())
+        return call.screen("entry", warnings=outcome.notices)
     if view["kind"] == "step" and "record" in view and "waits_for" not in view:
         return call.go(f"/r/{view['record']}")
     if view.get("masked"):
         return call.screen("entry", view=view, asks_purpose=True, renews=False)
-    if "history" not in view:  # erased, sealed for others, or no record: as the terminal words it
-        show(call.session, id_=view["id"])
-        return call.screen("entry", lines=call.dialogue.take_lines())
-    entry_faults(view)
+    if "history" not in view:  # it is erased, sealed for other people, or not a record
+        return call.screen("entry", view=view, warnings=outcome.notices)
     is_ours = view["author"]["agency"] == call.shift.owner.agency
+    progress = ProgressRequest(records=[bytes.fromhex(view["id"])])
     return call.screen(
         "record",
         view=view,
-        fields=_in_order(view),
+        warnings=outcome.notices,
+        fields=_order_fields(view),
         is_ours=is_ours,
         history=[row for row in view["history"] if row["step"] not in BY_NODES],
+        handover_warnings=handover_warnings(view["steps"]),
         files=listed_files(call, view),
         steps=offered_steps(call, view),
-        twin=_twin(call, view) if is_ours else None,
-        progress=call.ask("progress", records=[bytes.fromhex(view["id"])])["rows"] if view["type"] == "alert" else [],
+        twin=_find_twin(call, view) if is_ours else None,
+        progress=send(call, progress)["rows"] if view["type"] == "alert" else [],
         has_form=view["type"] in type_names(),
     )
 
@@ -56,22 +54,17 @@ def give_purpose(call: PageCall) -> Response:
     return call.go(call.back())
 
 
-def _in_order(view: Mapping[str, Any]) -> dict[str, Any]:
-    """The fields that an officer needs, in the order of their type."""
-    fields, order = view["fields"], type_schema(view["type"])["properties"] if view["type"] in type_names() else ()
-    return {
-        name: fields[name]
-        for name in (*order, *fields)
-        if name in fields
-        and not is_bookkeeping(name)
-        and (name, fields[name]) != ("counting_agency", view["author"]["agency"])
-    }
+def _order_fields(view: ShowAnswer) -> Fields:
+    """Return the fields that an officer needs, in the order of their type's schema."""
+    fields = displayed_fields(view)
+    order = type_schema(view["type"])["properties"] if view["type"] in type_names() else ()
+    return {name: fields[name] for name in (*order, *fields) if name in fields}
 
 
-def _twin(call: PageCall, view: Mapping[str, Any]) -> Mapping[str, Any] | None:
-    """Another unit's report of what may be the same seizure, unless this agency has answered that."""
+def _find_twin(call: PageCall, view: ShowAnswer) -> object:
+    """Return another unit's report of what may be the same seizure, unless this agency has answered that."""
     owner = call.shift.owner
     if view["type"] != "seizure" or view["author"]["unit"] != owner.unit or view.get("sealed") or view["retracted"]:
         return None
-    answered = [link for link in view["links"] if owner.agency in link["by"]]
-    return TwinCheck(call.session).twin_of({**view["fields"], "links": answered})
+    answered_links = [link for link in view["links"] if owner.agency in link["by"]]
+    return TwinCheck(call.session).twin_of({**view["fields"], "links": as_value(answered_links)})

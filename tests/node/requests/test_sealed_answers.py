@@ -23,7 +23,7 @@ from ledger.search.sqlite.projection import Projection
 from ledger.storage.layout import PLACE
 from node.api.incomplete import Coverage
 from node.app.core.session import SessionMemory
-from node.app.records.stats import double_count_lines
+from node.app.records.stats import double_count_notices
 from node.app.teamwork.inbox import gathered, mark_read
 from node.daemon.indexer.channel import Asking
 from node.daemon.indexer.sealed_handler import Answering
@@ -171,7 +171,7 @@ def test_a_sealed_and_a_plain_report_of_one_event_count_once(office: Office, at:
     office.write(other, [("step", said, (plain,))])
     assert counted() == [1, 1]
     assert mine("stats", by="agency")["same"] == 2
-    assert "Sealed second reports: 2." in double_count_lines(mine("stats", by="agency", twins=True))[1]
+    assert "Sealed second reports: 2." in double_count_notices(mine("stats", by="agency", twins=True))[1].text
 
 
 def test_drug_that_only_the_uncounted_report_names_is_told(office: Office, at: Callable[[str], Asked]) -> None:
@@ -186,7 +186,7 @@ def test_drug_that_only_the_uncounted_report_names_is_told(office: Office, at: C
     for words, counted in (("", ["heroin"]), ("substance:opium", [])):
         stats = at("mia")("stats", by="substance", words=words, twins=True)
         assert [row["key"] for row in stats["rows"]] == counted
-        line = double_count_lines(stats)[1]
+        line = double_count_notices(stats)[1].with_advice()
         assert line.startswith(f"NOT COUNTED: opium 200 g. Report {second.hex()[:7]}")
         assert line.endswith(f"scc can add it: hamkor fix {first.hex()[:7]}")
         assert ": opium 200 g." in uncounted_notes(stats)[0]

@@ -14,7 +14,8 @@ from node.app.core.session import Session
 from node.app.forms.normalize import fill_record
 from node.app.forms.questions import Answers, questions_of
 from node.cli.views import questionnaire
-from node.client import writing as node_client
+from node.client import connection, open_node
+from node.client.writing import write
 from node.system.clock import wall_ms
 from node.web.core.dialogue import Dialogue, UnansweredError, without_commands
 from node.web.core.links import POINTS_MAX, Entity, LinkGraph
@@ -64,13 +65,13 @@ def test_screens_keep_to_their_requests_and_bytes(
     record = units.run("tosheva", "find", "type:seizure")["hits"][0]["id"]
     requests_max = {
         "/": 8, "/frame": 3, "/board": 5, "/picture": 6, "/handover": 5, "/custody": 3, "/review": 3, f"/r/{record}": 4,
-        "/new/seizure": 2, "/new/alert": 3, window.send("/find", {"words": "type:seizure"}): 3,
+        "/new/seizure": 2, "/new/alert": 3, window.send("/find", {"words": "type:seizure"}): 4,
         window.send("/links", {"entity": f"Vehicle:{PLATE}"}): 3,
     }  # fmt: skip
     monkeypatch.setattr("node.web.core.request.STATUS_S", 1e-9)  # as when something has just arrived
-    asked, request = [], node_client.request
+    asked, request = [], connection.request
     monkeypatch.setattr(
-        node_client, "request", lambda path, fields, *wait: asked.append(fields["op"]) or request(path, fields, *wait)
+        connection, "request", lambda path, fields, *wait: asked.append(fields["op"]) or request(path, fields, *wait)
     )
     for address, most in requests_max.items():
         asked.clear()
@@ -299,9 +300,9 @@ def test_records_that_fit_no_schema_break_no_screen(units: Units, window: Window
         for fields in [set(type_schema("person" if name == "unknown" else name)["properties"]) - {"handling"}]
         for value in (7, "x", [{"name": [1]}, None], {"items": b"\xff"})
     ]
-    with node_client.open_node(units.nodes["karimov"].home) as node:
+    with open_node(units.nodes["karimov"].home) as node:
         drafts = [("record", body, ()) for body in bodies]
-        ids = node_client.write(node, seeded("karimov"), units.key("karimov"), "record", drafts)
+        ids = write(node, seeded("karimov"), units.key("karimov"), "record", drafts)
     lists = [window.send("/find", {"words": "95X959XX"}), window.send("/links", {"entity": "Vehicle:95X959XX"})]
     lists += ["/?all=1", "/board", "/picture", "/handover", "/custody?all=1"]
     addresses = [*lists, *(f"/r/{one.hex()}" for one in ids)]

@@ -1,10 +1,11 @@
-"""`hamkor status`: whether this node is well. Its facts are the rows of `node/requests/status/facts.py`."""
+"""`hamkor status`: report whether this node is healthy. `node/requests/status/facts.py` has the facts."""
 
 from collections.abc import Iterator, Mapping
-from typing import Final
+from typing import Any, Final
 
 from keys.unlocked_key import opened
-from node.api.errors import not_understood
+from node.api.calls.status import StatusAnswer, StatusRequest
+from node.api.request import send
 from node.app.core.session import Session
 from node.app.reading.status import sentence, troubles
 from node.cli.commands.trust.unlock import opened_rows, opened_view
@@ -14,62 +15,59 @@ from node.client import open_node
 from node.requests.status.facts import always_fails, lines, needs_somebody, passes_check
 from node.system.systemd import start_command
 from node.text.i18n import _
-from protocol.codec import Value
 
 _ANSWER_S: Final = 8.0  # with the command's own start, a node that hangs is reported within ten seconds
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `status`."""
     runs(parser, status, "hamkor status")
     parser.add_argument("-v", "--verbose", action="store_true", help=_("what it holds, too"))
     parser.add_argument("--check", action="store_true", help=_("end with 0 only if the node runs and needs nobody"))
 
 
 def status(session: Session, *, verbose: bool, check: bool = False) -> int:
-    """`status`: exit 1 when nodes disagree, or a part of this one does not work. check: whenever somebody is needed."""
+    """Print the node's state. Exit with 1 if nodes disagree or a part of this one does not work.
+
+    With `check`, exit with 1 whenever the node needs attention.
+    """
     strict = check or session.found_machine_home
     with open_node(session.home, _ANSWER_S, coverage=session.coverage) as node:
-        answer = node.ask("status", settle=True, brief=strict)
-    if not isinstance(answer, dict):
-        raise not_understood()
+        answer = send(node, StatusRequest(settle=True, brief=strict))
     fails = not passes_check(answer) if strict else always_fails(answer)
     open_key = opened_view(opened())
     if session.json:
-        print_json(answer | {"unlocked": open_key or None, "well": passes_check(answer)})
+        print_json({**answer, "unlocked": open_key or None, "well": passes_check(answer)})
         return int(fails)
-    answer["unlocked"] = open_key
-    session.used_home = None  # disk trouble is reported below
-    needed = needs_somebody(answer)
-    rows = [*(troubles(answer) if needed or verbose else lines(answer, "trouble"))]
-    rows += [*notes(answer), *(details(answer) if verbose else ())]
-    for part in wrapped(sentence(answer, start_command(session.home_path)) + (":" if needed else ""), room()):
-        say(part)
+    session.used_home = None  # a problem with the disk is reported below
+    needs_attention = needs_somebody(answer)
+    rows = [*(troubles(answer) if needs_attention or verbose else lines(answer, "trouble"))]
+    rows += [*notes({**answer, "unlocked": open_key}), *(details(answer) if verbose else ())]
+    for line in wrapped(sentence(answer, start_command(session.home_path)) + (":" if needs_attention else ""), room()):
+        say(line)
     width = max((len(label) + 2 for label, _text in rows), default=0)
     for label, text in rows:
-        for at, part in enumerate(wrapped(text, room() - width - 2)):
-            say("  " + ("" if at else label).ljust(width) + part)
+        for number, line in enumerate(wrapped(text, room() - width - 2)):
+            say("  " + ("" if number else label).ljust(width) + line)
     return int(fails)
 
 
-def notes(answer: Mapping[str, Value]) -> Iterator[tuple[str, str]]:
-    """(label, text) of what is good to know: the key that this account has open, and the node's notes."""
-    open_key = answer.get("unlocked")
-    yield from opened_rows(open_key if isinstance(open_key, dict) else {})
+def notes(answer: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
+    """Yield the label and text of what is good to know: the key under "unlocked", and the node's notes."""
+    yield from opened_rows(answer.get("unlocked") or {})
     yield from lines(answer, "note")
 
 
-def details(answer: Mapping[str, Value]) -> Iterator[tuple[str, str]]:
-    """(label, text) of what the node holds, for `status -v`."""
+def details(answer: StatusAnswer) -> Iterator[tuple[str, str]]:
+    """Return the label and text of each line that `status -v` adds about what the node holds."""
     return lines(answer, "detail")
 
 
-def is_unwell(answer: Mapping[str, Value]) -> bool:
-    """Whether a part of the node does not work."""
+def is_unwell(answer: StatusAnswer) -> bool:
+    """Return whether a part of the node does not work."""
     return bool(answer.get("unwell") or answer.get("failure"))
 
 
-def unwell_rows(answer: Mapping[str, Value]) -> list[tuple[str, str]]:
-    """(label, text) of the parts that do not work, and of what the node cannot search or read."""
+def unwell_rows(answer: StatusAnswer) -> list[tuple[str, str]]:
+    """Return the label and text of the parts that do not work, and of what the node cannot search or read."""
     keys = ("arrived", "unwell", "sealed_unread", "swapped", "lacking_keys")
     return [line for key in keys for line in lines(answer, "trouble", key)]

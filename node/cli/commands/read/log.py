@@ -1,20 +1,18 @@
-"""`hamkor log`: entries as they came."""
+"""`hamkor log`: list entries in the order in which they arrived."""
 
-from typing import Any, cast
-
+from node.api import request
+from node.api.calls.logs import FollowLogRequest, LogRequest, LogRow
 from node.app.core.session import Session
-from node.app.reading.reader import answer_map, answer_rows, open_reading
+from node.app.reading.reader import open_reading
 from node.cli.parsing.arguments import Parser, add_passphrase, add_why, runs
 from node.cli.terminal.output import note, print_json
 from node.cli.views.entry_page import entry_line
 from node.cli.views.gaps import tell_cut, tell_masked
 from node.text.i18n import _
-from protocol.codec import Value
 from protocol.limits import SEQ_MAX
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `log`."""
     runs(parser, log, "hamkor log --follow")
     parser.add_argument("--key", metavar="KEY", help=_("one log only: a key's first digits, or a name"))
     parser.add_argument("--limit", type=int, default=20)
@@ -31,35 +29,32 @@ def declare(parser: Parser) -> None:
 
 
 def log(session: Session, *, key: str | None, limit: int, since: int | None, follow: bool) -> int:
-    """`log`: the newest entries, or from a cursor on; exit 1 when there is none."""
-    query: dict[str, Value] = {"limit": limit, **session.purpose()}
-    if key:
-        query["key"] = key
-    if since is not None:
-        query["cursor"] = max(-1, min(since, SEQ_MAX + 1))  # the node refuses both ends; no request holds more
-    elif not key:
-        query["newest"] = True
+    """Print the newest entries, or those from a cursor on. Exit with 1 if there are none."""
+    # The node refuses both ends of this range, and a request could not hold a much larger number.
+    cursor = 0 if since is None else max(-1, min(since, SEQ_MAX + 1))
+    newest = since is None and not key
+    purpose = session.purpose()
     with open_reading(session) as node:
-        answer = answer_map(node.ask("log", **query))
-        entries = answer_rows(answer["entries"])
+        answer = request.send(node, LogRequest(limit=limit, key=key or None, cursor=cursor, newest=newest, **purpose))
+        entries = answer["entries"]
         if session.json and not follow:
             print_json(answer)
         else:
             for entry in entries:
                 _print_entry(session, entry)
             tell_masked(entries)
-            if len(entries) == limit and not follow and query.get("newest"):
-                tell_cut(limit, int(str(answer["cursor"])), counted=True)
+            if len(entries) == limit and not follow and newest:
+                tell_cut(limit, answer["cursor"], counted=True)
             elif len(entries) == limit and not follow:
                 note(_("there may be more; go on with: --since {cursor}").format(cursor=answer["cursor"]))
         if follow:
-            query |= {"cursor": answer["cursor"], "newest": False}
-            for item in node.follow("log", **query):
-                _print_entry(session, cast("dict[str, Any]", item))
+            stream = FollowLogRequest(limit=limit, key=key or None, cursor=answer["cursor"], **purpose)
+            for entry in request.follow(node, stream):
+                _print_entry(session, entry)
     return 0 if entries else 1
 
 
-def _print_entry(session: Session, entry: dict[str, Any]) -> None:
+def _print_entry(session: Session, entry: LogRow) -> None:
     if session.json:
         print_json(entry)
     else:

@@ -1,24 +1,18 @@
 """`hamkor show`: show a record's current state, and what happened to it."""
 
-from node.app.core.input_errors import digits
+from typing import Any, cast
+
 from node.app.core.session import Session
-from node.app.reading.purpose import read_one
-from node.app.reading.reader import answer_map, answer_rows, open_reading
+from node.app.reading.reader import open_reading
+from node.app.records.show import load_entry
 from node.cli.parsing.arguments import Parser, add_id, add_own_key, add_why, runs
-from node.cli.terminal.output import note, print_json
+from node.cli.terminal.output import print_json
 from node.cli.views.entry_page import entry_page
-from node.cli.views.gaps import tell_nothing
-from node.client import open_node
-from node.files.store import FileStore
-from node.home import open_home
-from node.home.layout import Past, is_closed
+from node.cli.views.gaps import print_not_found
 from node.system.clock import wall_ms
-from node.text.i18n import _
-from protocol.codec import Value
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `show`."""
     runs(parser, show, "hamkor show 3fa9c1d")
     add_id(parser)
     add_why(parser)
@@ -26,44 +20,24 @@ def declare(parser: Parser) -> None:
 
 
 def show(session: Session, *, id_: str) -> int:
-    """`show`: exit 1 when nothing is known."""
-    home = session.home
+    """Print a record or any other entry. Exit with 1 if it is not here."""
     with open_reading(session) as node:
-        found = read_one(session, node, "show", prefix=digits(id_))
-        if not isinstance(found, dict):
-            from node.app.reading.suggestions import nearest_ids
-
-            tell_nothing(node, as_json=session.json)
-            if not session.json and (near := nearest_ids(node, digits(id_))):
-                note(_("the nearest id is {ids}").format(ids=near))
-            return 1
-        if found.get("kind") == "sealed" and "gone" not in found:
-            found |= {"note": _("only its readers see what it says"), "told": None}
-        if "gone" in found and home.past is not None:
-            found["gone"] = _gone_since(home.past, str(found["id"]))
-    store = FileStore(home.files_path)
-    for item in answer_rows(found.get("files", [])):
-        item["here"] = None if is_closed(home) else store.is_whole(bytes.fromhex(item["chunks"]))
+        outcome = load_entry(session, node, id_)
+    entry = outcome.entry
+    if entry is None:
+        return print_not_found(outcome.notices, as_json=session.json)
     if session.json:
-        print_json(found)
-    elif "gone" in found:
-        from node.cli.commands.access.erased import gone_page
+        print_json(entry)
+    elif "gone" in entry:
+        from node.cli.commands.access.erased import gone_page  # imported late: it is rarely needed
 
-        gone_page(found)
+        gone_page(cast("Any", entry))
     elif (
-        found.get("kind") == "record"
-        and (found.get("fields") or found.get("withdrawn"))
-        and found.get("status") != "malformed"
+        entry["kind"] == "record" and (entry.get("fields") or entry.get("withdrawn")) and entry["status"] != "malformed"
     ):
-        from node.cli.views.record_page import record_page
+        from node.cli.views.record_page import record_page  # imported late: --json needs none of it
 
-        record_page(found, wall_ms())
+        record_page(entry, wall_ms())
     else:
-        entry_page(found)
+        entry_page(entry)
     return 0
-
-
-def _gone_since(past: Past, known: str) -> Value:
-    """The erasure of a text that still existed in a view of the past, from today's ledger."""
-    with open_node(open_home(past.of)) as node:
-        return answer_map(node.ask("show", prefix=known))["gone"]

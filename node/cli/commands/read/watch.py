@@ -6,11 +6,16 @@ from dataclasses import replace
 from typing import Any, Final, cast
 
 from keys.errors import LocalError
+from node.api.calls.news import NewsRequest
+from node.api.calls.records import ShowRequest
+from node.api.calls.search import SearchMatch, WatchRequest
+from node.api.calls.status import StatusRequest
 from node.api.incomplete import told_behind
+from node.api.request import follow, send
 from node.app.core.interaction import can_ask
 from node.app.core.session import Session
 from node.app.reading.freshness import freshness
-from node.app.reading.reader import answer_map, answer_rows, open_reading
+from node.app.reading.reader import open_reading
 from node.app.records.find import with_saved
 from node.app.teamwork.inbox import Gathered, NewsRow, gathered
 from node.cli.parsing.arguments import Parser, add_why, list_of, runs
@@ -41,13 +46,13 @@ def watch(session: Session, *, words: list[str]) -> int:
     with open_reading(session) as node:
         if sys.stderr.isatty() and not session.json and node.running:
             note(_("new records that match {words} are shown here; Ctrl-C stops").format(words=query))
-        for hit in node.follow("watch", words=query, tell_behind=True, **session.purpose()):
-            if isinstance(hit, dict) and isinstance(behind := hit.get("behind"), dict):
-                note(told_behind(behind))
+        for event in follow(node, WatchRequest(words=query, tell_behind=True, **session.purpose())):
+            if "behind" in event:
+                note(told_behind(cast("Any", event["behind"])))
             elif session.json:
-                print_json(hit)
-            elif isinstance(hit, dict):
-                _say_new(session, node, cast("dict[str, Any]", hit))
+                print_json(event)
+            else:
+                _print_match(session, node, event)
     return 0
 
 
@@ -65,9 +70,9 @@ def _watch_inbox(session: Session) -> int:
         note(_("Leave this window open: it rings when something comes for you. Ctrl-C stops."))
         if warning := freshness(session, node).warning:
             alarm(warning)
-        status = answer_map(node.ask("status"))
+        status = cast("Any", send(node, StatusRequest()))
         while True:
-            if cursor is None or answer_map(node.ask("news", after=cursor, limit=1))["cursor"] != cursor:
+            if cursor is None or send(node, NewsRequest(after=cursor, limit=1))["cursor"] != cursor:
                 inbox = gathered(session, node, status)
                 sections = pressing_sections(_untold(inbox, told))
                 say_sections(sections, height())
@@ -77,7 +82,7 @@ def _watch_inbox(session: Session) -> int:
                 if sections or inbox.closed > closed:
                     sys.stderr.write("\a")
                     sys.stderr.flush()
-                cursor, closed = inbox.answer["cursor"], inbox.closed
+                cursor, closed = int(str(inbox.answer["cursor"])), inbox.closed
             time.sleep(_LOOK_S)
 
 
@@ -108,10 +113,10 @@ def _untold(inbox: Gathered, told: set[str]) -> Gathered:
     )
 
 
-def _say_new(session: Session, node: Node, hit: dict[str, Any]) -> None:
-    """A line as in `news`: a new record, or what was added to one."""
-    if hit["matched"] and not hit.get("masked"):
-        whole = node.ask("show", prefix=hit["id"], **session.purpose())
-        steps = answer_rows(whole.get("steps")) if isinstance(whole, dict) else []
-        hit["steps"] = [step for step in steps if step["id"] in hit["matched"]]
-    say_lines(news_lines(hit, wall_ms()) if sys.stdout.isatty() else [news_line(hit, wall_ms())])
+def _print_match(session: Session, node: Node, match: SearchMatch) -> None:
+    """Print a new record, or the matching steps that were added to a record, as `news` does."""
+    row: Any = dict(match)
+    if match["matched"] and not match.get("masked"):
+        record = send(node, ShowRequest(prefix=match["id"], **session.purpose()))
+        row["steps"] = [step for step in (record["steps"] if record else ()) if step["id"] in match["matched"]]
+    say_lines(news_lines(row, wall_ms()) if sys.stdout.isatty() else [news_line(row, wall_ms())])

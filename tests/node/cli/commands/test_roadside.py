@@ -100,7 +100,7 @@ def test_sent_is_said_only_when_another_node_holds_it(sit, office):
     try:
         entry = bytes.fromhex(office.write(0, "add", "case", "title=x", by=0))
         with open_node(office.nodes[0].home) as node:
-            assert delivery(node, entry, wait_s=0.3).sentence.startswith("NOT CONFIRMED")
+            assert delivery(node, entry, wait_s=0.3).text.startswith("NOT CONFIRMED")
     finally:
         office.nodes[1].process.send_signal(signal.SIGCONT)
 

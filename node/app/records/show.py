@@ -1,0 +1,90 @@
+"""Load one entry or record as it stands now."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from node.api.calls.records import ErasedState, ShowAnswer, ShowRequest
+from node.api.calls.rows import Fields
+from node.api.errors import not_understood
+from node.api.request import send
+from node.app.core.input_errors import digits
+from node.app.core.session import Session
+from node.app.reading.gaps import not_found_notices
+from node.app.reading.purpose import read_one
+from node.client import Node, open_node
+from node.files.store import FileStore
+from node.home import Home, open_home
+from node.home.layout import Past, is_closed
+from node.text.i18n import _
+from node.text.labels import is_bookkeeping
+from node.text.notices import Notice
+from node.text.record_state import clock_notices, exposure_notices, fault_notices, review_notices
+
+
+@dataclass(frozen=True, slots=True)
+class ShowResult:
+    """An entry with the warnings about it; or None, with the reasons why it may exist all the same."""
+
+    entry: ShowAnswer | None
+    notices: Sequence[Notice]
+
+
+def load_entry(
+    session: Session, node: Node, id_prefix: str, *, with_history: bool = False, asks_purpose: bool = True
+) -> ShowResult:
+    """Return the entry whose id begins with `id_prefix`. It takes one request, so a reading is logged once.
+
+    If the record is marked and no purpose was given, the person is asked for one. Without `asks_purpose`, the record
+    is returned masked instead.
+    """
+    request = ShowRequest(prefix=digits(id_prefix), history=with_history)
+    if asks_purpose:
+        entry = request.answer_from(read_one(session, node, request.op, **request.fields()))
+    else:
+        entry = send(node, request.with_purpose(session.purpose()))
+    if entry is None:
+        return ShowResult(None, () if session.json else _explain_missing(node, request.prefix))
+    home = session.home
+    if entry["kind"] == "sealed" and "gone" not in entry:
+        entry["note"], entry["told"] = _("only its readers see what it says"), None
+    if "gone" in entry and home.past is not None:
+        entry["gone"] = _load_later_erasure(home.past, entry["id"])
+    _note_stored_files(home, entry)
+    notices = [*clock_notices(entry), *exposure_notices(entry), *review_notices(entry), *fault_notices(entry)]
+    return ShowResult(entry, notices)
+
+
+def displayed_fields(record: ShowAnswer, *, with_bookkeeping: bool = False) -> Fields:
+    """Return the fields that are worth showing. That a seizure is counted by its own agency is not."""
+    own_count = ("counting_agency", record["author"]["agency"])
+    return {
+        name: value
+        for name, value in record["fields"].items()
+        if (with_bookkeeping or not is_bookkeeping(name)) and (name, value) != own_count
+    }
+
+
+def _explain_missing(node: Node, id_prefix: str) -> list[Notice]:
+    """Say that no entry was found, which nodes are not heard from, and which ids are similar."""
+    from node.app.reading.suggestions import nearest_ids  # imported late: it is rarely needed
+
+    notices = not_found_notices(node)
+    if similar_ids := nearest_ids(node, id_prefix):
+        notices.append(Notice(_("the nearest id is {ids}").format(ids=similar_ids)))
+    return notices
+
+
+def _load_later_erasure(past: Past, entry_id: str) -> ErasedState:
+    """Ask today's ledger about the erasure of a text that still existed at the time that is being viewed."""
+    with open_node(open_home(past.of)) as node:
+        entry = send(node, ShowRequest(prefix=entry_id))
+    if entry is None:
+        raise not_understood()
+    return entry["gone"]
+
+
+def _note_stored_files(home: Home, entry: ShowAnswer) -> None:
+    """Set "here" in the row of each attached file."""
+    store = FileStore(home.files_path)
+    for file in entry.get("files", ()):
+        file["here"] = None if is_closed(home) else store.is_whole(bytes.fromhex(file["chunks"]))

@@ -1,0 +1,61 @@
+"""A record in one line, as every list shows it at a terminal and on the page."""
+
+from collections.abc import Mapping, Sequence
+from typing import Any, Final
+
+from node.text.entities import people_in
+from node.text.formatting import masked_text
+from node.text.i18n import _
+from node.text.labels import code_label, summary_text
+from node.text.record_state import message
+
+_PEOPLE_MAX: Final = 6
+
+
+def row_text(row: Mapping[str, Any]) -> str:
+    """Return the whole text of an alert or a question, and the summary of any other record."""
+    return masked_text(row) or message(row) or summary_text(row)
+
+
+def row_marks(row: Mapping[str, Any], *, with_ended: bool = False) -> list[str]:
+    """Return a word for each thing that is unsettled in a row, or that limits it.
+
+    `with_ended` adds "retracted" and "expired", by which scripts filter.
+    """
+    flags = [
+        (row.get("conflicts"), _("conflict")),
+        (row.get("proposals"), _("proposed")),
+        (row.get("sealed"), _("sealed")),
+        (row.get("alike"), _("similar spelling")),
+        (with_ended and row.get("retracted"), _("retracted")),
+        (with_ended and row.get("ended_ms"), _("expired")),
+    ]
+    status = "ok" if "units" in row else row.get("status", "ok")  # on the board of alerts, it is the alert's own field
+    return ([] if status == "ok" else [_(str(status))]) + [word for is_set, word in flags if is_set]
+
+
+def people_text(people: Sequence[str], line: str) -> str:
+    """List those of a record's persons and phones that its `line` does not name."""
+    unnamed = [name for name in people if name not in line]
+    excess = len(unnamed) - _PEOPLE_MAX
+    ending = [_("and {count} more").format(count=excess)] if excess > 0 else []
+    return "; ".join([*unnamed[:_PEOPLE_MAX], *ending])
+
+
+def detail_lines(fields: Mapping[str, Any], query: str, line: str) -> list[str]:
+    """Return what a record's `line` leaves out: its people and region, and the sentence that matches `query`."""
+    from node.text.matches import matched_text  # imported late: a script needs none of it
+
+    region = code_label("region", fields["region"]) if fields.get("region") else ""
+    people_and_region = " · ".join(filter(None, (people_text(people_in(fields), line), region)))
+    return [*filter(None, (people_and_region, matched_text(query, fields, f"{line} {people_and_region}")))]
+
+
+def printable_fields(entry: Mapping[str, Any]) -> dict[str, Any]:
+    """Return an entry's fields without the key of an attached sealed file, which must not be displayed."""
+    fields = entry.get("fields") or {}
+    if entry.get("type") != "attach":
+        return fields
+    from protocol.sealed_file import without_file_key  # imported late: it loads the ciphers
+
+    return without_file_key(fields)
