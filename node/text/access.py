@@ -1,4 +1,4 @@
-"""Sentences about who reads what is sealed, and who waits for keys."""
+"""Sentences about who can read sealed entries, and who is waiting for keys."""
 
 import shlex
 from collections.abc import Iterator, Mapping
@@ -10,21 +10,21 @@ _IDS_SHOWN: Final = 6
 
 
 def reader_lines(view: Mapping[str, Any]) -> Iterator[str]:
-    """Two lists: who reads what is written next, and who has left and keeps what they had."""
+    """Yield two lists: the present readers of a sealed record, and former readers, who keep what they had."""
     yield _("read it, and what is written next:")
     for row in view["readers"]:
         ways = [_("list {name}").format(name=row["list"])] if row.get("list") else []
-        ways += [_("handed on by {name}").format(name=_person(row["told_by"]))] if "told_by" in row else []
+        ways += [_("handed on by {name}").format(name=_name_person(row["told_by"]))] if "told_by" in row else []
         yield f"  {row['reader']}: {', '.join(row['people']) or '-'}" + (f" ({'; '.join(ways)})" if ways else "")
     if view.get("former"):
         yield _("have left, and keep what they had:")
         for row in view["former"]:
-            why = _("key {key} has ended").format(key=row["key"][:8]) if row["ended"] else _("no longer a reader")
-            yield f"  {_person(row)}: {why}"
+            reason = _("key {key} has ended").format(key=row["key"][:8]) if row["ended"] else _("no longer a reader")
+            yield f"  {_name_person(row)}: {reason}"
 
 
 def awaited_text(awaited: Mapping[str, Any]) -> str:
-    """That sealed entries are for somebody whose keys have not come, and what brings them."""
+    """Say that the keys of some sealed entries have not reached their reader yet, and what will bring them."""
     if awaited["helpers"]:
         text = _("sealed entries for you: {count}; their key comes when {names} runs and is linked")
     elif awaited["people"]:
@@ -35,14 +35,14 @@ def awaited_text(awaited: Mapping[str, Any]) -> str:
 
 
 def sole_reader_text(row: Mapping[str, Any]) -> str:
-    """That some entries would be lost with one person's key."""
-    ids = ", ".join(known[:7] for known in row["ids"][:_IDS_SHOWN]) + (", …" if row["count"] > _IDS_SHOWN else "")
+    """Warn that some sealed entries would be lost with one person's key."""
+    ids = ", ".join(entry_id[:7] for entry_id in row["ids"][:_IDS_SHOWN]) + (", …" if row["count"] > _IDS_SHOWN else "")
     text = _("sealed entries that only {name} can still open: {count} ({ids}). To hand one on: hamkor tell ID --to WHO")
     return text.format(name=row["name"], count=row["count"], ids=ids)
 
 
 def crossing_text(row: Mapping[str, Any]) -> str:
-    """That two changes of a list crossed, and how to settle it."""
+    """Say that one person added a reader to a list while another removed them, and how to settle it."""
     text = _(
         "{list}: {adder} added {reader} while {remover} removed them. The removal holds. To settle it, give"
         " --add or --remove again: {command}"
@@ -57,13 +57,14 @@ def crossing_text(row: Mapping[str, Any]) -> str:
 
 
 def list_change_text(row: Mapping[str, Any]) -> str:
-    """That somebody put this officer on a list, or took them off."""
+    """Say that somebody put this officer on a list of readers, or took them off it."""
     if row["added"]:
         text = _("{name} put you on the list {list}: you read all that was written for it")
     else:
         text = _("{name} took you off the list {list}: you read nothing new of it")
-    return text.format(name=_person(row["author"]), list=row["list"])
+    return text.format(name=_name_person(row["author"]), list=row["list"])
 
 
-def _person(author: Mapping[str, Any]) -> str:
+def _name_person(author: Mapping[str, Any]) -> str:
+    """Return an author's agency and name, or the beginning of the key if it is not certified."""
     return f"{author['agency']} {author['name']}" if author["name"] else str(author["key"][:12])

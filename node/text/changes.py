@@ -1,4 +1,4 @@
-"""Describes a change in words: "heroin 24.350 → 24.410 kg", "suspects: + Karimov Olim"."""
+"""Describe a change in words: "heroin 24.350 → 24.410 kg", "suspects: + Karimov Olim"."""
 
 from collections.abc import Iterator, Mapping
 from typing import Any, Final
@@ -7,90 +7,98 @@ from node.text.i18n import _
 from node.text.labels import amount_shown, code_label, item_told, label, set_text, step_sentence, value_text
 from protocol.codec import Value
 
-_DERIVED: Final = frozenset({"mass_g", "mass_from"})  # they follow from the amount
+_DERIVED: Final = frozenset({"mass_g", "mass_from"})  # these fields are computed from the amount
 
 
 def change_lines(before: Mapping[str, Value], after: Mapping[str, Value]) -> Iterator[str]:
-    """A line for each thing that is different; None, or no such field: there was or is none."""
-    for name, now in after.items():
-        was = before.get(name)
-        if was == now:
+    """Yield a line for each difference between two versions of some fields. A missing field and None mean the same."""
+    for name, new_value in after.items():
+        old_value = before.get(name)
+        if old_value == new_value:
             continue
-        if name == "items" and isinstance(now, list):
-            yield from _items(was if isinstance(was, list) else [], now)
-        elif isinstance(was, list) and isinstance(now, list):
-            gone = [f"− {text}" for item in was if item not in now and (text := value_text(item))]
-            new = [f"+ {text}" for item in now if item not in was and (text := value_text(item))]
-            yield f"{label(name)}: " + (", ".join([*gone, *new]) or _("another order"))
-        elif was is None:
-            yield f"{label(name)}: {_shown(name, now)}"
-        elif now is None:
-            yield f"{label(name)}: " + _("{value} taken out").format(value=_shown(name, was))
+        if name == "items" and isinstance(new_value, list):
+            yield from _describe_item_changes(old_value if isinstance(old_value, list) else [], new_value)
+        elif isinstance(old_value, list) and isinstance(new_value, list):
+            removals = [
+                f"− {text}" for element in old_value if element not in new_value and (text := value_text(element))
+            ]
+            additions = [
+                f"+ {text}" for element in new_value if element not in old_value and (text := value_text(element))
+            ]
+            yield f"{label(name)}: " + (", ".join([*removals, *additions]) or _("another order"))
+        elif old_value is None:
+            yield f"{label(name)}: {_format_value(name, new_value)}"
+        elif new_value is None:
+            yield f"{label(name)}: " + _("{value} taken out").format(value=_format_value(name, old_value))
         else:
-            yield f"{label(name)}: {_from_to(_shown(name, was), _shown(name, now))}"
+            yield f"{label(name)}: {_format_change(_format_value(name, old_value), _format_value(name, new_value))}"
 
 
-def _shown(name: str, value: Value) -> str:
+def _format_value(name: str, value: Value) -> str:
     return code_label(name, value) if name == "net_mass_g" else value_text(value)
 
 
-def _from_to(was: str, now: str) -> str:
-    """The change as "old → new", or only the addition if a longer text was extended."""
-    if len(was) > 12 and now.startswith(was):
-        return f'+ "{now[len(was) :]}"'
-    return f"{was} → {now}"
+def _format_change(old_text: str, new_text: str) -> str:
+    """Return "old → new", or only the addition if a longer text was extended."""
+    if len(old_text) > 12 and new_text.startswith(old_text):
+        return f'+ "{new_text[len(old_text) :]}"'
+    return f"{old_text} → {new_text}"
 
 
-def _items(was: list[Value], now: list[Value]) -> Iterator[str]:
-    for at, item in enumerate(now):
-        old = was[at] if at < len(was) else None
-        if not isinstance(item, dict) or not isinstance(old, dict):
-            yield f"+ {item_told(item)}"
+def _describe_item_changes(old_items: list[Value], new_items: list[Value]) -> Iterator[str]:
+    """Yield a line for each change in a list of seized drugs. The two lists are compared position by position."""
+    for position, drug in enumerate(new_items):
+        old_drug = old_items[position] if position < len(old_items) else None
+        if not isinstance(drug, dict) or not isinstance(old_drug, dict):
+            yield f"+ {item_told(drug)}"
             continue
-        different = {name for name in (*old, *item) if old.get(name) != item.get(name)} - _DERIVED
-        if different == {"amount"}:
-            unit = str(item["unit"])
-            before, after = (amount_shown(str(one["amount"]), unit) for one in (old, item))
-            if before == f"{old['amount']} {after.removeprefix(str(item['amount'])).strip()}":
-                before = str(old["amount"])  # the unit is said once
-            yield f"{item_told({'substance': item['substance']})} {before} → {after}"
-        elif different & {"substance", "form", "unit", "amount"}:
-            yield f"{item_told(old)} → {item_told(item)}"
+        changed_names = {name for name in (*old_drug, *drug) if old_drug.get(name) != drug.get(name)} - _DERIVED
+        if changed_names == {"amount"}:
+            unit = str(drug["unit"])
+            before, after = (amount_shown(str(version["amount"]), unit) for version in (old_drug, drug))
+            if before == f"{old_drug['amount']} {after.removeprefix(str(drug['amount'])).strip()}":
+                before = str(old_drug["amount"])  # name the unit only once
+            yield f"{item_told({'substance': drug['substance']})} {before} → {after}"
+        elif changed_names & {"substance", "form", "unit", "amount"}:
+            yield f"{item_told(old_drug)} → {item_told(drug)}"
         else:
-            for name in sorted(different):
-                yield f"{item_told(item)}: {label(name)} {old.get(name, '-')} → {item.get(name, '-')}"
-    yield from (f"− {item_told(item)}" for item in was[len(now) :])
+            for name in sorted(changed_names):
+                yield f"{item_told(drug)}: {label(name)} {old_drug.get(name, '-')} → {drug.get(name, '-')}"
+    yield from (f"− {item_told(drug)}" for drug in old_items[len(new_items) :])
 
 
 def dropped(before: Mapping[str, Value], after: Mapping[str, Value]) -> dict[str, int]:
-    """How many items each changed list loses, by its field, where it loses any."""
-    found: dict[str, int] = {}
-    for name, now in after.items():
-        was = before.get(name)
-        if isinstance(was, list) and now is not None:
-            kept = now if isinstance(now, list) else [now]
-            gone = sum(item not in kept for item in was)
-            found |= {name: gone} if gone and len(kept) < len(was) else {}
-    return found
+    """Return, for each list field that becomes shorter, how many of its elements are lost."""
+    losses: dict[str, int] = {}
+    for name, new_value in after.items():
+        old_value = before.get(name)
+        if isinstance(old_value, list) and new_value is not None:
+            new_elements = new_value if isinstance(new_value, list) else [new_value]
+            count = sum(element not in new_elements for element in old_value)
+            losses |= {name: count} if count and len(new_elements) < len(old_value) else {}
+    return losses
 
 
 def step_told(step: Mapping[str, Any], record: Mapping[str, Any]) -> str:
-    """All that a step says. Another agency's correction or retraction is only proposed (SPEC.md 10.1)."""
-    agencies = {(one.get("author") or {}).get("agency") for one in (step, record)}
+    """Return the whole text of a step.
+
+    Another agency's correction or retraction is marked as proposed (SPEC.md 10.1).
+    """
+    agencies = {(entry.get("author") or {}).get("agency") for entry in (step, record)}
     if step["type"] in ("amend", "retract") and len(agencies) > 1:
         return f"[{_('proposed')}] {set_text(step['fields']) or step_sentence(step['type'], step['fields'])}"
     return step_sentence(step["type"], step["fields"])
 
 
 def take_differences(step: Mapping[str, Any]) -> list[str]:
-    """`difference_lines`, if a step takes an exhibit and has the fields of its give under "given"."""
-    given = step.get("given") if step["type"] == "take" else None
-    return difference_lines(given, step["fields"]) if given else []
+    """Return `difference_lines` for a step that takes an exhibit and has the giving step's fields under "given"."""
+    give_fields = step.get("given") if step["type"] == "take" else None
+    return difference_lines(give_fields, step["fields"]) if give_fields else []
 
 
 def difference_lines(given: Mapping[str, Value], taken: Mapping[str, Value]) -> list[str]:
-    """A sentence for the seal and one for the mass, each only if it differs."""
-    from ledger.records.workflow import differences  # not above: `find` loads this file, and has to start fast
+    """Say how an exhibit's seal and mass differed between the step that gave it and the step that took it."""
+    from ledger.records.workflow import differences  # imported late: `find` has to start fast
 
     grams, seal_differs = differences(given, taken)
     lines = []

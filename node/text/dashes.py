@@ -10,15 +10,18 @@ _WORD: Final = rf"([{_DASHES}]+)([A-Za-z][{_DASHES}A-Za-z]*)(?:=.*|[.,;!?]*)"
 
 
 class DashedWord(NamedTuple):
-    """A word that begins with dashes. name: the option that it may mean, without them."""
+    """A word that begins with dashes. `name` is the option that it may mean, without those dashes."""
 
     typed: str
     name: str
-    is_mangled: bool  # some dash in it is not the keyboard's
+    is_mangled: bool  # it contains a dash that is not an ASCII hyphen
 
 
 def dashed_words(text: str) -> Iterator[DashedWord]:
-    """The words of a text in which dashes are joined to a name. A dash between blanks or within a word is none."""
+    """Yield the words that consist of dashes followed by a name.
+
+    A dash between spaces or inside a word does not count.
+    """
     for typed in text.split():
         match = re.fullmatch(_WORD, re.sub(_INVISIBLE, "", typed))
         if match is not None:

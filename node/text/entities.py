@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-_LINKED: Final = {  # field -> (what it names, how that is tied to the record)
+_ENTITY_FIELDS: Final = {  # field -> (kind of entity, its relation to the record)
     "suspects": ("Person", "suspect"),
     "names": ("Person", "name"),
     "owner": ("Person", "owner"),
@@ -20,16 +20,18 @@ _LINKED: Final = {  # field -> (what it names, how that is tied to the record)
 
 
 def entities_in(fields: Mapping[str, object]) -> Iterator[tuple[str, str, str, str]]:
-    """(field, kind of entity, its tie to the record, its name) for each."""
-    for field, (kind, tie) in _LINKED.items():
-        value = fields.get(field)
-        for item in value if isinstance(value, list) else [value]:
-            name = item.get("name") if isinstance(item, dict) else item
+    """Yield (field, kind of entity, its relation to the record, its name) for each entity that the fields name."""
+    for field, (kind, tie) in _ENTITY_FIELDS.items():
+        content = fields.get(field)
+        for element in content if isinstance(content, list) else [content]:
+            name = element.get("name") if isinstance(element, dict) else element
             if isinstance(name, str) and name:
                 yield field, kind, tie, name
 
 
 def people_in(fields: Mapping[str, object]) -> list[str]:
-    """The persons, and then the phones."""
-    found = [(kind, name) for _field, kind, _tie, name in entities_in(fields)]
-    return [*dict.fromkeys(name for wanted in ("Person", "Phone") for kind, name in found if kind == wanted)]
+    """Return the persons and then the phones that the fields name, each once."""
+    entities = [(kind, name) for _field, kind, _tie, name in entities_in(fields)]
+    return [
+        *dict.fromkeys(name for wanted_kind in ("Person", "Phone") for kind, name in entities if kind == wanted_kind)
+    ]

@@ -4,9 +4,9 @@ from protocol.codec import Value
 
 
 def lines_of(value: "Value", name: str) -> list[tuple[str, str]]:
-    """Nested fields as dotted names, one a line."""
+    """Return (path, text) for each plain value inside `value`. A path begins with `name`, as in "items[0].amount"."""
     if isinstance(value, dict):
-        return [line for key, item in value.items() for line in lines_of(item, f"{name}.{key}" if name else key)]
+        return [line for key, element in value.items() for line in lines_of(element, f"{name}.{key}" if name else key)]
     if isinstance(value, list):
-        return [line for at, item in enumerate(value) for line in lines_of(item, f"{name}[{at}]")]
+        return [line for index, element in enumerate(value) for line in lines_of(element, f"{name}[{index}]")]
     return [(name, str(value))]

@@ -10,7 +10,7 @@ from node.text.i18n import _, spoken
 from protocol.zone import written
 
 if TYPE_CHECKING:
-    from protocol.codec import Value  # what help is written with loads nothing heavy
+    from protocol.codec import Value  # help uses this module, so it must load nothing slow
 
 
 def when(time_ms: "Value") -> str:
@@ -22,26 +22,26 @@ def when(time_ms: "Value") -> str:
 
 
 def last_heard(item: Mapping[str, Any]) -> str:
-    """Since when a node has not been heard."""
+    """Say when a node was last heard from."""
     if item["heard_ms"] is None:
         return _("{name}: not heard yet").format(name=item["name"])
     return _("{name} last heard {time}").format(name=item["name"], time=when(item["heard_ms"]))
 
 
 def moment(time_ms: "Value", now_ms: int) -> str:
-    """The same: the hour of today, the day of any other."""
-    told = when(time_ms)
-    day, _blank, hour = told.partition(" ")
+    """Return only the hour and minute of a time that is today, and only the day of any other."""
+    text = when(time_ms)
+    day, _blank, hour = text.partition(" ")
     return hour if hour and day == when(now_ms)[:10] else day
 
 
 def short_ids(text: str) -> str:
-    """A text with the first digits of each whole id in it."""
+    """Shorten each whole id in a text to its first seven digits."""
     return re.sub(r"\b([0-9a-f]{7})[0-9a-f]{57}\b", r"\1", text)
 
 
 def fit(text: str, width: int) -> str:
-    """The text on one line of at most so many letters, with an ellipsis where it is cut."""
+    """Return the text on one line of at most `width` characters, ending in an ellipsis if it is cut."""
     line = _one_line(text)
     return line if len(line) <= width else line[: max(0, width - 1)].rstrip() + "…"
 
@@ -50,7 +50,7 @@ _SPACES: Final = re.compile(r"[\t\u00a0\u1680\u2000-\u200a\u202f\u205f\u3000]")
 
 
 def safe(text: str) -> str:
-    """Text without control characters, ends of lines excepted. Spaces of every kind become plain ones."""
+    """Replace the control characters in a text, except line breaks. Spaces of every kind become plain spaces."""
     letters = _SPACES.sub(" ", text)
     return "".join(letter if letter.isprintable() or letter == "\n" else "\ufffd" for letter in letters)
 
@@ -60,7 +60,7 @@ def _one_line(text: str) -> str:
 
 
 def span(time_ms: int) -> str:
-    """A length of time for people: 3 d 4 h, 5 h 20 min, 12 min."""
+    """Format a duration, such as "3 d 4 h", "5 h 20 min" or "12 min"."""
     minutes = max(0, time_ms) // 60_000
     days, hours, minutes = minutes // 1440, minutes // 60 % 24, minutes % 60
     if days:
@@ -70,29 +70,33 @@ def span(time_ms: int) -> str:
 
 
 def time_left(unit: Mapping[str, Any], now_ms: int) -> str:
-    """How long an asked unit has to answer, or by how much it is late; empty once it has answered."""
+    """Say how long a unit still has to answer a question, or how late it is; "" once it has answered."""
     if unit["state"] in ("replied", "refused"):
         return ""
     if unit["due_ms"] is None:
         return _("not received yet")
-    left = unit["due_ms"] - now_ms
-    return _("OVERDUE by {time}").format(time=span(-left)) if left < 0 else _("{time} left").format(time=span(left))
+    left_ms = unit["due_ms"] - now_ms
+    return (
+        _("OVERDUE by {time}").format(time=span(-left_ms))
+        if left_ms < 0
+        else _("{time} left").format(time=span(left_ms))
+    )
 
 
 def who_of(item: Mapping[str, Any]) -> str:
-    """The author of an entry or a value: agency/unit, and the name where there is one."""
+    """Return the author of a row as "agency/unit name"."""
     author = item.get("author")
     if not isinstance(author, Mapping):
         return "?"
     if author.get("claims"):
         message = _("{agency} {name}, who does not speak for {unit}")
         return _one_line(message.format(agency=author["agency"], name=author["name"], unit=author["claims"]))
-    where = f"{author.get('agency') or _('uncertified')}/{author.get('unit') or str(author['key'])[:8]}"
-    return _one_line(f"{where} {author.get('name') or ''}").rstrip()
+    place = f"{author.get('agency') or _('uncertified')}/{author.get('unit') or str(author['key'])[:8]}"
+    return _one_line(f"{place} {author.get('name') or ''}").rstrip()
 
 
 def place_of(item: Mapping[str, Any]) -> str:
-    """The author's agency and unit."""
+    """Return the author of a row as "agency/unit". If the author has no unit, the name or key stands in for it."""
     author = item.get("author")
     if not isinstance(author, Mapping):
         return "?"
@@ -102,7 +106,7 @@ def place_of(item: Mapping[str, Any]) -> str:
 
 
 def entry_note(entry: Mapping[str, Any]) -> str:
-    """The translated sentence of an entry without fields; "" for other entries."""
+    """Return the translated sentence that describes an entry without fields; "" for other entries."""
     return spoken(joined(entry.get("told")) or str(entry.get("note") or ""))
 
 
@@ -122,7 +126,7 @@ def gist(hit: Mapping[str, Any]) -> str:
 
 
 def bytes_as_hex(value: object) -> str:
-    """For `default` of `json.dumps`."""
+    """Return bytes as hexadecimal text, and raise TypeError for anything else. Pass it as `default` to `json.dumps`."""
     if isinstance(value, bytes):
         return value.hex()
     raise TypeError(f"{type(value).__name__} has no JSON form")

@@ -1,9 +1,10 @@
-"""Translates the user's messages: English in the code, Uzbek (Latin) and Russian in `locale/`.
+"""Translate messages. They are English in the code; `node/locale/` has them in Uzbek (Latin) and Russian.
 
     from node.text.i18n import _
     say(_("none known here"))
 
-Chosen by --lang, else by LC_ALL, LC_MESSAGES or LANG. Fields, codes, ids and JSON are the same in every language.
+The language is chosen by --lang, or else by LC_ALL, LC_MESSAGES or LANG. Field names, codes, ids and JSON are the same
+in every language.
 """
 
 import gettext
@@ -18,11 +19,11 @@ _FOLDER: Final = Path(__file__).parents[1] / "locale"
 
 
 def noted(message: str) -> str:
-    """The message as it is: marks words that are translated where they are shown."""
+    """Mark a message for the catalogue and return it unchanged. It is translated later, where it is shown."""
     return message
 
 
-_ELSEWHERE: Final = (  # words that come as codes, from argparse or from the system
+_INDIRECT_MESSAGES: Final = (  # codes, and messages of argparse and of the operating system
     noted("undelivered"), noted("open"), noted("acknowledged"), noted("delayed"), noted("replied"), noted("refused"),
     noted("urgent"), noted("normal"), noted("routine"), noted("alert"), noted("update"), noted("cancel"),
     noted("actual"), noted("exercise"), noted("test"), noted("disputed"), noted("malformed"), noted("withheld"),
@@ -50,7 +51,7 @@ _ELSEWHERE: Final = (  # words that come as codes, from argparse or from the sys
 )  # fmt: skip
 
 
-class _Chosen:
+class _Language:
     """The language in use; read from the environment when it is first needed."""
 
     code: str | None = None
@@ -58,27 +59,27 @@ class _Chosen:
 
 
 def use(code: str | None = None) -> str:
-    """Switch to language `code`, or to the environment's. Returns the language now in use."""
+    """Switch to the language `code`, or by default to the environment's, and return the language now in use."""
     if code is None:
         names = (os.environ.get(name, "") for name in ("LC_ALL", "LC_MESSAGES", "LANG"))
         code = next((name for name in names if name), "en")[:2].lower()
-    _Chosen.code = code if code in LANGUAGES else "en"
-    _Chosen.catalogue = gettext.NullTranslations()
-    os.environ["LANGUAGE"] = _Chosen.code  # for argparse, which asks gettext itself
+    _Language.code = code if code in LANGUAGES else "en"
+    _Language.catalogue = gettext.NullTranslations()
+    os.environ["LANGUAGE"] = _Language.code  # for argparse, which asks gettext itself
     gettext.bindtextdomain("hamkor", str(_FOLDER))
     gettext.textdomain("hamkor")
-    if _Chosen.code != "en":
-        _Chosen.catalogue = gettext.translation("hamkor", _FOLDER, languages=[_Chosen.code], fallback=True)
-    return _Chosen.code
+    if _Language.code != "en":
+        _Language.catalogue = gettext.translation("hamkor", _FOLDER, languages=[_Language.code], fallback=True)
+    return _Language.code
 
 
 def language() -> str:
-    """The language in use: en, uz or ru."""
-    return _Chosen.code or use()
+    """Return the language in use: en, uz or ru."""
+    return _Language.code or use()
 
 
 def spoken(message: str) -> str:
-    """Translate a sentence. Its values stay as they are, unless they are sentences themselves."""
+    """Translate a message that `told` may have built. Its values are translated only if they are such messages."""
     if not isinstance(message, Told):
         return _(message)
     values = {name: spoken(value) if isinstance(value, Told) else value for name, value in message.values.items()}
@@ -86,9 +87,9 @@ def spoken(message: str) -> str:
 
 
 def _(message: str) -> str:
-    """The message in the language in use."""
-    if _Chosen.code is None:
+    """Translate a message into the language in use."""
+    if _Language.code is None:
         use()
     if not message:
         return ""  # gettext would give the catalogue's header
-    return _Chosen.catalogue.gettext(message)
+    return _Language.catalogue.gettext(message)

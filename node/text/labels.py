@@ -1,6 +1,7 @@
-"""Formats a record for people: field labels and values in the reader's language, without JSON.
+"""Format a record for people: field labels and values in the reader's language, without JSON.
 
-Typed codes are the same in every language. Pages and proofs translate them, because outsiders read those too.
+The codes that people type are the same in every language. Reports and proofs translate them, because outsiders read
+those too.
 """
 
 import re
@@ -115,8 +116,8 @@ _RELATIONS: Final[Mapping[str, str]] = {
     "mentions": noted("mentions"),
     "related": noted("related"),
 }
-_CODED: Final = frozenset({"kind", "status", "precedence", "role", "urgency", "condition", "script"})  # fields
-_CODES: Final[Mapping[str, str]] = {  # their values, where the catalogue does not have the code itself in this sense
+_CODED_FIELDS: Final = frozenset({"kind", "status", "precedence", "role", "urgency", "condition", "script"})
+_CODE_LABELS: Final[Mapping[str, str]] = {  # the codes that need their own entry in the catalogue
     "priority": noted("priority"), "immediate": noted("immediate"), "flash": noted("flash"),
     "latin": noted("Latin"), "cyrillic": noted("Cyrillic"), "arabic": noted("Arabic"), "other": noted("other"),
     "suspect": noted("suspect"), "witness": noted("witness"), "victim": noted("victim"), "courier": noted("courier"),
@@ -127,8 +128,8 @@ _CODES: Final[Mapping[str, str]] = {  # their values, where the catalogue does n
     "test_kit": noted("test kit"), "protective": noted("protective gear"), "radio": noted("radio"),
     "good": noted("good"), "worn": noted("worn"), "broken": noted("broken"), "lost": noted("lost"),
 }  # fmt: skip
-_ID_DIGITS: Final = 7  # of another record's id
-GIST: Final = (  # fields that say what a record is about, in the order in which one says it
+_ID_DIGITS: Final = 7  # shown of a linked record's id
+GIST: Final = (  # the fields that say what a record is about, in the order in which they are shown
     "items",
     "title",
     "headline",
@@ -142,25 +143,25 @@ GIST: Final = (  # fields that say what a record is about, in the order in which
     "suspects",
     "vehicles",
 )
-_AMOUNT: Final = re.compile(r"(?<![^ ])([a-z0-9_-]+) ([0-9.]+) ([a-z]+)(?=,|$)")  # an item, among others
+_AMOUNT: Final = re.compile(r"(?<![^ ])([a-z0-9_-]+) ([0-9.]+) ([a-z]+)(?=,|$)")  # a drug in a summary
 _LIKE_THOUSANDS: Final = re.compile(r"([1-9][0-9]{0,2})\.([0-9]{3})")
 THOUSANDTHS: Final = {"kg": "g", "g": "mg", "l": "ml"}
 _PLURALS: Final = {"tablet": "tablets", "package": "packages"}  # Russian abbreviates them, and Uzbek counts without
-_DERIVED: Final = frozenset({"mass_g", "mass_from"})  # they follow from the amount
+_DERIVED: Final = frozenset({"mass_g", "mass_from"})  # these fields are computed from the amount
 
 
 def label(field: str) -> str:
-    """The name of a field, or of a part of it; one that is not known here as it is."""
+    """Translate the name of a field or of a part of one. An unknown name is returned as it is."""
     return _(LABELS[field]) if field in LABELS else field
 
 
 def type_label(name: str) -> str:
-    """The translated name of a record type."""
+    """Translate the name of a record type. An unknown name is returned as it is."""
     return _(TYPES[name]) if name in TYPES else name
 
 
 def step_label(name: str) -> str:
-    """The translated name of a step."""
+    """Translate the name of a step."""
     return _(_STEPS.get(name, name))
 
 
@@ -175,26 +176,26 @@ def entry_type_text(row: Mapping[str, Any]) -> str:
 
 
 def relation_label(name: str) -> str:
-    """The translated name of a link's relation; one that users made up stays."""
+    """Translate the name of a link's relation. One that a user made up only loses its underscores."""
     return _(_RELATIONS[name]) if name in _RELATIONS else name.replace("_", " ")
 
 
 def code_label(field: str, value: Value) -> str:
-    """A field's value on one line, with the reader's word where it is one of the field's codes."""
+    """Return a field's value on one line, translated if it is one of the field's codes."""
     if field == "region" and isinstance(value, str) and value in region_codes():
         return region_name(value, language())
     if field == "net_mass_g" and isinstance(value, str):
         return amount_shown(value)
-    return _(_CODES.get(value, value)) if field in _CODED and isinstance(value, str) else value_text(value)
+    return _(_CODE_LABELS.get(value, value)) if field in _CODED_FIELDS and isinstance(value, str) else value_text(value)
 
 
 def is_bookkeeping(field: str) -> bool:
-    """Whether a field only serves the program or an auditor."""
+    """Return whether a field matters only to the program or to an auditor."""
     return field.endswith("_as_written") or field in ("import_id", "import_file")
 
 
 def step_sentence(step: str, fields: Mapping[str, Value]) -> str:
-    """The name of a step and all that it says."""
+    """Return the translated name of a step, followed by all its fields."""
     if isinstance(fields.get("set"), dict):
         return _("corrected: {fields}").format(fields=set_text(fields))
     if "chunks" in fields:
@@ -214,58 +215,60 @@ def step_sentence(step: str, fields: Mapping[str, Value]) -> str:
 
 
 def set_text(fields: Mapping[str, Value]) -> str:
-    """The fields that a step sets, with their new values."""
-    changed = fields.get("set")
-    if not isinstance(changed, dict):
+    """List the fields that a correction sets, with their new values; "" if the step sets none."""
+    new_values = fields.get("set")
+    if not isinstance(new_values, dict):
         return ""
-    names = [name for name in changed if not is_bookkeeping(name)] or list(changed)
-    return "; ".join(f"{label(one)}: {'-' if changed[one] is None else code_label(one, changed[one])}" for one in names)
+    names = [name for name in new_values if not is_bookkeeping(name)] or list(new_values)
+    return "; ".join(
+        f"{label(name)}: {'-' if new_values[name] is None else code_label(name, new_values[name])}" for name in names
+    )
 
 
 def tie_text(kind: str, name: str, *, gone: bool) -> str:
-    """A tag, or a link by its relation and the other record's id, that was added or taken away."""
-    relation, _colon, other = name.partition(":")
-    what = f"{relation_label(relation)} {other[:_ID_DIGITS]}".strip() if kind == "link" else name
-    return f"{_(kind)}: {'−' if gone else '+'} {what}"
+    """Say that a tag or link was added, or with `gone` removed. A link's `name` is "relation:id"."""
+    relation, _colon, other_id = name.partition(":")
+    text = f"{relation_label(relation)} {other_id[:_ID_DIGITS]}".strip() if kind == "link" else name
+    return f"{_(kind)}: {'−' if gone else '+'} {text}"
 
 
 def unit_text(unit: str) -> str:
-    """The translated name of a unit. The unit "plant" is shown as "plants", unlike the form "plant"."""
+    """Translate a unit of measure. The unit "plant" is shown as "plants", unlike the form "plant"."""
     return _("plants") if unit == "plant" else _(unit)
 
 
 def amount_text(amount: str, unit: str = "") -> str:
-    """An amount that can be read in one way only, with the reader's decimal mark; typed again it is the same.
+    """Format an amount with the reader's decimal mark, so that its decimals cannot be mistaken for thousands.
 
     >>> amount_text("2.350", "kg"), amount_text("2.35", "kg"), amount_text("2.410", "mg"), amount_text("2.415")
     ('2 kg 350 g', '2.35 kg', '2.41 mg', '2.4150')
     """
-    if found := _LIKE_THOUSANDS.fullmatch(amount):
-        whole, part = found.groups()
-        if unit in THOUSANDTHS and int(part):
-            return f"{whole} {unit_text(unit)} {int(part)} {unit_text(THOUSANDTHS[unit])}"
-        amount = amount.rstrip("0").rstrip(".") if part.endswith("0") else f"{amount}0"
+    if ambiguous := _LIKE_THOUSANDS.fullmatch(amount):
+        integer, fraction = ambiguous.groups()
+        if unit in THOUSANDTHS and int(fraction):
+            return f"{integer} {unit_text(unit)} {int(fraction)} {unit_text(THOUSANDTHS[unit])}"
+        amount = amount.rstrip("0").rstrip(".") if fraction.endswith("0") else f"{amount}0"
     if language() != "en":
         return f"{amount.replace('.', ',')} {unit_text(unit)}".strip()
     return f"{amount} {_PLURALS[unit] if unit in _PLURALS and amount != '1' else unit_text(unit)}".strip()
 
 
 def amount_shown(amount: str, unit: str = "") -> str:
-    """`amount_text`; but as it is stored in English in a pipe, where scripts read it."""
+    """Return `amount_text` for a person, and the amount as it is stored for a script that reads English."""
     return f"{amount} {unit_text(unit)}".strip() if shows_codes() else amount_text(amount, unit)
 
 
 def item_text(item: Value) -> str:
-    """An item as somebody would type it; read again it is the same."""
+    """Format a seized drug as somebody would type it. Parsing the text gives the same substance, amount and form."""
     if not isinstance(item, dict):
         return str(item)
     name = substance_name(str(item.get("substance", "")), language())
     amount, unit, form = (str(item.get(part, "")) for part in ("amount", "unit", "form"))
-    return " ".join(filter(None, (name, amount_shown(amount, unit), _(form))))  # as written, it may be a name alone
+    return " ".join(filter(None, (name, amount_shown(amount, unit), _(form))))  # typed words may lack the amount
 
 
 def item_told(item: Value) -> str:
-    """The same in a sentence: the form only where it is known, and the unit does not say it."""
+    """Format a seized drug for a sentence. Its form is left out if it is unspecified or repeats the unit."""
     if not isinstance(item, dict):
         return str(item)
     is_unknown = item.get("form") == "unspecified" and not shows_codes()
@@ -273,7 +276,7 @@ def item_told(item: Value) -> str:
 
 
 def time_text(value: Value) -> str:
-    """A time as somebody would type it."""
+    """Format an ISO 8601 time as somebody would type it, in Uzbekistan's zone. Anything else is returned as text."""
     try:
         return datetime.fromisoformat(str(value)).astimezone(ZONE).strftime("%Y-%m-%d %H:%M")
     except (ValueError, OverflowError):
@@ -281,16 +284,16 @@ def time_text(value: Value) -> str:
 
 
 def _is_item(value: Mapping[str, Value]) -> bool:
-    """Whether that is something seized, or words for it: there may be some for its form and its unit alone."""
+    """Return whether a map is a seized drug, or the words typed for one, which may cover only its form and unit."""
     return "substance" in value or set(value) <= {"form", "unit"}
 
 
 def value_text(value: Value) -> str:
-    """A value on one line, without JSON."""
+    """Format any value of a field on one line, without JSON."""
     if isinstance(value, str):
         return time_text(value) if len(value) > 18 and value[10:11] == "T" else value
     if isinstance(value, list):
-        return ", ".join(filter(None, map(value_text, value)))  # of words for codes some may be gone
+        return ", ".join(filter(None, map(value_text, value)))  # some typed words may have been removed
     if isinstance(value, dict):
         if _is_item(value):
             return item_told(value)
@@ -304,26 +307,29 @@ def value_text(value: Value) -> str:
 
 
 def gist(fields: Mapping[str, Value]) -> str:
-    """A one-line summary of a record; "" if it has none of the GIST fields."""
+    """Join the values of a record's GIST fields into one line; "" if it has none of them."""
     return "; ".join(value_text(fields[name]) for name in GIST if fields.get(name))
 
 
 def code_text(field: str, code: str) -> str:
-    """The reader's word for a drug or a region; in English, and for all else, the code."""
+    """Translate the code of a drug, a region or another field. In English, return the code itself."""
     if language() == "en":
         return code
     return substance_name(code, language()) if field == "substance" else page_lines(field, code)
 
 
 def in_words(summary: str) -> str:
-    """A summary as nodes make it, "heroin 2.5 kg, Sariosiyo", with the reader's words for drugs and units."""
+    """Translate the drugs and units in a node's summary, such as "heroin 2.5 kg, Sariosiyo".
+
+    A script gets it unchanged.
+    """
     if shows_codes():
         return summary
     return _AMOUNT.sub(
-        lambda found: (
-            f"{code_text('substance', found[1])} {amount_text(found[2], found[3])}"
-            if found[1] in substance_codes()
-            else found[0]
+        lambda match: (
+            f"{code_text('substance', match[1])} {amount_text(match[2], match[3])}"
+            if match[1] in substance_codes()
+            else match[0]
         ),
         summary,
     )
@@ -351,15 +357,17 @@ def _kind_codes(type_name: str) -> tuple[str, ...]:
 
 
 def page_lines(field: str, value: Value) -> str:
-    """A field's value on a page: a line for each item of a list, and for each part that has a name."""
+    """Format a field's value on several lines: one for each element of a list, and for each named part of a map."""
     if isinstance(value, list):
-        return "\n".join(filter(None, (page_lines(field, item) for item in value)))
+        return "\n".join(filter(None, (page_lines(field, element) for element in value)))
     if isinstance(value, dict):
         if [*value] == ["text"]:
             return value_text(value)
         if not _is_item(value):
-            return "\n".join(f"{label(name)}: {value_text(item)}" for name, item in value.items())
-        known = {"substance", "amount", "unit", "form"} | _DERIVED
-        more = [f"{label(name)} {value_text(item)}" for name, item in value.items() if name not in known]
-        return ", ".join([item_told(value), *more])
+            return "\n".join(f"{label(name)}: {value_text(element)}" for name, element in value.items())
+        named_parts = {"substance", "amount", "unit", "form"} | _DERIVED
+        other_parts = [
+            f"{label(name)} {value_text(element)}" for name, element in value.items() if name not in named_parts
+        ]
+        return ", ".join([item_told(value), *other_parts])
     return code_label("region" if field == "regions" else field, value)

@@ -11,23 +11,23 @@ from node.text.labels import is_bookkeeping, label
 
 _SELECTOR: Final = re.compile(r"\b(?:plate|phone|name|text|place):|\b[a-z]+:\S+")
 _SENTENCE_END: Final = re.compile(r"(?<=\w\w[.!?])\s+|\n")
-_PHONE_DIGITS: Final = 9  # without the country
+_PHONE_DIGITS: Final = 9  # without the country code
 _LETTERS_MIN: Final = 4
-_CODED: Final = frozenset({"items", "region", "regions", "links", "handling"})  # shown in the reader's words
+_CODED: Final = frozenset({"items", "region", "regions", "links", "handling"})  # these hold codes, not text
 
 
-def matched_text(query: str, fields: Mapping[str, Any], shown: str) -> str:
-    """The first sentence that has a word or the number of a query which `shown` lacks, after its field's name."""
+def matched_text(query: str, fields: Mapping[str, Any], line: str) -> str:
+    """Return "field: sentence" for the first sentence with a word or the number of `query` that `line` lacks, or ""."""
     words = words_of(_SELECTOR.sub(" ", query))
     names = [coarse(word) for word in words if word.isalpha() and len(word) >= _LETTERS_MIN]
     number = compact_number("".join(word for word in words if not word.isalpha() or len(word) < _LETTERS_MIN))
     number = "" if number.isalpha() else number[-_PHONE_DIGITS:]
-    names = [name for name in names if name not in coarse(shown)]
-    number = "" if number in compact_number(shown) else number
+    names = [name for name in names if name not in coarse(line)]
+    number = "" if number in compact_number(line) else number
     for field, value in fields.items() if names or number else ():
         if field in _CODED or field.endswith("_at") or is_bookkeeping(field):
             continue
-        for sentence in (one for _name, text in lines_of(value, "") for one in _SENTENCE_END.split(text)):
+        for sentence in (part for _name, text in lines_of(value, "") for part in _SENTENCE_END.split(text)):
             if (number and number in compact_number(sentence)) or any(name in coarse(sentence) for name in names):
                 return f"{label(field)}: {sentence}"
     return ""

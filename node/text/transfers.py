@@ -1,4 +1,4 @@
-"""Sentences on slow links: what is still to come, and how long that takes."""
+"""Sentences about slow links: what is still to come, and how long that takes."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from decimal import Decimal
@@ -8,35 +8,41 @@ from node.text.formatting import span
 from node.text.i18n import _
 
 SLOW_RATE: Final = 128_000  # bytes a second: 1 Mbit/s
-_LONG_S: Final = 20  # a file that takes less is not worth a word
+_WORTH_MENTIONING_S: Final = 20  # a faster transfer is not mentioned
 _PEERS_SHOWN: Final = 3
 
 
 def duration_text(seconds: int) -> str:
-    """A wait, no more exactly than it is known."""
+    """Format an estimated wait, rounded to five seconds or to whole minutes."""
     if seconds < 55:
         return _("{seconds} s").format(seconds=max(5, round(seconds / 5) * 5))
     return span(round(seconds / 60) * 60_000)
 
 
 def megabytes(size_bytes: int, places: int = 2) -> Decimal:
-    """As a bill counts them."""
+    """Convert bytes to decimal megabytes, which is what providers bill."""
     return round(Decimal(size_bytes) / 1_000_000, places)
 
 
 def coming_text(coming: Mapping[str, Any]) -> str:
-    """How much of the ledger is here while entries are being fetched, and when the rest will be."""
-    here = _("{count} of {all} entries are here").format(count=coming["here"], all=coming["here"] + coming["entries"])
+    """Say how much of the ledger is here during a download, and when the rest will be."""
+    progress = _("{count} of {all} entries are here").format(
+        count=coming["here"], all=coming["here"] + coming["entries"]
+    )
     if coming["seconds"] is not None:
-        return f"{here}; " + _("the rest takes about {time}").format(time=duration_text(coming["seconds"]))
-    return f"{here}; " + (_("the rest is on its way") if coming["linked"] else _("the rest waits for a link"))
+        return f"{progress}; " + _("the rest takes about {time}").format(time=duration_text(coming["seconds"]))
+    return f"{progress}; " + (_("the rest is on its way") if coming["linked"] else _("the rest waits for a link"))
 
 
 def file_times(size_bytes: int, peers: Sequence[Mapping[str, Any]]) -> Iterator[str]:
-    """How long a file takes over each slow link, the slowest first. peers: the rows of `peers`."""
-    linked = [peer for peer in peers if peer["up"]] or peers
-    slow = sorted((peer["rate"], peer["name"]) for peer in linked if 0 < (peer.get("rate") or 0) * _LONG_S < size_bytes)
-    for rate, name in slow[:_PEERS_SHOWN]:
+    """Say how long a file takes over each slow link, the slowest first. `peers` are the rows of the request "peers"."""
+    linked_peers = [peer for peer in peers if peer["up"]] or peers
+    slow_links = sorted(
+        (peer["rate"], peer["name"])
+        for peer in linked_peers
+        if 0 < (peer.get("rate") or 0) * _WORTH_MENTIONING_S < size_bytes
+    )
+    for rate, name in slow_links[:_PEERS_SHOWN]:
         size = max(megabytes(size_bytes, 1), Decimal("0.1"))
         text = _("{size} MB: about {time} to {node}, when it fetches the file")
         yield text.format(size=size, time=duration_text(size_bytes // rate), node=name)

@@ -1,7 +1,7 @@
-"""Answers on a terminal: tables and pages for people, JSON for programs. Colour only where a person looks.
+"""Print answers: tables and pages for people, JSON for programs. Colour is used only on a terminal.
 
-Users' text cannot control the terminal: whatever is printed here passes through `safe`, or as JSON with
-everything that is not printable escaped. Our own colours are put on after that, and joined to other text with `+`.
+Users' text cannot control the terminal. Everything printed here passes through `safe`, or is JSON in which every
+unprintable character is escaped. Our own colours are added after that, and joined to other text with `+`.
 """
 
 import json
@@ -24,11 +24,11 @@ from node.text.notices import Notice
 from protocol.zone import ZONE, ZONE_NAME
 
 _CELL_CHARS_MAX: Final = 60
-_CELL_CHARS_MIN: Final = 10  # to which a column gives way where a table is wider than the terminal
-_TEXT_CHARS: Final = 24  # of a cell that is read as text, and may be cut
-_PIPE_CHARS: Final = 1000  # of a line that goes to no terminal: others look through it
-# what json.dumps leaves as it is, though a terminal may act on it or hide it
-_UNSEEN: Final = re.compile("[\x7f-\x9f\xad\u061c\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]")
+_CELL_CHARS_MIN: Final = 10  # no column is narrowed below this
+_TEXT_CHARS: Final = 24  # a wider cell is taken to be free text, which may be cut
+_PIPE_CHARS: Final = 1000  # the width of a line in a pipe, which scripts search
+# Characters that json.dumps does not escape, although a terminal may act on them or hide them.
+_INVISIBLE: Final = re.compile("[\x7f-\x9f\xad\u061c\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]")
 _STYLES: Final = re.compile("\x1b\\[[0-9]*m")
 _BOLD, _DIM, _RED, _END = "\x1b[1m", "\x1b[2m", "\x1b[31m", "\x1b[0m"
 
@@ -53,62 +53,62 @@ set_process_audience(_AUDIENCE)  # any process that loads this module writes to 
 
 
 class Styled(str):
-    """Cleaned text with our own colours in it. Any text joined to it with + is cleaned first."""
+    """Sanitized text that may contain our own colour codes. Any text that is joined to it with + is sanitized first."""
 
     __slots__ = ()
 
     def __add__(self, other: str) -> "Styled":
-        return Styled(str.__add__(self, _display_text(other)))
+        return Styled(str.__add__(self, _sanitize(other)))
 
     def __radd__(self, other: str) -> "Styled":
-        return Styled(str.__add__(_display_text(other), self))
+        return Styled(str.__add__(_sanitize(other), self))
 
 
-def _display_text(text: str) -> str:
+def _sanitize(text: str) -> str:
     return text if isinstance(text, Styled) else safe(text)
 
 
 def print_json(value: object) -> None:
-    """One JSON value on one line; byte strings as hexadecimal."""
+    """Print a value as one line of JSON, with byte strings as hexadecimal."""
     ascii_only = (getattr(sys.stdout, "encoding", None) or "utf-8").lower().replace("-", "") != "utf8"
     text = json.dumps(value, ensure_ascii=ascii_only, sort_keys=True, default=bytes_as_hex)
-    _write(_UNSEEN.sub(lambda found: f"\\u{ord(found[0]):04x}", text))
+    _write(_INVISIBLE.sub(lambda match: f"\\u{ord(match[0]):04x}", text))
 
 
 def say(text: str = "") -> None:
-    """One line, or several."""
-    _write(_display_text(text) if isinstance(text, Styled) else flowing(_display_text(text), sys.stdout))
+    """Print text on standard output. On a terminal, plain text is wrapped between words."""
+    _write(_sanitize(text) if isinstance(text, Styled) else flowing(_sanitize(text), sys.stdout))
 
 
 def say_row(text: str) -> None:
     """Print exactly one row: line breaks in users' text become spaces."""
-    row = " ".join(_display_text(text).split("\n"))
+    row = " ".join(_sanitize(text).split("\n"))
     _write(row if isinstance(text, Styled) else flowing(row, sys.stdout))
 
 
 def say_lines(lines: Iterable[str]) -> None:
-    """Lines that were laid out already."""
+    """Print lines that are already laid out, without wrapping them."""
     for line in lines:
-        _write(_display_text(line))
+        _write(_sanitize(line))
 
 
 def hanging(start: str, text: str, indent: int, style: Callable[[str], str] = str) -> list[str]:
-    """`start` and then all of a text, its further lines indented. In a pipe it is one line."""
+    """Lay out `start` and then a whole text, indenting the lines after the first. In a pipe, return a single line."""
     if not sys.stdout.isatty():
         return [start + style(_one_line(text))]
-    used = len(_STYLES.sub("", start))
+    start_width = len(_STYLES.sub("", start))
     lines: list[str] = []
-    for paragraph in filter(str.strip, _whole(safe(text)).split("\n")):
-        first = " " * (indent if lines else used)
+    for paragraph in filter(str.strip, _protect_commands(safe(text)).split("\n")):
+        first_indent = " " * (indent if lines else start_width)
         for part in wrap(
-            paragraph, room(), initial_indent=first, subsequent_indent=" " * indent, break_on_hyphens=False
+            paragraph, room(), initial_indent=first_indent, subsequent_indent=" " * indent, break_on_hyphens=False
         ):
             lines.append((" " * indent if lines else start) + style(part.strip().replace("\xa0", " ")))
     return lines or [start]
 
 
 def height() -> int:
-    """How many lines stay in sight above the next prompt; in a pipe, any number."""
+    """Return how many lines stay visible above the next prompt. In a pipe, that is a large number."""
     return max(10, get_terminal_size().lines - 1) if sys.stdout.isatty() else _PIPE_CHARS
 
 
@@ -131,54 +131,62 @@ def _write(text: str) -> None:
 
 def note(text: str) -> None:
     """Print a line for the user on standard error."""
-    sys.stderr.write(flowing(_display_text(text), sys.stderr) + "\n")
+    sys.stderr.write(flowing(_sanitize(text), sys.stderr) + "\n")
 
 
 def alarm(text: str) -> None:
-    """The same in red. It is broken into lines before it is coloured, or colours would count as letters."""
+    """Print a warning in red on standard error. It is wrapped first, because colour codes would count as characters."""
     for part in flowing(safe(text), sys.stderr).split("\n"):
         sys.stderr.write(red(part) + "\n")
 
 
 def flowing(text: str, stream: TextIO) -> str:
-    """The text for a stream: a terminal gets no line that it would break within a word or a command."""
+    """Wrap a text if `stream` is a terminal, so that no word or command is split between lines."""
     if not stream.isatty() or max(map(len, _STYLES.sub("", text).split("\n"))) <= room():
         return text
-    return "\n".join(map(_broken, _whole(text).split("\n"))).replace("\xa0", " ")
+    return "\n".join(map(_wrap_line, _protect_commands(text).split("\n"))).replace("\xa0", " ")
 
 
-def _whole(text: str) -> str:
-    """The text, its commands without a place to break a line at."""
-    return _COMMAND.sub(lambda found: found[0].replace(" ", "\xa0"), text)
+def _protect_commands(text: str) -> str:
+    """Put no-break spaces into `hamkor` commands, so that wrapping keeps each command together."""
+    return _COMMAND.sub(lambda match: match[0].replace(" ", "\xa0"), text)
 
 
-def _broken(line: str) -> str:
+def _wrap_line(line: str) -> str:
     """Wrap a line to the terminal, unless it is a command to copy."""
     if len(line) <= room() or line.lstrip().startswith("hamkor\xa0"):
         return line
     start = len(line) - len(line.lstrip())
-    indent = " " * (start and start + 4)  # further in: what somebody wrote cannot pass for a line of ours
+    indent = " " * (start and start + 4)  # deeper, so that users' text cannot pass for a line of ours
     return "\n".join(wrap(line, room(), subsequent_indent=indent, break_long_words=False, break_on_hyphens=False))
 
 
 def table(head: Sequence[str], rows: Sequence[Sequence[object]]) -> None:
-    """Columns as wide as they need to be, numbers to the right. The widest give way until a row fits the terminal."""
+    """Print a table, with numbers aligned to the right.
+
+    The widest columns are narrowed until a row fits the terminal.
+    """
     cells = [[fit("" if cell is None else str(cell), _CELL_CHARS_MAX) for cell in row] for row in rows]
-    inner = [max((len(row[at]) for row in cells), default=0) for at in range(len(head))]
-    widths = [max(len(title), width) for title, width in zip(head, inner, strict=True)]
-    numeric = [all(isinstance(row[at], (int, Decimal)) or row[at] is None for row in rows) for at in range(len(head))]
-    over = sum(widths) + 2 * (len(widths) - 1) - room() if sys.stdout.isatty() else 0
-    while over > 0 and max(widths) > _CELL_CHARS_MIN:
-        titles = [width if width > cell else 0 for width, cell in zip(widths, inner, strict=True)]
-        # long texts give way first, then titles before what stands under them: a time, or a name
-        wide = titles if max(widths) <= _TEXT_CHARS and max(titles) > _CELL_CHARS_MIN else widths
-        widths[len(wide) - 1 - wide[::-1].index(max(wide))] -= 1  # the last of them: ids and names stand first
-        over -= 1
+    cell_widths = [max((len(row[column]) for row in cells), default=0) for column in range(len(head))]
+    widths = [max(len(title), width) for title, width in zip(head, cell_widths, strict=True)]
+    numeric = [
+        all(isinstance(row[column], (int, Decimal)) or row[column] is None for row in rows)
+        for column in range(len(head))
+    ]
+    excess = sum(widths) + 2 * (len(widths) - 1) - room() if sys.stdout.isatty() else 0
+    while excess > 0 and max(widths) > _CELL_CHARS_MIN:
+        titles = [width if width > cell else 0 for width, cell in zip(widths, cell_widths, strict=True)]
+        # Narrow long texts first, then titles that are wider than their cells, and only then times and names.
+        candidates = titles if max(widths) <= _TEXT_CHARS and max(titles) > _CELL_CHARS_MIN else widths
+        widths[len(candidates) - 1 - candidates[::-1].index(max(candidates))] -= (
+            1  # the rightmost, as ids and names come first
+        )
+        excess -= 1
 
     def line(row: Sequence[str]) -> str:
         parts = [
-            fit(cell, width).rjust(width) if right else fit(cell, width).ljust(width)
-            for cell, width, right in zip(row, widths, numeric, strict=True)
+            fit(cell, width).rjust(width) if is_numeric else fit(cell, width).ljust(width)
+            for cell, width, is_numeric in zip(row, widths, numeric, strict=True)
         ]
         return "  ".join(parts).rstrip()
 
@@ -189,36 +197,39 @@ _COMMAND: Final = re.compile(r"hamkor [a-z][a-z-]*(?: --?[a-z-]+)*")
 
 
 def tell_zone(*, quiet: bool = False) -> None:
-    """Name the zone of the times that were shown, where this machine's clock shows others. quiet: only forget them."""
-    here = datetime.fromtimestamp(wall_ms() // 1000, UTC).astimezone().utcoffset()
-    if _AUDIENCE.has_seen_time and not quiet and here != ZONE.utcoffset(None):
+    """Name the time zone if times were shown since the last call and this machine is in another zone.
+
+    With `quiet`, only forget that times were shown.
+    """
+    local_offset = datetime.fromtimestamp(wall_ms() // 1000, UTC).astimezone().utcoffset()
+    if _AUDIENCE.has_seen_time and not quiet and local_offset != ZONE.utcoffset(None):
         note(_("times are Uzbekistan's ({zone}), here and in what you type").format(zone=ZONE_NAME))
     _AUDIENCE.has_seen_time = False
 
 
 def room() -> int:
-    """How many letters fit into a line: as many as the terminal has columns, or COLUMNS says."""
+    """Return the width of a line in characters: that of the terminal or of COLUMNS, and a large number in a pipe."""
     return max(40, get_terminal_size((80 if sys.stdout.isatty() else _PIPE_CHARS, 24)).columns)
 
 
 def wrapped(text: str, width: int) -> list[str]:
-    """The text on as many lines as it needs on a terminal; elsewhere it stays whole, for others to look through."""
+    """Wrap a text to `width` on a terminal. In a pipe, lines stay whole, so that scripts can search them."""
     if not sys.stdout.isatty():
         return text.split("\n")
-    lines = (part for line in _whole(text).split("\n") for part in wrap(line, max(20, width)) or [""])
+    lines = (part for line in _protect_commands(text).split("\n") for part in wrap(line, max(20, width)) or [""])
     return [line.replace("\xa0", " ") for line in lines]
 
 
 def field_shown(name: str) -> str:
-    """The name of a field, in the reader's words."""
-    from node.text.labels import label  # not above: help needs none of it
+    """Return the name of a field in the reader's words, on one line."""
+    from node.text.labels import label  # imported late: help needs none of it
 
     return _one_line(name if shows_codes() else label(name))
 
 
 def value_shown(name: str, value: Any) -> str:
-    """A field's value in the reader's words; where `shows_codes`, a text as it is and all else as JSON."""
-    from node.text.labels import code_label  # not above: help needs none of it
+    """Return a field's value in the reader's words. A script gets a text as it is, and anything else as JSON."""
+    from node.text.labels import code_label  # imported late: help needs none of it
 
     if not shows_codes():
         return code_label(name, value)
@@ -231,7 +242,7 @@ def _style(code: str, text: str) -> Styled:
 
 
 def bold(text: str) -> Styled:
-    """Bold, for the part that the eye looks for first."""
+    """Make text bold, for the part that a reader looks for first."""
     return _style(_BOLD, text)
 
 
@@ -240,5 +251,5 @@ def _dim(text: str) -> Styled:
 
 
 def red(text: str) -> Styled:
-    """Red, for anything that needs attention."""
+    """Make text red, for anything that needs attention."""
     return _style(_RED, text)

@@ -1,4 +1,4 @@
-"""One record in a list on a terminal: its state first, and whatever a colleague wrote in it whole.
+"""Lay out one record in a list: its state comes first, and a colleague's message is never cut.
 
     8293cc7  CANCELLED 13:23, mia-hq (76a1032): Child found. Let the Cobalt go
         2026-12-23  mia/mia-hq  alert  Stop grey Cobalt 60 C 414 DA
@@ -21,25 +21,25 @@ from node.text.record_state import clock_time, days_of, message, sender, state_s
 from node.text.summaries import detail_lines, row_marks, row_text
 
 _Row = Mapping[str, Any]
-_TEXT_CHARS_MIN: Final = 30  # with less room a summary is wrapped, not cut
+_TEXT_CHARS_MIN: Final = 30  # in a narrower space, a summary is wrapped, not cut
 _PLACE_CHARS: Final = 24
 _REPORT_CHARS_MAX: Final = 600  # a third of a screen
 
 
 def row_lines(row: _Row, text: str, now_ms: int, indent: int = 0) -> list[str]:
-    """A row's id, its state in red if it has one, and the whole text."""
-    start, inner = " " * indent + bold(str(row["short"])) + "  ", indent + 4
+    """Lay out a row: its id, its state in red if it has one, and the whole of `text`."""
+    start, text_indent = " " * indent + bold(str(row["short"])) + "  ", indent + 4
     states = state_sentences(row, now_ms)
     if not sys.stdout.isatty():
-        return hanging(start, "".join(f"[{state}] " for state in states) + text, inner)
+        return hanging(start, "".join(f"[{state}] " for state in states) + text, text_indent)
     lines: list[str] = []
     for state in states:
-        lines += hanging(" " * inner if lines else start, state, inner, red)
-    return lines + hanging(" " * inner if lines else start, text, inner)
+        lines += hanging(" " * text_indent if lines else start, state, text_indent, red)
+    return lines + hanging(" " * text_indent if lines else start, text, text_indent)
 
 
 def step_lines(step: _Row, record: _Row, now_ms: int, indent: int) -> list[str]:
-    """What somebody added to a record: when, who, and all their words."""
+    """Lay out a step on a record: its time, its sender and its whole text."""
     state = "" if step["status"] == "ok" else f"[{_(str(step['status']))}] "
     start = " " * indent + bold(f"{clock_time(step['time_ms'], now_ms)} {sender(step)}") + " "
     lines = hanging(start, state + step_told(step, record), indent + 2)

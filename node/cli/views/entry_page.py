@@ -37,29 +37,29 @@ from node.text.record_state import (
 from node.text.summaries import printable_fields
 
 if TYPE_CHECKING:
-    from protocol.codec import Value  # what help is written with loads nothing heavy
+    from protocol.codec import Value  # it is slow to load
 
 
 def entry_line(entry: Mapping[str, Any]) -> None:
-    """One entry in one line: id, time, author, type, and the start of its content."""
+    """Print an entry in one line: its id, time, author and type, and the beginning of its content."""
     status = entry.get("status")
     mark = "" if status == "ok" else red(f" [{_(str(status))}]")
     if state_word(entry):
         mark += red(f" [{state_word(entry)}]")
-    text = masked_text(entry) or entry_note(entry) or _content_text(entry)
-    what = f"  {when(entry.get('time_ms'))}  {fit(place_of(entry), 24):<10} {type_shown(entry):<10}"
-    left = room() - len(str(entry.get("short"))) - len(what) - len(_STYLES.sub("", mark)) - 1
-    say_row(bold(str(entry.get("short"))) + what + mark + f" {fit(text, max(left, 1))}")
+    text = masked_text(entry) or entry_note(entry) or _describe_content(entry)
+    columns = f"  {when(entry.get('time_ms'))}  {fit(place_of(entry), 24):<10} {type_shown(entry):<10}"
+    width = room() - len(str(entry.get("short"))) - len(columns) - len(_STYLES.sub("", mark)) - 1
+    say_row(bold(str(entry.get("short"))) + columns + mark + f" {fit(text, max(width, 1))}")
 
 
-def _content_text(entry: Mapping[str, Any]) -> str:
-    """What an entry holds: for a terminal what it is about, for a pipe all its values."""
+def _describe_content(entry: Mapping[str, Any]) -> str:
+    """Return what an entry is about for a terminal, and all its values for a pipe."""
     fields = printable_fields(entry)
-    values = " ".join(_leaves(fields))
+    values = " ".join(_list_values(fields))
     if not sys.stdout.isatty():
         return values
-    said = step_sentence(entry["type"], fields).partition(": ")[2] if entry.get("kind") == "step" else gist(fields)
-    return short_ids(said or str(fields.get("narrative") or values))
+    summary = step_sentence(entry["type"], fields).partition(": ")[2] if entry.get("kind") == "step" else gist(fields)
+    return short_ids(summary or str(fields.get("narrative") or values))
 
 
 def entry_page(entry: Mapping[str, Any], indent: str = "") -> None:
@@ -81,27 +81,27 @@ def entry_head(entry: Mapping[str, Any], indent: str = "") -> None:
         say_lines(hanging(indent, sentence, len(indent) + 4, red))
     author = entry.get("author")
     status = str(entry.get("status"))
-    brief = sys.stdout.isatty() and entry.get("kind") in ("record", "step")  # an officer needs no place in a log
-    title = f"{type_shown(entry)} {entry.get('short' if brief else 'id')}"
+    is_brief = sys.stdout.isatty() and entry.get("kind") in ("record", "step")  # officers need no log position
+    title = f"{type_shown(entry)} {entry.get('short' if is_brief else 'id')}"
     state = "" if status == "ok" else _(status).upper()
-    beside = len(indent) + len(title) + len(state) + 2 <= room()
-    say_row(indent + bold(title) + (red(f"  {state}") if beside and state else ""))
-    if state and not beside:
-        _warn(indent, state)
+    fits_beside_title = len(indent) + len(title) + len(state) + 2 <= room()
+    say_row(indent + bold(title) + (red(f"  {state}") if fits_beside_title and state else ""))
+    if state and not fits_beside_title:
+        _print_warning(indent, state)
     if isinstance(author, dict):
         unit = f", {author['unit']}" if author.get("unit") else ""
         name = author.get("name") or author.get("key")
-        said = _("by {name} ({agency}{unit})")
-        say(f"{indent}  " + said.format(name=name, agency=author.get("agency") or _("uncertified"), unit=unit))
-    at = _("written at {time}") if brief else _("at {time}, entry {seq} of that log")
-    say(f"{indent}  " + at.format(time=when(entry.get("time_ms")), seq=entry.get("seq")))
+        text = _("by {name} ({agency}{unit})")
+        say(f"{indent}  " + text.format(name=name, agency=author.get("agency") or _("uncertified"), unit=unit))
+    time_template = _("written at {time}") if is_brief else _("at {time}, entry {seq} of that log")
+    say(f"{indent}  " + time_template.format(time=when(entry.get("time_ms")), seq=entry.get("seq")))
     _print_notices(clock_notices(entry), indent)
     if entry.get("marked"):
         say(f"{indent}  " + _("marked {mark}").format(mark=entry["marked"]))
     _print_notices(exposure_notices(entry), indent)
-    if (said := entry_note(entry)) and not (isinstance(entry.get("sealed"), Mapping) and entry.get("fields")):  # opened
-        say(f"{indent}  {said}")
-    _readers(entry.get("sealed"), indent)
+    if (text := entry_note(entry)) and not (isinstance(entry.get("sealed"), Mapping) and entry.get("fields")):
+        say(f"{indent}  {text}")
+    _print_readers(entry.get("sealed"), indent)
     _print_notices(review_notices(entry), indent)
 
 
@@ -109,12 +109,12 @@ def _print_notices(notices: Iterable[Notice], indent: str) -> None:
     """Print notices as lines of the page, on standard output."""
     for notice in notices:
         if notice.is_alarm:
-            _warn(indent, notice.with_advice())
+            _print_warning(indent, notice.with_advice())
         else:
             say(f"{indent}  {notice.with_advice()}")
 
 
-def _warn(indent: str, text: str) -> None:
+def _print_warning(indent: str, text: str) -> None:
     """Print a warning in red, wrapped to the terminal."""
     for part in wrapped(_one_line(text), room() - len(indent) - 2):
         say(f"{indent}  " + red(part))
@@ -123,18 +123,20 @@ def _warn(indent: str, text: str) -> None:
 def entry_ties(entry: Mapping[str, Any], indent: str = "") -> None:
     """Print a record's conflicts, proposals, links, tags and files."""
     _print_conflicts(entry, indent)
-    for item in entry.get("links") or ():
-        say_row(f"{indent}  → {relation_label(item['relation'])} {item['to'][:12]} ({', '.join(item['by'])})")
-    for item in entry.get("linked_from") or ():
-        if item["from"] not in [later["id"] for later in entry.get("followed_by") or ()][:1]:  # which stands on top
-            say_row(f"{indent}  ← {item['short']} {relation_label(item['relation'])} {entry['short']}")
+    for row in entry.get("links") or ():
+        say_row(f"{indent}  → {relation_label(row['relation'])} {row['to'][:12]} ({', '.join(row['by'])})")
+    for row in entry.get("linked_from") or ():
+        if (
+            row["from"] not in [later["id"] for later in entry.get("followed_by") or ()][:1]
+        ):  # that one is in the heading
+            say_row(f"{indent}  ← {row['short']} {relation_label(row['relation'])} {entry['short']}")
     if entry.get("tags"):
         say(f"{indent}  " + _("tags: {tags}").format(tags=", ".join(entry["tags"])))
-    for item in entry.get("files") or ():
-        line = _("file: {name} ({size} B, here)") if item.get("here") else _("file: {name} ({size} B, not fetched)")
-        if item.get("here", False) is None:  # this account cannot look
+    for row in entry.get("files") or ():
+        line = _("file: {name} ({size} B, here)") if row.get("here") else _("file: {name} ({size} B, not fetched)")
+        if row.get("here", False) is None:  # this account may not read the node's files
             line = _("file: {name} ({size} B)")
-        say_row(f"{indent}  " + line.format(name=item.get("name"), size=item.get("size")))
+        say_row(f"{indent}  " + line.format(name=row.get("name"), size=row.get("size")))
 
 
 def entry_faults(entry: Mapping[str, Any], indent: str = "") -> None:
@@ -142,7 +144,7 @@ def entry_faults(entry: Mapping[str, Any], indent: str = "") -> None:
     _print_notices(fault_notices(entry), indent)
 
 
-def _readers(sealed: Any, indent: str) -> None:
+def _print_readers(sealed: Any, indent: str) -> None:
     if not isinstance(sealed, Mapping):
         return
     say(
@@ -156,10 +158,10 @@ def _readers(sealed: Any, indent: str) -> None:
 
 
 def _print_conflicts(entry: Mapping[str, Any], indent: str) -> None:
-    for name, values in (entry.get("conflicts") or {}).items():
-        _warn(indent, _("{field}: IN CONFLICT").format(field=field_shown(name)))
-        for said in values:
-            _print_value(name, said.get("value"), said, indent, removed=bool(said.get("removed")))
+    for name, versions in (entry.get("conflicts") or {}).items():
+        _print_warning(indent, _("{field}: IN CONFLICT").format(field=field_shown(name)))
+        for version in versions:
+            _print_value(name, version.get("value"), version, indent, removed=bool(version.get("removed")))
     proposals = entry.get("proposals")
     for proposal in proposals if isinstance(proposals, list) else ():
         for name, value in proposed_values(proposal).items():
@@ -168,21 +170,23 @@ def _print_conflicts(entry: Mapping[str, Any], indent: str) -> None:
 
 
 def proposed_values(proposal: Mapping[str, Any]) -> dict[str, Any]:
-    """The fields that a proposal sets. A terminal is spared the words as they were typed, beside their value."""
-    changed = proposal["set"]
-    typed = {f"{name}_as_written" for name in changed if sys.stdout.isatty()}
-    return {name: value for name, value in changed.items() if name not in typed}
+    """Return the fields that a proposal sets. A terminal does not get the words as typed if it gets their value."""
+    new_values = proposal["set"]
+    typed_words = {f"{name}_as_written" for name in new_values if sys.stdout.isatty()}
+    return {name: value for name, value in new_values.items() if name not in typed_words}
 
 
-def _print_value(name: str, value: Any, said: Mapping[str, Any], indent: str, *, removed: bool) -> None:
+def _print_value(name: str, value: Any, version: Mapping[str, Any], indent: str, *, removed: bool) -> None:
+    """Print one of a field's competing values, with who set it when."""
     text = _("removed") if removed else value_shown(name, value)
-    value, by = _one_line(text), f"({who_of(said)}, {when(said['time_ms'])}, {said['short']})"
-    if sys.stdout.isatty() and len(indent) + 8 + len(value) + len(by) > room():
-        for part in [*wrap(value, room() - len(indent) - 6), by]:
+    value, origin = _one_line(text), f"({who_of(version)}, {when(version['time_ms'])}, {version['short']})"
+    if sys.stdout.isatty() and len(indent) + 8 + len(value) + len(origin) > room():
+        for part in [*wrap(value, room() - len(indent) - 6), origin]:
             say_row(f"{indent}      {part}")
     else:
-        say_row(f"{indent}      {value}  {by}")
+        say_row(f"{indent}      {value}  {origin}")
 
 
-def _leaves(value: "Value") -> list[str]:
+def _list_values(value: "Value") -> list[str]:
+    """Return every plain value inside a nested one, as text."""
     return [text for _name, text in lines_of(value, "")] if value else []

@@ -1,4 +1,4 @@
-"""Prints what an answer leaves out. `node/app/reading/gaps.py` decides what there is to say."""
+"""Print what an answer leaves out. `node/app/reading/gaps.py` decides what there is to say."""
 
 import sys
 from collections.abc import Iterable, Mapping

@@ -1,4 +1,4 @@
-"""How news look on a terminal: in `news`, `watch`, `handover` and on the first screen."""
+"""Lay out news for a terminal: in `news`, `watch`, `handover` and on the first screen."""
 
 import sys
 from collections import Counter
@@ -15,13 +15,16 @@ from node.text.i18n import _
 from node.text.labels import amount_shown, step_sentence, type_label
 from node.text.record_state import clock_time, days_of, has_ended, sender, state_word
 
-_EDGE_CHARS: Final = 118  # of a line, where a command stands at its end
+_EDGE_CHARS: Final = 118  # on a wide terminal, a command at the right edge ends at this column
 _FIRST_LINES: Final = 20
-_IMPORTED_MIN: Final = 4  # rows of one file that are shown as one line
+_IMPORTED_MIN: Final = 4  # from this many on, the rows of one imported file are shown as one line
 
 
 def news_lines(row: NewsRow, now_ms: int, *, clock: bool = False, named: bool = True) -> list[str]:
-    """A record, what was added to it, and the command that deals with it. clock: with the time left to answer."""
+    """Lay out a record, its new steps, and the command that deals with it.
+
+    `clock` adds the time left to answer, and `named` the record's type.
+    """
     marks = [clock_of(row, now_ms)] if clock or (row.get("waits") and row["type"] == "rfi") else []
     marks += [_("sealed")] if row.get("sealed") else []
     day, day_written = days_of(row)
@@ -45,21 +48,21 @@ def news_lines(row: NewsRow, now_ms: int, *, clock: bool = False, named: bool = 
 
 
 def _may_answer_back(row: NewsRow) -> bool:
-    """Whether the other side of a question has had the last word."""
+    """Return whether the last step on a question came from the other side."""
     if row["type"] != "rfi" or not row.get("steps"):
         return False
     by_asker = sender(row["steps"][-1]) == sender(row)
     return bool(row["for_us"] if by_asker else row["ours"] or row["mine"])
 
 
-def seal_text(seen: NewsRow) -> str:
-    """The seal and the mass of an exhibit, or of one side of its handover."""
-    grams = amount_shown(str(seen["net_mass_g"] or "-"))
-    return _("seal {seal}, {grams} g").format(seal=seen["seal_no"] or "-", grams=grams)
+def seal_text(row: NewsRow) -> str:
+    """Return the seal and the mass of an exhibit, or of one side of its handover."""
+    grams = amount_shown(str(row["net_mass_g"] or "-"))
+    return _("seal {seal}, {grams} g").format(seal=row["seal_no"] or "-", grams=grams)
 
 
 def exhibit_lines(row: NewsRow, now_ms: int) -> list[str]:
-    """An exhibit, and to whom it is given. Its "gives" are for this officer, and get the command that takes it."""
+    """Lay out an exhibit and its pending handovers, with the command to take those in "gives"."""
     lines = row_lines(row, masked_text(row) or f"{row['exhibit_no']}  {row['object']}  {seal_text(row)}", now_ms, 2)
     pending = pending_gives(row)
     for give in pending:
@@ -72,7 +75,7 @@ def exhibit_lines(row: NewsRow, now_ms: int) -> list[str]:
 
 
 def news_line(row: NewsRow, now_ms: int, *, clock: bool = False, named: bool = True) -> str:
-    """The same in one line, for a pipe."""
+    """Return `news_lines` as a single line, for a pipe."""
     return "  " + "  ".join(line.strip() for line in news_lines(row, now_ms, clock=clock, named=named))
 
 
@@ -82,12 +85,12 @@ def row_text(row: Mapping[str, Any]) -> str:
 
 
 def step_text(step: NewsRow) -> str:
-    """What a step says."""
+    """Return the translated name of a step, followed by its fields."""
     return step_sentence(step["type"], step["fields"])
 
 
 def awaited_lines(row: NewsRow, now_ms: int) -> list[str]:
-    """Our own alert or question, and who owes a word on it."""
+    """Lay out an alert or question of ours, and the units that have yet to acknowledge or answer it."""
     text = f"{type_label(row['type'])}: {row_text(row)}"
     lines = row_lines(row, fit(text, room() - len(row["short"]) - 4), now_ms, 2)
     lines += hanging(" " * 6, owed_sentence(row, now_ms), 6, red if row["type"] == "alert" else str)
@@ -97,30 +100,33 @@ def awaited_lines(row: NewsRow, now_ms: int) -> list[str]:
 
 
 def inject_lines(row: NewsRow, now_ms: int) -> list[str]:
-    """What the instructor of an exercise tells a team."""
+    """Lay out what the instructor of an exercise tells a team."""
     return row_lines(row, f"{moment(row['time_ms'], now_ms)}  {row['fields'].get('synopsis', '')}", now_ms, 2)
 
 
 def other_blocks(rows: Sequence[NewsRow], now_ms: int) -> Iterator[list[str]]:
-    """The lines of each row. On a terminal an imported file is one line."""
+    """Yield the lines of each row.
+
+    On a terminal, the rows that were imported from one file are merged into one line.
+    """
 
     def file_of(row: NewsRow) -> tuple[str, str, str] | None:
-        plain = all(step["type"] == "retract" for step in row["steps"] or ()) and sys.stdout.isatty()
-        return (sender(row), str(row["import_file"]), state_word(row)) if plain and row.get("import_file") else None
+        can_merge = all(step["type"] == "retract" for step in row["steps"] or ()) and sys.stdout.isatty()
+        return (sender(row), str(row["import_file"]), state_word(row)) if can_merge and row.get("import_file") else None
 
-    counts, shown = Counter(map(file_of, rows)), set()
+    counts, listed_files = Counter(map(file_of, rows)), set()
     for row in rows:
         file = file_of(row)
         if file is None or counts[file] < _IMPORTED_MIN:
             yield news_lines(row, now_ms)
-        elif file not in shown:
-            shown.add(file)
+        elif file not in listed_files:
+            listed_files.add(file)
             text = _("{unit} imported {file}; records: {count}").format(unit=file[0], file=file[1], count=counts[file])
             yield hanging("  " + red(f"{file[2]} " if file[2] else ""), text, 6)
 
 
 def pressing_sections(inbox: Gathered) -> list[tuple[str, list[list[str]]]]:
-    """(title, the lines of each row) of all that concerns this officer, the most pressing first."""
+    """Return each section that concerns this officer as (title, lines of each row), the most pressing first."""
     now_ms = inbox.now_ms
     sections = [
         (_("it happens"), [inject_lines(row, now_ms) for row in inbox.happens]),
@@ -130,56 +136,65 @@ def pressing_sections(inbox: Gathered) -> list[tuple[str, list[list[str]]]]:
         (_("exhibits to take"), [exhibit_lines(row, now_ms) for row in inbox.exhibits]),
         (_("you wait for"), [awaited_lines(row, now_ms) for row in inbox.awaited]),
         (_("sealed for you"), [news_lines(row, now_ms) for row in inbox.others if row.get("sealed")]),
-        (_("counted twice"), [_same_lines(inbox.same)] if inbox.same else []),
-        (_("your steps are gone"), [_lost_lines(row) for row in inbox.lost]),
+        (_("counted twice"), [_format_same_seizures(inbox.same)] if inbox.same else []),
+        (_("your steps are gone"), [_format_lost_steps(row) for row in inbox.lost]),
         (_("on what you wrote"), [news_lines(row, now_ms) for row in inbox.mine]),
         (_("what you watch"), [news_lines(row, now_ms) for _name, row in inbox.watched]),
     ]
     return [(title, blocks) for title, blocks in sections if blocks]
 
 
-def _same_lines(pairs: Sequence[Sequence[NewsRow]]) -> list[str]:
-    """That other units wait to hear whether a seizure of theirs is one of ours."""
-    units = ", ".join(dict.fromkeys(sender(theirs) for _ours, theirs in pairs))
+def _format_same_seizures(pairs: Sequence[Sequence[NewsRow]]) -> list[str]:
+    """Say that other units are waiting to hear whether a seizure of theirs is the same as one of ours."""
+    units = ", ".join(dict.fromkeys(sender(other_report) for _own_report, other_report in pairs))
     text = _("{units}: the same seizure as yours? Questions: {count}").format(units=units, count=len(pairs))
     return [*hanging("  ", text, 6), " " * 6 + bold("hamkor same")]
 
 
-def _lost_lines(row: NewsRow) -> list[str]:
+def _format_lost_steps(row: NewsRow) -> list[str]:
     return [*hanging("  ", lost_sentence(row), 6), " " * 6 + bold(f"hamkor erased {row['short']}")]
 
 
 def closed_sentence(inbox: Gathered) -> str:
-    """That something is sealed for the officer alone, and how to read it."""
+    """Say how many entries are sealed for the officer and need their key."""
     return _("sealed for you, to be opened with your key: {count}").format(count=inbox.closed)
 
 
 def first_lines(inbox: Gathered, height: int) -> list[str]:
-    """The news of the first screen, in about `height` lines. A row is shown whole, or counted; the first is shown."""
+    """Lay out the news of the first screen in about `height` lines.
+
+    A row is either shown whole or only counted. The first row is always shown.
+    """
     sections = [(title, blocks, list[list[str]]()) for title, blocks in pressing_sections(inbox)]
-    left = height - 2 - bool(inbox.closed)
+    lines_left = height - 2 - bool(inbox.closed)
     for turn in range(height):  # the first row of each section, then the second
-        for _title, blocks, shown in sections:
-            if len(shown) == turn < len(blocks):
+        for _title, blocks, visible_blocks in sections:
+            if len(visible_blocks) == turn < len(blocks):
                 cost = len(blocks[turn]) + (turn == 0)
-                if cost <= left or (turn == 0 and shown is sections[0][2]):
-                    shown.append(blocks[turn])
-                    left -= cost
+                if cost <= lines_left or (turn == 0 and visible_blocks is sections[0][2]):
+                    visible_blocks.append(blocks[turn])
+                    lines_left -= cost
     lines: list[str] = []
-    for title, blocks, shown in sections:
-        count = _("{count} of {all}").format(count=len(shown), all=len(blocks))
-        lines += [bold(title) + (red(f" ({count})") if len(shown) < len(blocks) else "")] if shown else []
-        lines += [line for block in shown for line in block]
-    rest = [f"{title}: {len(blocks) - len(shown)}" for title, blocks, shown in sections if len(shown) < len(blocks)]
+    for title, blocks, visible_blocks in sections:
+        count = _("{count} of {all}").format(count=len(visible_blocks), all=len(blocks))
+        lines += (
+            [bold(title) + (red(f" ({count})") if len(visible_blocks) < len(blocks) else "")] if visible_blocks else []
+        )
+        lines += [line for block in visible_blocks for line in block]
+    omitted_counts = [
+        f"{title}: {len(blocks) - len(visible_blocks)}"
+        for title, blocks, visible_blocks in sections
+        if len(visible_blocks) < len(blocks)
+    ]
     kinds = Counter(
         f"{type_label(row['type'])} {state_word(row).lower()}".strip() for row in inbox.others if not row.get("sealed")
     )
-    rest += [f"{kind}: {count}" for kind, count in kinds.items()]
-    rest += [_("and {count} more").format(count=inbox.unlisted)] if inbox.unlisted else []
+    omitted_counts += [f"{kind}: {count}" for kind, count in kinds.items()]
+    omitted_counts += [_("and {count} more").format(count=inbox.unlisted)] if inbox.unlisted else []
     if inbox.closed:
         lines += hanging("", f"{closed_sentence(inbox)} → hamkor news", 2, red)
-    if rest:
-        lines += hanging("", f"{_('also new') if lines else _('new')} — {', '.join(rest)} → hamkor news", 2)
+    if omitted_counts:
+        lines += hanging("", f"{_('also new') if lines else _('new')} — {', '.join(omitted_counts)} → hamkor news", 2)
     if lines:
         return lines
     return [_("nothing new since {time}").format(time=when(inbox.since_ms)) if inbox.since_ms else _("nothing new")]
@@ -191,7 +206,10 @@ def say_gathered(found: Gathered) -> None:
 
 
 def say_sections(sections: Sequence[tuple[str, list[list[str]]]], height: int) -> bool:
-    """Print sections; returns whether they fit the screen. If not, the most pressing comes last, and stays in sight."""
+    """Print sections, and return whether they fit the screen.
+
+    If not, the most pressing is printed last, to stay visible.
+    """
     count = sum(1 + sum(map(len, blocks)) for _title, blocks in sections)
     for title, blocks in reversed(sections) if count > height else sections:
         say(bold(title))
@@ -200,6 +218,6 @@ def say_sections(sections: Sequence[tuple[str, list[list[str]]]], height: int) -
 
 
 def beside(text: str, command: str, used: int) -> str:
-    """Text on the left, cut where it has to be, and a command at the right edge, or where the eye still finds it."""
-    left = room() - used - len(command) - 2
-    return f"{fit(text, left):<{min(left, _EDGE_CHARS - used - len(command))}}  {command}"
+    """Return `text`, cut to fit, with `command` at the right edge. `used` is the width already taken on that line."""
+    width = room() - used - len(command) - 2
+    return f"{fit(text, width):<{min(width, _EDGE_CHARS - used - len(command))}}  {command}"

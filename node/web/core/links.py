@@ -1,7 +1,7 @@
-"""What is tied to what: records, and the people, vehicles, phones and places that they name.
+"""The graph of records and the people, vehicles, phones and places that they name.
 
-A tie is firm where a field names the entity. It is loose where only a text mentions it, or the spelling is similar.
-Two people of one name are one entity here: the ledger cannot tell them apart either.
+A tie is firm if a field names the entity. It is loose if only a text mentions it, or if the spelling is only similar.
+Two people with the same name are one entity here, because the ledger cannot tell them apart either.
 """
 
 from collections.abc import Iterable, Iterator
@@ -30,25 +30,30 @@ class Entity:
 
     @classmethod
     def named(cls, kind: str, text: str) -> "Entity":
-        """The entity that a field names."""
+        """Return the entity of a given kind for the text in a field."""
         number = plate_key(text) if kind == "Vehicle" else phone_key(text) if kind == "Phone" else None
         return cls(kind, number or " ".join(sorted(words_of(fold(text)))), number or text)
 
     @classmethod
     def typed(cls, text: str) -> "Entity":
-        """The plate or phone in a text; without one, the person of that name."""
-        return next(_numbers_in(text), None) or cls.named("Person", text)
+        """Return the first plate or phone in a text; if it has none, the person of that name."""
+        return next(_find_numbers(text), None) or cls.named("Person", text)
 
     @classmethod
     def sought(cls, words: str, hits: Iterable[SearchMatch]) -> "Entity | None":
-        """The entity that a search was for: the plate or phone in it, or one of its hits' that has all its words."""
-        wanted = set(words_of(fold(words)))
-        named = (entity for hit in hits for _name, entity in entities_of(hit["fields"]))
-        return next(chain(_numbers_in(words), (one for one in named if wanted <= set(one.key.split()))), None)
+        """Return what a search was for: a plate or phone in it, or a match's entity that has all its words."""
+        query_words = set(words_of(fold(words)))
+        named_entities = (entity for hit in hits for _name, entity in entities_of(hit["fields"]))
+        return next(
+            chain(
+                _find_numbers(words), (entity for entity in named_entities if query_words <= set(entity.key.split()))
+            ),
+            None,
+        )
 
     @property
     def query(self) -> str:
-        """The search for its records."""
+        """The query that finds this entity's records."""
         if self.kind == "Vehicle" and plate_key(self.text):
             return f"plate:{self.key}"
         if self.kind == "Phone" and phone_key(self.text):
@@ -57,14 +62,15 @@ class Entity:
 
 
 def entities_of(fields: Fields) -> Iterator[tuple[str, Entity]]:
-    """(field, entity) for each that a record's fields name. A region would tie together what has nothing in common."""
-    named = [(name, Entity.named(kind, text)) for name, kind, _tie, text in entities_in(fields) if name != "region"]
+    """Yield (field, entity) for each entity in the fields, except regions, which would tie unrelated records."""
+    entities = [(name, Entity.named(kind, text)) for name, kind, _tie, text in entities_in(fields) if name != "region"]
     targets = fields.get("targets")
-    named += [("targets", Entity.typed(str(text))) for text in targets] if isinstance(targets, list) else []
-    return ((name, entity) for name, entity in named if entity.key)
+    entities += [("targets", Entity.typed(str(text))) for text in targets] if isinstance(targets, list) else []
+    return ((name, entity) for name, entity in entities if entity.key)
 
 
-def _numbers_in(text: str) -> Iterator[Entity]:
+def _find_numbers(text: str) -> Iterator[Entity]:
+    """Yield the plates and phones that a text mentions."""
     yield from (Entity.named("Vehicle", plate) for plate in plates(text))
     yield from (Entity.named("Phone", phone) for phone in phones(text))
 
@@ -75,27 +81,30 @@ class LinkGraph:
     def __init__(self, start: Entity) -> None:
         self.points: dict[Entity | str, int] = {start: 0}
         self.records: dict[str, SearchMatch] = {}
-        self.ties: dict[tuple[int, int], bool] = {}  # -> whether it is firm
-        self.left_out: set[str] = set()  # records for which there was no room
+        self.ties: dict[tuple[int, int], bool] = {}  # two points -> whether their tie is firm
+        self.left_out: set[str] = set()  # the ids of records that did not fit
 
     def add(self, entity: Entity, hit: SearchMatch) -> None:
         """Add a record that a search for `entity` found, with all that it names."""
         fields = hit.get("fields") or {}
         text = "\n".join(line for _name, line in lines_of(fields, ""))
-        tied = dict.fromkeys([entity, *_numbers_in(text)], False) | {one: True for _name, one in entities_of(fields)}
-        if len(self.points.keys() | tied.keys() | {hit["id"]}) > POINTS_MAX:
+        firmness = dict.fromkeys([entity, *_find_numbers(text)], False) | {
+            other: True for _name, other in entities_of(fields)
+        }
+        if len(self.points.keys() | firmness.keys() | {hit["id"]}) > POINTS_MAX:
             self.left_out.add(hit["id"])
             return
         self.records[hit["id"]] = hit
-        for one, firm in tied.items():
-            self.ties[self._number(hit["id"]), self._number(one)] = firm
+        for other, is_firm in firmness.items():
+            self.ties[self._number(hit["id"]), self._number(other)] = is_firm
 
     def tie_records(self) -> None:
-        """Add the links that officers have set between the records that are here."""
+        """Add the links that officers have made between the records in the graph."""
         for record, hit in self.records.items():
             for link in hit.get("links") or ():
                 if link["to"] in self.records:
                     self.ties[self.points[record], self.points[link["to"]]] = True
 
     def _number(self, point: Entity | str) -> int:
+        """Return the number of a point, adding the point if it is new."""
         return self.points.setdefault(point, len(self.points))

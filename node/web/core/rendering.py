@@ -55,27 +55,27 @@ class PageAudience(TextAudience):
 
 @writing_for(PageAudience())
 def render(template: str, /, **values: object) -> str:
-    """The HTML of a template."""
+    """Return the HTML of a template."""
     return _environment().get_template(f"{template}.html").render(values)
 
 
 @cache
 def static_files() -> dict[str, tuple[bytes, str]]:
-    """Address -> content and media type. An address changes with the content, so browsers may keep these."""
+    """Return each static file's content and media type by its address, which changes with the content."""
     files = {path: path.read_bytes() for path in sorted((_HERE / "static").iterdir()) if path.suffix in _MEDIA}
     version = sha256(b"".join(files.values())).hexdigest()[:8]
     return {f"/static/{version}/{path.name}": (content, _MEDIA[path.suffix]) for path, content in files.items()}
 
 
 def question_title(name: str) -> str:
-    """What a field is called in a form. name: with dots, for a part of a field."""
+    """Return the label of a field in a form. The name of a nested field has dots."""
     outer, _dot, last = name.rpartition(".")
     ends = {"from": _("begins"), "to": _("ends")}
     return ends[last] if outer and last in ends else label(last)
 
 
 class _Unindented(FileSystemLoader):
-    """Drops the indentation of templates, which would be a fifth of every screen."""
+    """A loader that drops the indentation of templates, which would be a fifth of every screen."""
 
     def get_source(self, environment: Environment, template: str) -> Any:
         source, *rest = super().get_source(environment, template)
@@ -83,6 +83,7 @@ class _Unindented(FileSystemLoader):
 
 
 def _clean(value: object) -> object:
+    """Remove control characters from a value that a template prints, unless it is already markup."""
     return value if isinstance(value, Markup) or (isinstance(value, str) and value.isprintable()) else cleaned(value)
 
 

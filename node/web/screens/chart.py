@@ -19,16 +19,16 @@ _LABEL_CHARS: Final = 16
 
 
 def follow(call: PageCall) -> Response:
-    """Begin a chart at an entity, or add the records of further entities to the chart `from`."""
-    named = (text.partition(":") for text in call.fields("entity"))
-    entities = [Entity.named(kind, text) for kind, _colon, text in named if kind in KINDS]
+    """Start a chart at the entities in the form, or add them to the chart that its field "from" names."""
+    parsed_entities = (text.partition(":") for text in call.fields("entity"))
+    entities = [Entity.named(kind, text) for kind, _colon, text in parsed_entities if kind in KINDS]
     followed = [*dict.fromkeys([*(call.shift.charts.get(call.field("from")) or ()), *entities])][:POINTS_MAX]
     return call.go(f"/links/{call.shift.charts.add(followed)}")
 
 
 @writing_for(PageAudience())
 def chart(call: PageCall) -> Response:
-    """The records of every entity that was followed, and all that these name."""
+    """Show the records of every entity that was followed, and all the entities that those records name."""
     followed = call.shift.charts.get(call.part("token"))
     if not followed:
         return call.go("/")
@@ -41,12 +41,12 @@ def chart(call: PageCall) -> Response:
         complete.add(entity)
     graph.tie_records()
     points = [
-        _entity_point(point, followed=point in complete)
+        _describe_entity(point, followed=point in complete)
         if isinstance(point, Entity)
-        else _record_point(graph.records[point])
+        else _describe_record(graph.records[point])
         for point in graph.points
     ]
-    further = [one for one in graph.points if isinstance(one, Entity) and one not in complete]
+    unfollowed = [point for point in graph.points if isinstance(point, Entity) and point not in complete]
     return call.screen(
         "chart",
         renews=False,
@@ -54,16 +54,16 @@ def chart(call: PageCall) -> Response:
         graph=graph,
         points=points,
         token=call.part("token"),
-        further=[one for one in further if one.kind != "Location"],  # a border post is in hundreds of records
+        further=[point for point in unfollowed if point.kind != "Location"],  # a border post is in hundreds of records
     )
 
 
-def _entity_point(entity: Entity, *, followed: bool) -> dict[str, object]:
+def _describe_entity(entity: Entity, *, followed: bool) -> dict[str, object]:
     lines = wrap(entity.text, _LABEL_CHARS, max_lines=2, placeholder="…")
     return {"kind": entity.kind, "title": entity.text, "lines": lines, "followed": followed}
 
 
-def _record_point(hit: SearchMatch) -> dict[str, object]:
+def _describe_record(hit: SearchMatch) -> dict[str, object]:
     name, day, state = type_label(hit["type"]), days_of(hit)[0], state_word(hit)
     title = f"{state} {name} {day}: {row_text(hit)}".strip()
     return {

@@ -1,4 +1,4 @@
-"""For a commander: seizures and operations on the map, figures, and the report to print."""
+"""The commander's screen: seizures and operations on a map, figures, and the report to print."""
 
 from decimal import Decimal
 from typing import Any, Final, NamedTuple
@@ -28,7 +28,7 @@ _FILLS: Final = ("#ffffff", "#e9f2f3", "#c6dfe2", "#92c0c7", "#35798a", "#134f5c
 
 
 class FigureRow(NamedTuple):
-    """A line of statistics. share: its mass, in per cent of the largest."""
+    """A line of statistics. `share` is its mass as a percentage of the largest."""
 
     key: str
     name: str
@@ -38,8 +38,8 @@ class FigureRow(NamedTuple):
 
 
 def picture(call: PageCall) -> Response:
-    """The screen."""
-    since = _period(call)
+    """Show the map and the figures for the chosen period."""
+    since = _read_period(call)
     with call.reading() as node:
         outcome = count_seizures(call.session, node, f"since:{since}", by="region")
     answers = {"region": outcome.answer}
@@ -60,43 +60,44 @@ def picture(call: PageCall) -> Response:
         periods=_PERIODS,
         operations=operations,
         doubles=[notice.text for notice in outcome.double_count_notices],
-        map=Markup(region_map(regions, _mass, _, fills=_FILLS, pins=pins)),  # noqa: S704  # it escapes its texts
+        map=Markup(region_map(regions, _format_mass, _, fills=_FILLS, pins=pins)),  # noqa: S704  # it escapes its texts
         figures={by: figures(answer, by) for by, answer in answers.items()},
         count=sum(row["count"] for row in months),
-        mass=_mass(sum((Decimal(row["mass_g"]) for row in months), Decimal())),
+        mass=_format_mass(sum((Decimal(row["mass_g"]) for row in months), Decimal())),
     )
 
 
 def report(call: PageCall) -> Response:
-    """The page of `hamkor report`. It has a style of its own, and no script."""
-    page = render_paper(gather_report(call.session, f"since:{_period(call)}", sealed=False, full=False))
+    """Return the document that `hamkor report` writes. It has its own styles and no script."""
+    page = render_paper(gather_report(call.session, f"since:{_read_period(call)}", sealed=False, full=False))
     return HTMLResponse(page, headers=framed("default-src 'none'; style-src 'unsafe-inline'"))
 
 
 def figures(answer: Any, by: str) -> list[FigureRow]:
-    """The rows of an answer to "stats", in words."""
-    most = max((Decimal(row["mass_g"]) for row in answer["rows"]), default=0) or 1
+    """Return the rows of an answer to "stats" with translated names and formatted amounts."""
+    largest_mass = max((Decimal(row["mass_g"]) for row in answer["rows"]), default=0) or 1
     name = {"region": region_name, "substance": substance_name}.get(by)
     return [
         FigureRow(
             row["key"],
             (name(row["key"], language()) if name else row["key"]) or "?",
             row["count"],
-            _amount(row),
-            round(100 * Decimal(row["mass_g"]) / most),
+            _format_amounts(row),
+            round(100 * Decimal(row["mass_g"]) / largest_mass),
         )
         for row in answer["rows"]
     ]
 
 
-def _amount(row: StatsRow) -> str:
-    counted = [f"{amount} {unit_text(unit)}" for unit, amount in row["other"].items()]
-    return "\n".join([_mass(grams), *counted] if (grams := Decimal(row["mass_g"])) else counted)
+def _format_amounts(row: StatsRow) -> str:
+    """Return a row's mass and each amount that has no mass, one to a line."""
+    other_amounts = [f"{amount} {unit_text(unit)}" for unit, amount in row["other"].items()]
+    return "\n".join([_format_mass(grams), *other_amounts] if (grams := Decimal(row["mass_g"])) else other_amounts)
 
 
-def _mass(grams: Decimal) -> str:
+def _format_mass(grams: Decimal) -> str:
     return mass_text(grams, _)
 
 
-def _period(call: PageCall) -> str:
+def _read_period(call: PageCall) -> str:
     return call.part("since") if call.part("since") in _PERIODS else "30d"

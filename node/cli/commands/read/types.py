@@ -1,4 +1,4 @@
-"""`hamkor types`: the types of records: fields, codes, an example that works."""
+"""`hamkor types`: describe the types of records, with their fields, codes and a working example."""
 
 from collections.abc import Iterator, Mapping
 from typing import Any, cast
@@ -13,13 +13,12 @@ from protocol.schema import resolve, step_schemas, type_names, type_schema
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `types`."""
     runs(parser, types, "hamkor types seizure")
     parser.add_argument("type", nargs="?")
 
 
 def types(session: Session, *, type_: str | None) -> int:
-    """`types`: the types of records, or all about one."""
+    """List the types of records, or describe one in full."""
     if type_ is None:
         schemas = {name: type_schema(name) for name in type_names()}
         if session.json:
@@ -37,10 +36,10 @@ def types(session: Session, *, type_: str | None) -> int:
     say(f"{type_}: {_(schema['description'])}")
     say()
     table((_("field"), _("what"), _("allowed")), list(_field_rows(schema, "")))
-    own = schema["steps"]
-    if own:
+    steps = schema["steps"]
+    if steps:
         say()
-        for name, step in own.items():
+        for name, step in steps.items():
             fields = ", ".join(f"{field}*" if field in step["required"] else field for field in step["properties"])
             say(f"  hamkor step ID {name}: {_(step['description'])} ({fields})")
     say()
@@ -50,24 +49,27 @@ def types(session: Session, *, type_: str | None) -> int:
 
 
 def _field_rows(schema: Mapping[str, Any], prefix: str) -> Iterator[tuple[str, str, str]]:
+    """Yield (name, description, allowed values) for each field and nested field. A required one's name ends in *."""
     for name, field in schema.get("properties", {}).items():
-        full = resolve(field)
+        resolved = resolve(field)
         mark = "*" if name in schema.get("required", ()) else ""
-        allowed = " ".join(full["enum"]) if "enum" in full else ""
-        if full.get("type") == "array":
+        allowed = " ".join(resolved["enum"]) if "enum" in resolved else ""
+        if resolved.get("type") == "array":
             allowed = _("a list")
-        elif full.get("type") in ("integer", "boolean"):
-            allowed = _("a whole number") if full["type"] == "integer" else "yes, no"
-        yield f"{prefix}{name}{mark}", _(full.get("description", "")), allowed
-        inner = resolve(full.get("items", {})) if full.get("type") == "array" else full
-        if inner.get("properties"):
-            yield from _field_rows(inner, f"{prefix}{name}{'[0]' if full.get('type') == 'array' else ''}.")
+        elif resolved.get("type") in ("integer", "boolean"):
+            allowed = _("a whole number") if resolved["type"] == "integer" else "yes, no"
+        yield f"{prefix}{name}{mark}", _(resolved.get("description", "")), allowed
+        nested_schema = resolve(resolved.get("items", {})) if resolved.get("type") == "array" else resolved
+        if nested_schema.get("properties"):
+            yield from _field_rows(nested_schema, f"{prefix}{name}{'[0]' if resolved.get('type') == 'array' else ''}.")
 
 
 def example_command(type_name: str) -> str:
-    """A command that writes the type's example."""
+    """Return a command that writes the example in a type's schema."""
     words = []
     for name, value in lines_of(cast("dict[str, Value]", type_schema(type_name)["examples"][0]), ""):
-        plain = value.replace("'", "'\\''")
-        words.append(f"'{name}={plain}'" if plain != name and not f"{name}{plain}".isalnum() else f"{name}={plain}")
+        escaped = value.replace("'", "'\\''")
+        words.append(
+            f"'{name}={escaped}'" if escaped != name and not f"{name}{escaped}".isalnum() else f"{name}={escaped}"
+        )
     return f"hamkor add {type_name} " + " ".join(words)

@@ -1,4 +1,4 @@
-"""`hamkor watch`: print new hits as they arrive; without a query, what comes for the officer."""
+"""`hamkor watch`: print new matches as they arrive; without a query, print what arrives for the officer."""
 
 import sys
 import time
@@ -26,11 +26,10 @@ from node.system.clock import wall_ms
 from node.system.systemd import start_command
 from node.text.i18n import _
 
-_LOOK_S: Final = 1
+_POLL_S: Final = 1
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `watch`."""
     runs(parser, watch, "hamkor watch plate:01A777BC")
     text = _("without it, at a terminal: alerts, questions and answers for you")
     list_of(parser, "words", str, "QUERY", nargs="*" if can_ask() else "+", text=text)
@@ -38,7 +37,7 @@ def declare(parser: Parser) -> None:
 
 
 def watch(session: Session, *, words: list[str]) -> int:
-    """`watch`: new hits as they arrive, until interrupted."""
+    """Print new matches as they arrive, until interrupted."""
     if not words and not session.json:
         return _watch_inbox(session)
     home = session.home
@@ -57,9 +56,12 @@ def watch(session: Session, *, words: list[str]) -> int:
 
 
 def _watch_inbox(session: Session) -> int:
-    """Print what concerns the officer, and ring, as it comes. It stays news: nobody may be looking."""
+    """Print what concerns the officer as it arrives, and ring the bell.
+
+    It is not marked as read: nobody may be looking.
+    """
     session.memory.asks_to_open = False
-    told: set[str] = set()
+    printed_ids: set[str] = set()
     cursor, closed = None, 0
     with open_reading(session) as node:
         if not node.running:
@@ -74,7 +76,7 @@ def _watch_inbox(session: Session) -> int:
         while True:
             if cursor is None or send(node, NewsRequest(after=cursor, limit=1))["cursor"] != cursor:
                 inbox = gathered(session, node, status)
-                sections = pressing_sections(_untold(inbox, told))
+                sections = pressing_sections(_drop_printed(inbox, printed_ids))
                 say_sections(sections, height())
                 if inbox.closed > closed:
                     alarm(f"{closed_sentence(inbox)} → hamkor news")
@@ -83,19 +85,19 @@ def _watch_inbox(session: Session) -> int:
                     sys.stderr.write("\a")
                     sys.stderr.flush()
                 cursor, closed = int(str(inbox.answer["cursor"])), inbox.closed
-            time.sleep(_LOOK_S)
+            time.sleep(_POLL_S)
 
 
-def _untold(inbox: Gathered, told: set[str]) -> Gathered:
-    """The rows of which the record or a step is not in `told`, to which they are added."""
+def _drop_printed(inbox: Gathered, printed_ids: set[str]) -> Gathered:
+    """Return the inbox without the rows that were printed before, and add the other rows' ids to `printed_ids`."""
 
     def fresh(rows: list[NewsRow]) -> list[NewsRow]:
-        found = []
+        new_rows = []
         for row in rows:
-            ids = {one["id"] for one in (row, *(row.get("steps") or ()), *row.get("gives", ()))}
-            found += [] if ids <= told else [row]
-            told.update(ids)
-        return found
+            ids = {entry["id"] for entry in (row, *(row.get("steps") or ()), *row.get("gives", ()))}
+            new_rows += [] if ids <= printed_ids else [row]
+            printed_ids.update(ids)
+        return new_rows
 
     return replace(
         inbox,
