@@ -9,17 +9,15 @@ from typing import Any, NamedTuple
 
 import pytest
 
-from keys.keyfile import KeyOwner
 from keys.signing import SigningKey
 from ledger.audit import audit_bundle
 from ledger.audit.run import Options
 from ledger.entries.ledger import Ledger
 from ledger.search.sqlite.projection import MemoryIndex
-from node.app.core.session import Session
 from node.app.reading.sealed import note_reading, seal
 from node.app.reading.store import open_reader
-from node.app.records.erase import _orders
-from node.app.sealing.share import tell
+from node.app.records.erase import _group_into_orders
+from node.app.sealing.share import share_records
 from node.client.sealed_access import fetch
 from node.requests.audit_log.journal import Noted, ReadingJournal
 from node.requests.sealed.hit_desk import HitDesk
@@ -66,7 +64,7 @@ def writes(case: Case, holder: Holder) -> Case:
     session, draft = officer_at(home, holder.key), ("step", encode_step(record, "comment", {"text": "seen"}), (record,))
     session.yes = True
     if case["does"] == "tell":
-        tell(session, ids=[case["record"]], to=["scc-hq"])
+        share_records(session, ids=[case["record"]], to=["scc-hq"])
     with session.node() as node:
         mine = fetch(home, node).open(holder.key)
         if case["does"] == "comment":
@@ -108,7 +106,7 @@ def counts(_case: Case, holder: Holder) -> Case:
 
 def erases(case: Case, holder: Holder) -> Case:
     row = {"id": case["record"], "sealed_steps": holder.ask("steps", record=case["record"])}
-    [order] = _orders(Session(json=True), KeyOwner(holder.key.public, "officer", "ali", "mia", ""), [row])
+    [order] = _group_into_orders("mia", [row])
     return {"names": sorted(map(bytes.hex, order))}
 
 

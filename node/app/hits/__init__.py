@@ -1,1 +1,1 @@
-"""Hit or no hit: asks other agencies about a target without revealing it (SPEC.md 20)."""
+"""The hit/no-hit protocol: asks other agencies about a target without revealing it (SPEC.md 20)."""

@@ -1,104 +1,132 @@
-"""Ask the other agencies' desks whether they are watching a plate, phone or person."""
+"""Asks the other agencies' desks whether they are watching a plate, phone or person."""
 
+from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass
-from pathlib import Path
 
-from keys.errors import UsageError
+from keys.errors import BusyError, UsageError
+from keys.translatable import told
 from ledger.hits.forms import read_selector
+from node.api.calls.hits import DesksRequest, HitAgencyRow, HitsAnswer, HitTargetRow
+from node.api.calls.operating import PeersRequest
+from node.api.request import send
 from node.app.core.interaction import can_ask
 from node.app.core.session import Session
 from node.app.core.typed_text import text_of
-from node.app.hits.news import mark_seen, own_phone
-from node.app.hits.queries import HitRow, await_answers, is_answered, outcome, targets_of, write_targets
-from node.app.hits.summaries import answer_lines, listed
-from node.app.reading.reader import answer_map, answer_rows
-from node.cli.terminal.output import note, print_json, say, say_lines
+from node.app.hits.news import callback_phone, mark_seen
+from node.app.hits.queries import await_answers, pack_targets, read_hits, write_targets
+from node.app.hits.summaries import AgencyAnswer, agency_answers, has_call, is_answered
 from node.client import Node
 from node.text.formatting import when
 from node.text.i18n import _
-from protocol.hit import ONCE, SILENT, Selector
+from node.text.notices import Notice
+from protocol.entry import EntryId
+from protocol.hit import ONCE, Selector
 from protocol.limits import PHONE_BYTES_MAX
 
-_WAIT_S_MAX = 3600
+
+@dataclass(frozen=True, slots=True)
+class HitReport:
+    """What the other agencies have answered so far to one question."""
+
+    ids: Sequence[EntryId] = ()  # of the targets, if they were written just now
+    rows: Sequence[HitTargetRow] = ()  # empty until the desk has seen the targets
+    answers: Sequence[AgencyAnswer] = ()
+    no_desk: Sequence[str] = ()  # the agencies that were not asked
+    advice: Sequence[Notice] = ()  # what the answers mean, and what to do next
+    warnings: Sequence[Notice] = ()  # why no answer can come
 
 
-@dataclass
-class HitOptions:
-    """What is asked about, and how."""
+def ask_agencies(
+    session: Session, selectors: Sequence[Selector], *, mode: str = ONCE, phone: str | None = None, wait_s: float = 0
+) -> HitReport:
+    """Ask about these selectors for the session's purpose, and wait up to `wait_s` for the answers.
 
-    what: list[str]
-    file: Path | None = None
-    column: str | None = None
-    mode: str = ONCE
-    phone: str | None = None
-    wait: int = 5
-
-
-def hit(session: Session, *, options: HitOptions) -> int:
-    """`hit`: exit 0 on a hit, 9 while somebody has not answered, else 1."""
-    selectors = _selectors(options)
-    if not 0 <= options.wait <= _WAIT_S_MAX:
-        raise UsageError("--wait takes 0 to {most} seconds", most=_WAIT_S_MAX)
-    if options.phone and (len(options.phone) > PHONE_BYTES_MAX or options.phone.strip("0123456789+-() ")):
-        raise UsageError("--phone takes a telephone number, such as '+998 90 123 45 67'")
+    `phone` is where the officer can be called back. By default it is the number that they gave last.
+    """
+    if phone and (len(phone) > PHONE_BYTES_MAX or phone.strip("0123456789+-() ")):
+        hint = told("--phone takes a telephone number, such as '+998 90 123 45 67'")
+        raise UsageError("{text} is not a telephone number", text=repr(phone[: PHONE_BYTES_MAX * 2]), hint=hint)
     why = (session.why or "").strip()
     if not why and not can_ask():
         raise UsageError("say why you ask, with --why: your desk reads it, and whoever keeps the same target")
     why = why or text_of([], _("Why do you ask?"))
-    targets = targets_of(selectors, options.mode, why, own_phone(session, options.phone))
+    targets = pack_targets(selectors, mode, why, callback_phone(session, phone))
     with session.node() as node:
         ids = write_targets(session, node, targets)
-        view = await_answers(session, node, ids, options.wait)
-        rows, is_stopped = view.get("rows", []), not node.running
-        heard = {} if is_stopped or all(map(is_answered, rows)) else _last_heard(node, rows[0])
-    mark_seen(session, rows, awaits=True)
-    if session.json:
-        print_json({"ids": ids, "rows": rows, "no_desk": view.get("no_desk", [])})
-        return outcome(rows)
-    say(listed([one.text for one in selectors]))
-    say_lines(answer_lines(rows, view["now_ms"], heard) if rows else [])
-    if view.get("no_desk"):
-        say("  " + _("not asked, since they have no desk: {agencies}").format(agencies=", ".join(view["no_desk"])))
-    if rows and options.mode != ONCE and any(one["progress"] == "done" for one in rows[0]["answers"]):
-        say(_("Kept until {day}; who asks about it: hamkor hits").format(day=when(rows[0]["until_ms"])[:10]))
-    if is_stopped:
-        note(_("the node is stopped; start it with: hamkor run"))
-    if not rows or not all(map(is_answered, rows)):
-        say(_("Not all have answered. What comes later is news."))
-    elif outcome(rows) and options.mode != SILENT:
-        say(_("Nobody says: call us. An agency may have reasons not to."))
-    if not outcome(rows):
-        say(_("You say the words; let them say what you asked about."))
-    return outcome(rows)
+        answer = await_answers(session, node, ids, wait_s)
+        report = _make_report(node, answer, answer.get("rows", []), ids)
+    mark_seen(session, report.rows, await_rest=True)
+    return report
 
 
-def _last_heard(node: Node, row: HitRow) -> dict[str, int]:
-    """When each desk was last heard of which no node is linked now."""
-    peers, heard = {one["key"]: one for one in answer_rows(answer_map(node.ask("peers"))["peers"])}, {}
+def find_latest_report(session: Session, words: str) -> HitReport | None:
+    """Return the answers to the latest question about `words` that the officer may read; empty if there is none.
+
+    Return None if nobody can be asked: the words are not one plate, phone, number or person, or no agency has a desk.
+    """
+    try:
+        forms = set(read_selector(words).forms)
+        with session.node() as node:
+            if not send(node, DesksRequest()):
+                return None
+            answer = read_hits(session, node, words=words)
+            rows = [row for row in answer.get("rows", ()) if _share_a_form(row["selectors"], forms)]
+            if not rows:
+                return HitReport()
+            latest = max(rows, key=lambda row: row["time_ms"]).copy()
+            latest["answers"] = [_without_other_calls(agency, forms) for agency in latest["answers"]]
+            return _make_report(node, answer, [latest])
+    except UsageError:  # also raised by a node that still runs an older program
+        return None
+    except BusyError:  # The search is shown all the same, and refreshes itself.
+        return HitReport()
+
+
+def _make_report(
+    node: Node, answer: HitsAnswer, rows: Sequence[HitTargetRow], ids: Sequence[EntryId] = ()
+) -> HitReport:
+    """Summarize `rows`, which are the targets of one question in `answer`."""
+    no_desk, advice = answer.get("no_desk", []), []
+    is_complete = bool(rows) and all(map(is_answered, rows))
+    if no_desk:
+        text = _("not asked, since they have no desk: {agencies}").format(agencies=", ".join(no_desk))
+        advice.append(Notice("  " + text))
+    if rows and rows[0]["mode"] != ONCE and any(agency["progress"] == "done" for agency in rows[0]["answers"]):
+        text = _("Kept until {day}").format(day=when(rows[0]["until_ms"])[:10])
+        advice.append(Notice(text, _("who asks about it: hamkor hits")))
+    if not is_complete:
+        advice.append(Notice(_("Not all have answered. What comes later is news.")))
+    elif not any(map(has_call, rows)) and rows[0]["mode"] != "silent":
+        advice.append(Notice(_("Nobody says: call us. An agency may have reasons not to.")))
+    if any(map(has_call, rows)):
+        advice.append(Notice(_("You say the words; let them say what you asked about.")))
+    last_heard = _find_unlinked_desks(node, rows[0]) if node.running and rows and not is_complete else {}
+    answers = agency_answers(rows, answer["now_ms"], last_heard) if rows else []
+    warnings = [] if node.running else [Notice(_("the node is stopped"), _("start it with: hamkor run"))]
+    return HitReport(ids, rows, answers, no_desk, advice, warnings)
+
+
+def _find_unlinked_desks(node: Node, row: HitTargetRow) -> dict[str, int]:
+    """Return, by agency, when each desk that has no linked node was last heard from; 0 means never."""
+    peers = {peer["key"]: peer for peer in send(node, PeersRequest())["peers"]}
+    last_heard_ms = {}
     for answer in row["answers"]:
-        theirs = [peers[key] for key in answer["nodes"] if key in peers]
-        if theirs and not any(one["up"] for one in theirs):
-            heard[answer["agency"]] = max(one["heard_ms"] or 0 for one in theirs)
-    return heard
+        desk_nodes = [peers[key] for key in answer["nodes"] if key in peers]
+        if desk_nodes and not any(peer["up"] for peer in desk_nodes):
+            last_heard_ms[answer["agency"]] = max(peer["heard_ms"] or 0 for peer in desk_nodes)
+    return last_heard_ms
 
 
-def _selectors(options: HitOptions) -> list[Selector]:
-    """What was named, each once. Words that are none by themselves are taken together: Karimov Olim 1985."""
-    if options.file is not None:
-        from node.cli.commands.hits.selector_file import selectors_in  # not above: it loads the readers of tables
-
-        found = [*map(read_selector, options.what), *selectors_in(options.file, options.column)]
-    else:
-        words = options.what or [text_of([], _("Plate, phone, or name with the year of birth"))]
-        try:
-            found = [read_selector(word) for word in words]
-        except UsageError:
-            if any(" " in word for word in words) or sum(map(_is_whole, words)) > 1:
-                raise
-            found = [read_selector(" ".join(words))]
-    return list({one.forms: one for one in reversed(found)}.values())[::-1]
+def _without_other_calls(answer: HitAgencyRow, forms: set[str]) -> HitAgencyRow:
+    """Return an agency's answer without its calls about the target's other selectors."""
+    return {**answer, "calls": [call for call in answer["calls"] if _share_a_form(call["selectors"], forms)]}
 
 
-def _is_whole(word: str) -> bool:
-    """Whether a word is too long to be a group of a plate or a phone."""
-    return len(word) > 6 and any(map(str.isdigit, word))
+def _share_a_form(selector_texts: Sequence[str], forms: set[str]) -> bool:
+    """Return whether any of these selectors has one of the normalized `forms`."""
+    for text in selector_texts:
+        with suppress(UsageError):
+            if not forms.isdisjoint(read_selector(text).forms):
+                return True
+    return False

@@ -1,60 +1,79 @@
-"""After `add --to`: keeps what a sealed record names as targets, so that asking is nothing that one can forget."""
+"""Keeps the plates, phones and persons in a new sealed record as targets, so that nobody can forget to ask."""
 
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
+from typing import Final, NamedTuple
 
 from keys.errors import HamkorError, UsageError
 from ledger.hits.forms import named_in
+from node.api.calls.hits import DesksRequest
+from node.api.request import send
 from node.app.core.interaction import can_ask
 from node.app.core.plain_text_rules import never_plain
 from node.app.core.session import Session
-from node.app.hits.news import own_phone
-from node.app.hits.queries import desks_at, targets_of, write_targets
-from node.app.hits.summaries import listed
+from node.app.hits.news import callback_phone
+from node.app.hits.queries import desks_at, pack_targets, write_targets
+from node.app.hits.summaries import abbreviate_list
 from node.client import Node
 from node.client.sealed_access import fetch
-from node.text.i18n import _, spoken
+from node.text.i18n import _
+from node.text.notices import Notice, notice_of
 from protocol.codec import Value
 from protocol.compartment import Definition
 from protocol.entry import EntryId
 from protocol.hit import KEEP, SILENT, TargetBody
 
+_AUTOMATIC: Final = "auto"
 
-def keep_named(
-    session: Session, node: Node, type_name: str, written: Sequence[tuple[EntryId, Definition, Mapping[str, Value]]]
-) -> None:
-    """Write the targets of these records, and leave a sentence on it. The records are written, so nothing is raised.
 
-    Unless an option says so, that is done only at a terminal, where there is a desk, and not for TLP RED.
+class SealedRecord(NamedTuple):
+    """A record that has just been written."""
+
+    id: EntryId
+    readers: Definition
+    fields: Mapping[str, Value]
+
+
+def keep_named(session: Session, node: Node, type_name: str, records: Sequence[SealedRecord]) -> list[Notice]:
+    """Write the targets of these records as `session.hit` says, and return a notice about it.
+
+    In the automatic mode they are written only if a person is there, the agency has a desk, and the record is not
+    TLP RED. The records are already written, so a failure is reported as a notice and not raised.
     """
-    is_told, mode = session.hit != "auto", SILENT if session.hit == SILENT else KEEP
-    targets: dict[Definition, list[TargetBody]] = defaultdict(list)
-    for known, where, fields in written:
-        if is_told or (can_ask() and never_plain(fields) != "RED"):
-            targets[where] += targets_of(named_in(type_name, fields), mode, "", own_phone(session), known)
-    texts = [one.text for found in targets.values() for target in found for one in target.selectors]
-    say = session.memory.last_words.append
-    if not texts:
-        if is_told:
-            say(_("It names no plate, phone, paper, or person with a year of birth."))
-        return
+    setting = session.hit or (_AUTOMATIC if session.command == "page" else "")  # the page has no option for it
+    if not setting:
+        return []
+    is_explicit, mode = setting != _AUTOMATIC, SILENT if setting == SILENT else KEEP
+    targets_by_readers: dict[Definition, list[TargetBody]] = defaultdict(list)
+    selector_texts: list[str] = []
+    for record in records:
+        is_wanted = is_explicit or (can_ask() and never_plain(record.fields) != "RED")
+        if is_wanted and (selectors := named_in(type_name, record.fields)):
+            targets_by_readers[record.readers] += pack_targets(selectors, mode, "", callback_phone(session), record.id)
+            selector_texts += [selector.text for selector in selectors]
+    if not selector_texts:
+        return [Notice(_("It names no plate, phone, paper, or person with a year of birth."))] if is_explicit else []
     try:
-        if not is_told and not _has_desk(session, node):
-            return
-        for where in filter(targets.get, targets):
-            write_targets(session, node, targets[where], where)
+        if not is_explicit and not _has_desk(session, node):
+            return []
+        for readers, targets in targets_by_readers.items():
+            write_targets(session, node, targets, readers)
     except HamkorError as error:
-        say(_("The record is written, but nobody was asked about it: {why}").format(why=spoken(error.told)))
-        return
+        cause = notice_of(error)
+        text = _("The record is written, but nobody was asked about it: {why}").format(why=cause.text)
+        return [Notice(text, cause.advice)]
+    what = abbreviate_list(selector_texts)
     if mode == SILENT:
         text = _("Once a second person at your desk agrees, you are told of who asks for {what}, and they are not.")
-    else:
-        text = _("Who asks for {what} is told to call your desk, and you are told of them: hamkor hits")
-    say(text.format(what=listed(texts)))
+        return [Notice(text.format(what=what))]
+    text = _("Who asks for {what} is told to call your desk, and you are told of them")
+    return [Notice(text.format(what=what), command="hamkor hits")]
 
 
 def _has_desk(session: Session, node: Node) -> bool:
+    """Return whether the officer's agency has a desk."""
     try:
-        return bool(node.ask("desks")) and session.key[1].agency in desks_at(node, fetch(session.home, node, ()))
-    except UsageError:  # the node still runs the program before an upgrade
+        has_any_desk = bool(send(node, DesksRequest()))  # cheap, so most networks without desks stop here
+        return has_any_desk and session.key[1].agency in desks_at(node, fetch(session.home, node, ()))
+    except UsageError:  # the node still runs an older program
         return False

@@ -1,125 +1,158 @@
-"""Which hits an officer has not seen yet. What was seen is kept beside their key, as hashes that name no target."""
+"""Finds the hits that an officer has not seen yet.
 
-from collections.abc import Iterable, Mapping
+What they have seen is stored beside their key, as hashes that do not reveal a target.
+"""
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
 from hashlib import sha256
 from typing import Any, Final
 
 from keys.errors import BusyError, UsageError
+from node.api.calls.hits import HitAskerRow, HitsAnswer, HitsRequest, HitTargetRow
+from node.api.request import send
 from node.app.core.interaction import can_ask
 from node.app.core.officer_files import officer_of, own_file, read_own, write_own
 from node.app.core.session import Session
-from node.app.reading.reader import answer_map
+from node.app.hits.summaries import approval_notice, has_call, is_answered
 from node.client import Node
 from node.system.clock import wall_ms
 from node.text.i18n import _
+from node.text.notices import Notice
 from protocol.codec import Value
 
-_Row = dict[str, Any]
 _SEEN_MAX: Final = 20_000
 _AWAITED_MAX: Final = 200
 
 
-def hit_news(
-    session: Session, node: Node, *, since_ms: int | None = None, views: dict[str, _Row] | None = None
-) -> list[_Row]:
-    """The targets with a call, an asker or a last answer that is new.
+@dataclass(frozen=True, slots=True)
+class HitNews:
+    rows: Sequence[HitTargetRow] = ()  # each with its new askers only
+    notices: Sequence[Notice] = ()  # what else waits for this officer
 
-    since_ms: whatever was seen, all from then on. What waits for this officer at the desk is told in last words.
-    views: where a caller that asks often keeps what the officer's key opened, until more comes or the minute is over.
+
+def read_hit_news(
+    session: Session, node: Node, *, since_ms: int | None = None, cache: dict[str, Any] | None = None
+) -> HitNews:
+    """Return the targets that have a new call or asker, or whose last answer has just come.
+
+    With `since_ms`, everything from that time on counts as new, even if it was seen. A caller that asks often passes a
+    `cache`, which holds what the officer's key has opened until more arrives or the minute ends.
     """
-    kept, officer = read_own(own_file(session, "hits")), officer_of(session)
-    awaited = _texts(kept, "awaited")
-    fields: dict[str, Value] = {"news": True, "ids": [*map(bytes.fromhex, awaited)]}
+    state, officer = read_own(own_file(session, "hits")), officer_of(session)
+    awaited = _read_digests(state, "awaited")
+    request = HitsRequest(key=officer[1].public if officer else None, news=True, ids=[*map(bytes.fromhex, awaited)])
     try:
-        view: dict[str, Any] = answer_map(node.ask("hits", key=officer[1].public if officer else None, **fields))
-    except (UsageError, BusyError):  # the node runs the program before an upgrade, or has said that it cannot open
-        return []
-    if view.get("arrivals") and officer is not None:
-        moment, views = repr((view["arrivals"], awaited, wall_ms() // 60_000)), {} if views is None else views
-        is_new = view["arrivals"][-1] != kept.get("opened")
-        view = views.get(moment) or _by_own_key(session, node, view, fields, is_new=is_new)
-        views.clear()
-        views[moment] = view
-    seen, found = set(_texts(kept, "seen")), []
-    if any(not group.get("own") for group in view.get("waiting", ())):
-        session.memory.last_words.append(_("waits for a second person: hamkor hits --agree"))
-    for row in view.get("rows", ()):
+        answer = send(node, request)
+    except (UsageError, BusyError):  # the node runs an older program, or cannot open sealed entries now
+        return HitNews()
+    if (arrivals := answer.get("arrivals")) and officer is not None:
+        cache = {} if cache is None else cache
+        cache_key = repr((arrivals, awaited, wall_ms() // 60_000))
+        is_new = arrivals[-1] != state.get("opened")
+        decrypted = cache.get(cache_key) or _decrypt_with_own_key(session, node, arrivals, request, is_new=is_new)
+        cache.clear()
+        if decrypted is None:
+            notice = Notice(_("your desk has written to you"), _("your key opens it: hamkor news"))
+            return HitNews(notices=[notice] if is_new else [])
+        answer = cache[cache_key] = decrypted
+    seen, rows = set(_read_digests(state, "seen")), list[HitTargetRow]()
+    for row in answer.get("rows", ()):
         if since_ms is not None:
-            askers = [one for one in row["askers"] if one["time_ms"] >= since_ms]
-            is_news = row["time_ms"] >= since_ms and any(answer["calls"] for answer in row["answers"])
+            askers = [asker for asker in row["askers"] if asker["time_ms"] >= since_ms]
+            has_news = row["time_ms"] >= since_ms and has_call(row)
         else:
-            askers = [one for one in row["askers"] if _mark(row, one) not in seen]
-            is_news = not seen.issuperset(_call_marks(row))
-            is_news = is_news or (row["id"] in awaited and not _is_open(row))
-        found += [row | {"askers": askers}] if askers or is_news else []
-    return found
+            askers = [asker for asker in row["askers"] if _hash_asker(row, asker) not in seen]
+            has_news = not seen.issuperset(_hash_calls(row)) or (row["id"] in awaited and is_answered(row))
+        if askers or has_news:
+            rows.append({**row, "askers": askers})
+    needs_approval = any(not group.get("own") for group in answer.get("waiting", ()))
+    return HitNews(rows, [approval_notice()] if needs_approval else [])
 
 
-def _by_own_key(session: Session, node: Node, answer: _Row, fields: Mapping[str, Value], *, is_new: bool) -> _Row:
-    """The view where the node does not open it. The passphrase is asked for only if something has come."""
-    from node.app.hits.queries import open_hits  # not above: they load all that opens what is sealed
+def hit_news(session: Session, node: Node, *, since_ms: int | None = None) -> list[Any]:
+    """Return the rows of `read_hit_news`, and leave its notices to be printed when the command ends."""
+    news = read_hit_news(session, node, since_ms=since_ms)
+    session.memory.last_words += [notice.with_advice() for notice in news.notices]
+    return [*news.rows]
+
+
+def mark_seen(session: Session, rows: Iterable[HitTargetRow], *, await_rest: bool = False) -> None:
+    """Remember that these rows were shown. With `await_rest`, an open target is news again once all have answered."""
+    path = own_file(session, "hits")
+    state = read_own(path)
+    seen, awaited = dict.fromkeys(_read_digests(state, "seen")), dict.fromkeys(_read_digests(state, "awaited"))
+    for row in rows:
+        seen |= dict.fromkeys(_hash_events(row))
+        if is_answered(row):
+            awaited.pop(row["id"], None)
+        elif await_rest:
+            awaited[row["id"]] = None
+    update: dict[str, Value] = {"seen": [*list(seen)[-_SEEN_MAX:]], "awaited": [*list(awaited)[-_AWAITED_MAX:]]}
+    if any(update[name] != _read_digests(state, name) for name in update):
+        write_own(path, state | update)
+
+
+def hash_news(row: HitTargetRow) -> str:
+    """Return a short hash of everything that `mark_seen` would remember of a row."""
+    parts = [row["id"], str(not is_answered(row)), *_hash_events(row)]
+    return sha256(" ".join(parts).encode()).hexdigest()[:16]
+
+
+def callback_phone(session: Session, phone: str | None = None) -> str:
+    """Return the number at which the officer is called back: `phone`, which is remembered, or else the last one."""
+    path = own_file(session, "hits")
+    state = read_own(path)
+    if phone is not None and phone != state.get("phone"):
+        write_own(path, state | {"phone": phone})
+    return phone if phone is not None else str(state.get("phone") or "")
+
+
+def _decrypt_with_own_key(
+    session: Session, node: Node, arrivals: Sequence[int], request: HitsRequest, *, is_new: bool
+) -> HitsAnswer | None:
+    """Answer the request with the officer's key; None if that stays locked. Ask for the passphrase only if `is_new`."""
+    from node.app.hits.queries import decrypt_hits  # imported late: these load all the code for decryption
     from node.app.reading.sealed import unlock_if_wanted
 
     officer = officer_of(session)
     assert officer is not None
-    path, may_ask = officer[0], session.memory.asks_to_open
-    if session.open_signer(path) is None and is_new and may_ask and (can_ask() or session.passphrase_fd is not None):
-        unlock_if_wanted(session, path, officer[1].name)
-    if (opened := session.open_signer(path)) is None:
-        if is_new:
-            session.memory.last_words.append(_("your desk has written to you; your key opens it: hamkor news"))
-        return {}
-    if may_ask and is_new:  # a first screen only counts
-        kept = own_file(session, "hits")
-        write_own(kept, read_own(kept) | {"opened": answer["arrivals"][-1]})
-    return open_hits(session, node, opened[0], answer, fields)
+    key_path, owner = officer
+    should_open = is_new and session.memory.asks_to_open  # the first screen only counts the news
+    if session.open_signer(key_path) is None and should_open and (can_ask() or session.passphrase_fd is not None):
+        unlock_if_wanted(session, key_path, owner.name)
+    if (unlocked := session.open_signer(key_path)) is None:
+        return None
+    if should_open:
+        path = own_file(session, "hits")
+        write_own(path, read_own(path) | {"opened": arrivals[-1]})
+    return decrypt_hits(session, node, unlocked[0], arrivals, request)
 
 
-def mark_seen(session: Session, rows: Iterable[_Row], *, awaits: bool = False) -> None:
-    """Remember that these rows were shown. awaits: the last answer to each is news, if it has not come."""
-    path = own_file(session, "hits")
-    kept = read_own(path)
-    seen, awaited = dict.fromkeys(_texts(kept, "seen")), dict.fromkeys(_texts(kept, "awaited"))
-    for row in rows:
-        seen |= dict.fromkeys([*_call_marks(row), *(_mark(row, one) for one in row["askers"])])
-        if not _is_open(row):
-            awaited.pop(row["id"], None)
-        elif awaits:
-            awaited[row["id"]] = None
-    now: dict[str, Value] = {"seen": [*list(seen)[-_SEEN_MAX:]], "awaited": [*list(awaited)[-_AWAITED_MAX:]]}
-    if any(now[name] != _texts(kept, name) for name in now):
-        write_own(path, kept | now)
+def _hash_events(row: HitTargetRow) -> list[str]:
+    """Return a hash for each call and each asker of a target."""
+    return [*_hash_calls(row), *(_hash_asker(row, asker) for asker in row["askers"])]
 
 
-def news_mark(row: _Row) -> str:
-    """A short name for all that `mark_seen` would remember of a row."""
-    marks = [row["id"], str(_is_open(row)), *_call_marks(row), *(_mark(row, one) for one in row["askers"])]
-    return sha256(" ".join(marks).encode()).hexdigest()[:16]
+def _hash_calls(row: HitTargetRow) -> list[str]:
+    return [
+        _hash_event(row, answer["agency"], call["words"], call["selectors"])
+        for answer in row["answers"]
+        for call in answer["calls"]
+    ]
 
 
-def own_phone(session: Session, given: str | None = None) -> str:
-    """The number at which the officer is called back: the one given, which is remembered, or the last."""
-    path = own_file(session, "hits")
-    kept = read_own(path)
-    if given is not None and given != kept.get("phone"):
-        write_own(path, kept | {"phone": given})
-    return given if given is not None else str(kept.get("phone") or "")
+def _hash_asker(row: HitTargetRow, asker: HitAskerRow) -> str:
+    return _hash_event(row, asker["agency"], asker["words"], asker["selectors"])
 
 
-def _is_open(row: _Row) -> bool:
-    return any(answer["progress"] != "done" for answer in row["answers"])
+def _hash_event(row: HitTargetRow, agency: str, words: str, selectors: Sequence[str]) -> str:
+    """Return the hash by which a call or an asker is remembered. `words` are those to say on the telephone."""
+    return sha256(f"{row['id']} {agency} {words} {len(selectors)}".encode()).hexdigest()[:16]
 
 
-def _call_marks(row: _Row) -> list[str]:
-    return [_mark(row, answer | call) for answer in row["answers"] for call in answer["calls"]]
-
-
-def _mark(row: _Row, said: Mapping[str, Any]) -> str:
-    return sha256(f"{row['id']} {said['agency']} {said['words']} {len(said['selectors'])}".encode()).hexdigest()[:16]
-
-
-def _texts(kept: Mapping[str, Value], name: str) -> list[str]:
-    """The hexadecimal texts of a list in the file, which may have been damaged."""
-    found = kept.get(name)
-    texts = [one for one in found if isinstance(one, str)] if isinstance(found, list) else []
-    return [one for one in texts if len(one) in (16, 64) and not one.strip("0123456789abcdef")]
+def _read_digests(state: Mapping[str, Value], name: str) -> list[str]:
+    """Return the hexadecimal hashes or ids in a list of the officer's file, skipping anything damaged."""
+    stored = state.get(name)
+    texts = [text for text in stored if isinstance(text, str)] if isinstance(stored, list) else []
+    return [text for text in texts if len(text) in (16, 64) and not text.strip("0123456789abcdef")]

@@ -1,20 +1,17 @@
-"""Asking about targets, and reading what became of them. Nothing here prints.
-
-    ids = write_targets(session, node, targets_of(selectors, ONCE, why, phone))
-    view = await_answers(session, node, ids, 10)         # or at any time: read_hits(session, node, ids=ids)
-    outcome(view["rows"])                                # the exit status of `hamkor hit`
+"""Writes targets and the desk's orders, and reads the answers to them.
 
 The officer's program seals targets itself, for readers that it derives from signed entries.
 """
 
 import time
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby
-from typing import Any, Final, cast
+from typing import Final
 
 from keys.entropy import system_entropy
-from keys.errors import BusyError, IndexBehindError, LocalError, UsageError
-from keys.signing import SigningKey
+from keys.errors import BusyError, LocalError, UsageError
+from keys.signing import PublicKey, SigningKey
+from keys.translatable import told
 from ledger.compartments.encryption import prepare
 from ledger.compartments.plain_entries import open_all
 from ledger.compartments.ring import Ring
@@ -22,50 +19,40 @@ from ledger.hits.clerk import Clerk
 from ledger.hits.companions import companions
 from ledger.hits.desks import AgencyDesk, desks_of
 from ledger.hits.papers import Papers, papers_of
-from ledger.records.view import author_view
+from node.api.calls.erasures import SealedStepRow
+from node.api.calls.hits import DesksRequest, HitsAnswer, HitsRequest, HitTargetRow
+from node.api.calls.writing import PrepareRequest
+from node.api.request import as_value, send
 from node.app.core.input_errors import misuse
 from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
-from node.app.reading.reader import answer_map
 from node.app.reading.sealed import sign_drafts
 from node.client import Node
 from node.client.sealed_access import Sealed, counting_entries, fetch
 from node.requests.sealed.hit_rows import hits_view
+from node.requests.views.rows import author_row
 from node.system.clock import now, wall_ms
-from protocol.codec import Value
 from protocol.compartment import Definition, Grantee, hit_definition
 from protocol.entry import EntryId
 from protocol.hit import HitBody, OrderBody, Selector, TargetBody, encode_hit, kind_of
 from protocol.limits import ITEMS_MAX, WHY_BYTES_MAX
 from protocol.sealed_body import contents
 
-HitRow = dict[str, Any]
-_SELECTORS: Final = 100  # in one target: with four forms each they fit, and half of a day's measure passes by itself
+# With four forms each, this many fit into one target. It is half of a day's quota, so it needs no second person.
+_SELECTORS_PER_TARGET_MAX: Final = 100
 _POLL_S: Final = 0.1
-_BUSY_S: Final = 60.0  # for a desk that has just started
+_BUSY_WAIT_S_MAX: Final = 60.0  # for a desk that has just started
 
 
 def desks_at(node: Node, sealed: Sealed) -> dict[str, AgencyDesk]:
-    """The desks, by the signed entries that a node holds."""
-    return desks_of(sealed.held.people, counting_entries(sealed, node.ask("desks")))
+    """Return each agency's desk by its code, derived from the signed entries that the node holds."""
+    return desks_of(sealed.held.people, counting_entries(sealed, as_value(send(node, DesksRequest()))))
 
 
-def own_desk(session: Session, node: Node, sealed: Sealed) -> AgencyDesk:
-    """The desk of the officer's agency. Raises LocalError if it has none."""
-    agency = session.key[1].agency
-    desk = desks_at(node, sealed).get(agency)
-    if desk is None:
-        raise LocalError(
-            "{agency} has no desk yet; its admin sets one up: hamkor desk --phone NUMBER --key AGENCY.key",
-            agency=agency,
-        )
-    return desk
-
-
-def targets_of(
+def pack_targets(
     selectors: Sequence[Selector], mode: str, why: str, phone: str = "", record: EntryId | None = None
 ) -> list[TargetBody]:
-    """These selectors in as few targets as hold them. Raises UsageError for a reason that is too long."""
+    """Put these selectors into as few targets as possible. Raises UsageError if the reason is too long."""
     why = " ".join(why.split())
     if len(why.encode(errors="replace")) > WHY_BYTES_MAX:
         raise UsageError(
@@ -73,60 +60,72 @@ def targets_of(
             latin=WHY_BYTES_MAX,
             cyrillic=WHY_BYTES_MAX // 2,
         )
-    parts = (tuple(selectors[at : at + _SELECTORS]) for at in range(0, len(selectors), _SELECTORS))
-    return [TargetBody(part, mode, why, phone, record) for part in parts]
+    starts = range(0, len(selectors), _SELECTORS_PER_TARGET_MAX)
+    batches = (tuple(selectors[start : start + _SELECTORS_PER_TARGET_MAX]) for start in starts)
+    return [TargetBody(batch, mode, why, phone, record) for batch in batches]
 
 
 def write_targets(
-    session: Session, node: Node, targets: Sequence[TargetBody], within: Definition | None = None
+    session: Session, node: Node, targets: Sequence[TargetBody], record_readers: Definition | None = None
 ) -> list[EntryId]:
-    """Seal targets for the own desk and the officer's unit; returns their ids once they are durable.
+    """Seal targets for the agency's desk and the officer's unit, and return their ids once they are durable.
 
-    within: the readers of their record. If the unit is not among them, the officer takes its place.
+    If the targets come from a record whose readers do not include the unit, the officer takes the unit's place.
     """
     owner, sealed = session.key[1], fetch(session.home, node, ())
-    desk, who = own_desk(session, node, sealed), sealed.held.people
-    node.ask("prepare", key=owner.public, kind="sealed")  # says why, if the key may not write
-    grantees = who.grantees(owner.public)
-    unit, person = next((one for one in grantees if one.unit), None), next(one for one in grantees if one.name)
-    is_for_unit = within is None or not {unit, Grantee(person.agency)}.isdisjoint(within.readers)
-    return _write(session, node, sealed, [desk.circle, unit if unit and is_for_unit else person], targets)
+    desk = _find_own_desk(session, node, sealed)
+    send(node, PrepareRequest(key=owner.public, kind="sealed"))  # fails with the reason if the key may not write
+    grantees = sealed.held.people.grantees(owner.public)
+    unit = next((grantee for grantee in grantees if grantee.unit), None)
+    officer = next(grantee for grantee in grantees if grantee.name)
+    is_for_unit = record_readers is None or not {unit, Grantee(officer.agency)}.isdisjoint(record_readers.readers)
+    return _seal_and_sign(session, node, sealed, [desk.circle, unit if unit and is_for_unit else officer], targets)
 
 
-def agree_to(session: Session, node: Node, ids: Iterable[bytes]) -> list[EntryId]:
-    """Let targets and others' questions pass. It counts only from somebody at the desk."""
+def write_approvals(session: Session, node: Node, ids: Iterable[bytes]) -> list[EntryId]:
+    """Approve waiting targets and questions of other agencies. This counts only if the officer serves at the desk."""
     sealed = fetch(session.home, node, ())
-    orders = [OrderBody(agree=part) for part in _in_parts(ids)]
-    return _write(session, node, sealed, [own_desk(session, node, sealed).circle], orders)
+    orders = [OrderBody(agree=batch) for batch in _batch_ids(ids)]
+    return _seal_and_sign(session, node, sealed, [_find_own_desk(session, node, sealed).circle], orders)
 
 
-def drop_targets(session: Session, node: Node, rows: Iterable[HitRow]) -> list[EntryId]:
-    """End these targets now."""
-    written: list[EntryId] = []
-    for readers, same in groupby(sorted(rows, key=lambda row: row["readers"]), lambda row: row["readers"]):
-        orders = [OrderBody(drop=part) for part in _in_parts(bytes.fromhex(row["id"]) for row in same)]
-        written += _write(session, node, fetch(session.home, node, ()), [Grantee(*one) for one in readers], orders)
-    return written
+def write_drops(session: Session, node: Node, rows: Iterable[HitTargetRow]) -> list[EntryId]:
+    """End these targets now. Each order is sealed for the readers of the targets that it names."""
+    signed_ids: list[EntryId] = []
+    for readers, targets in groupby(sorted(rows, key=_parse_readers), _parse_readers):
+        orders = [OrderBody(drop=batch) for batch in _batch_ids(bytes.fromhex(row["id"]) for row in targets)]
+        signed_ids += _seal_and_sign(session, node, fetch(session.home, node, ()), readers, orders)
+    return signed_ids
 
 
-def read_hits(session: Session, node: Node, **fields: Value) -> dict[str, Any]:
-    """See `hits_view`; {} if there is nothing. The officer's key is unlocked if the node does not open all for them."""
-    officer, give_up = officer_of(session), _clock_s() + _BUSY_S
-    key = officer[1].public if officer else None
-    while (view := answer_map(node.ask("hits", key=key, settle=True, **fields))).get("busy"):
-        if _clock_s() > give_up:
+def read_hits(
+    session: Session,
+    node: Node,
+    *,
+    ids: Sequence[bytes] | None = None,
+    words: str | None = None,
+    limit: int | None = None,
+) -> HitsAnswer:
+    """Return the targets that the officer may read, selected as in `HitsRequest`; {} if the agency has no desk.
+
+    The officer's key is unlocked if it opens more than the node's. Raises BusyError if the node stays busy.
+    """
+    officer, deadline_s = officer_of(session), _monotonic_s() + _BUSY_WAIT_S_MAX
+    request = HitsRequest(key=officer[1].public if officer else None, settle=True, ids=ids, words=words, limit=limit)
+    while (answer := send(node, request)).get("busy"):
+        if _monotonic_s() > deadline_s:
             raise BusyError("the node is still opening what is sealed; ask again in a while")
         time.sleep(_POLL_S)
-    if officer is None or not view.get("arrivals"):
-        return view if "rows" in view else {}
-    return open_hits(session, node, session.signer(officer[0])[0], view, fields)
+    if officer is None or not answer.get("arrivals"):
+        return answer if "rows" in answer else {}
+    return decrypt_hits(session, node, session.signer(officer[0])[0], answer["arrivals"], request)
 
 
-def open_hits(
-    session: Session, node: Node, signer: SigningKey, answer: Mapping[str, Any], fields: Mapping[str, Value]
-) -> dict[str, Any]:
-    """The view from the officer's own key, of the entries that the node's answer names."""
-    sealed, now_ms = fetch(session.home, node, answer["arrivals"]), wall_ms()
+def decrypt_hits(
+    session: Session, node: Node, signer: SigningKey, arrivals: Sequence[int], request: HitsRequest
+) -> HitsAnswer:
+    """Answer a request in this process, by opening the entries at these arrivals with the officer's key."""
+    sealed, now_ms = fetch(session.home, node, arrivals), wall_ms()
     desks, standing = desks_at(node, sealed), sealed.held.people.authority.of(signer.public)
     if standing is None or standing.agency not in desks:
         return {}
@@ -134,69 +133,82 @@ def open_hits(
     clerk.papers.take(papers_of(sealed.held, open_all(sealed.held, Ring(signer), sealed.entries)))
     while clerk.matcher.step(now_ms):
         continue
-    return hits_view(clerk, signer.public, fields, now_ms)
+    return request.answer_from(hits_view(clerk, signer.public, request.fields(), now_ms))
 
 
-def own_companions(session: Session, node: Node, erased: EntryId) -> list[Value]:
-    """The targets and questions that go with a text, as rows of "sealed_steps", if the node does not open them."""
+def own_companions(session: Session, node: Node, erased_id: EntryId) -> list[SealedStepRow]:
+    """Return the targets and questions that must be erased with a text, if only the officer's key opens them."""
     officer = officer_of(session)
-    arrivals = answer_map(node.ask("hits", key=officer[1].public, limit=0)).get("arrivals") if officer else None
+    arrivals = send(node, HitsRequest(key=officer[1].public, limit=0)).get("arrivals") if officer else None
     if officer is None or not arrivals:
         return []
-    sealed = fetch(session.home, node, cast("list[int]", arrivals))
-    opened = open_all(sealed.held, Ring(session.signer(officer[0])[0]), sealed.entries)
+    sealed = fetch(session.home, node, arrivals)
+    decrypted = open_all(sealed.held, Ring(session.signer(officer[0])[0]), sealed.entries)
     authority = sealed.held.people.authority
     return [
-        {"id": known.hex(), "agency": author_view(authority, key)["agency"], "hit": True}
-        for known, key in companions(authority, opened, erased).items()
+        {"id": entry_id.hex(), "agency": author_row(authority, key)["agency"], "hit": True}
+        for entry_id, key in companions(authority, decrypted, erased_id).items()
     ]
 
 
-def await_answers(session: Session, node: Node, ids: Sequence[EntryId], wait_s: float) -> dict[str, Any]:
-    """These targets, once no more is expected at once, or after `wait_s`."""
-    give_up = _clock_s() + (wait_s if node.running else 0)
+def await_answers(session: Session, node: Node, ids: Sequence[EntryId], wait_s: float) -> HitsAnswer:
+    """Return these targets as soon as no further answer is expected soon, or after `wait_s`."""
+    deadline_s = _monotonic_s() + (wait_s if node.running else 0)
     while True:
-        view = read_hits(session, node, ids=[*ids], limit=len(ids))
-        rows = view.get("rows", [])
-        if (len(rows) == len(ids) and not any(map(_is_awaited, rows))) or _clock_s() >= give_up:
-            return view
+        answer = read_hits(session, node, ids=ids, limit=len(ids))
+        rows = answer.get("rows", [])
+        is_settled = len(rows) == len(ids) and not any(map(_expects_answer_soon, rows))
+        if is_settled or _monotonic_s() >= deadline_s:
+            return answer
         time.sleep(_POLL_S)
 
 
-def is_answered(row: HitRow) -> bool:
-    """Whether every desk has compared a target with all that it keeps."""
-    return all(answer["progress"] == "done" for answer in row["answers"])
+def _expects_answer_soon(row: HitTargetRow) -> bool:
+    """Return whether some desk has still to answer, and the target is not held up at the agency's own desk."""
+    if any(answer["own"] and answer["progress"] == "waits" for answer in row["answers"]):
+        return False
+    return any(answer["progress"] in ("none", "partly") for answer in row["answers"])
 
 
-def outcome(rows: Sequence[HitRow]) -> int:
-    """0 on a hit, 9 while somebody has not answered, else 1."""
-    if any(answer["calls"] for row in rows for answer in row["answers"]):
-        return 0
-    return 1 if rows and all(map(is_answered, rows)) else IndexBehindError.exit_code
+def _find_own_desk(session: Session, node: Node, sealed: Sealed) -> AgencyDesk:
+    """Return the desk of the officer's agency. Raises LocalError if it has none."""
+    agency = session.key[1].agency
+    desk = desks_at(node, sealed).get(agency)
+    if desk is None:
+        hint = told("its admin sets one up: hamkor desk --phone NUMBER --key AGENCY.key")
+        raise LocalError("{agency} has no desk yet", agency=agency, hint=hint)
+    return desk
 
 
-def _clock_s() -> float:
+def _parse_readers(row: HitTargetRow) -> list[Grantee]:
+    readers = []
+    for agency, unit, name in row["readers"]:
+        assert isinstance(agency, bytes), "a reader begins with the root key of its agency"
+        readers.append(Grantee(PublicKey(agency), str(unit), str(name)))
+    return readers
+
+
+def _monotonic_s() -> float:
     return now().mono_ns / 1e9
 
 
-def _is_awaited(row: HitRow) -> bool:
-    states = {(answer["own"], answer["progress"]) for answer in row["answers"]}
-    return (True, "waits") not in states and any(progress in ("none", "partly") for _own, progress in states)
-
-
-def _in_parts(ids: Iterable[bytes]) -> Iterator[tuple[EntryId, ...]]:
+def _batch_ids(ids: Iterable[bytes]) -> Iterator[tuple[EntryId, ...]]:
+    """Split ids into ascending batches that each fit into one order."""
     ascending = sorted(set(map(EntryId, ids)))
-    return (tuple(ascending[at : at + ITEMS_MAX]) for at in range(0, len(ascending), ITEMS_MAX))
+    return (tuple(ascending[start : start + ITEMS_MAX]) for start in range(0, len(ascending), ITEMS_MAX))
 
 
-def _write(
+def _seal_and_sign(
     session: Session, node: Node, sealed: Sealed, readers: Iterable[Grantee], bodies: Sequence[HitBody]
 ) -> list[EntryId]:
-    """sealed: without the sealed entries, which are fetched only if a new key must carry those that are in use."""
+    """Seal these bodies for `readers`, sign them, and return their ids.
+
+    `sealed` need not include the sealed entries. They are fetched only if a new key must carry those that are in use.
+    """
     with misuse():
-        texts = [contents(kind_of(body), (), encode_hit(body)) for body in bodies]
-    signer, where = session.signer(session.key[0])[0], hit_definition(readers)
-    pen = prepare(sealed.held, Ring(signer), where, system_entropy)
+        plain_texts = [contents(kind_of(body), (), encode_hit(body)) for body in bodies]
+    signer, audience = session.signer(session.key[0])[0], hit_definition(readers)
+    pen = prepare(sealed.held, Ring(signer), audience, system_entropy)
     if pen.drafts:
-        pen = prepare(fetch(session.home, node, with_hits=True).held, Ring(signer), where, system_entropy)
-    return sign_drafts(session, node, [*pen.drafts, *map(pen.seal, texts)])[len(pen.drafts) :]
+        pen = prepare(fetch(session.home, node, with_hits=True).held, Ring(signer), audience, system_entropy)
+    return sign_drafts(session, node, [*pen.drafts, *map(pen.seal, plain_texts)])[len(pen.drafts) :]

@@ -1,80 +1,92 @@
-"""Summarize what each agency has answered about a target."""
+"""Puts into sentences what each agency has answered about a target."""
 
 from collections.abc import Mapping, Sequence
-from typing import Any, Final, NamedTuple
+from typing import Final, NamedTuple
 
-from node.cli.terminal.output import bold, hanging
+from node.api.calls.hits import HitAskerRow, HitTargetRow
 from node.text.formatting import moment, when
 from node.text.i18n import _
+from node.text.notices import Notice
 
-_Row = Mapping[str, Any]
 _LISTED_MAX: Final = 3
-_ORDER: Final = ("none", "waits", "partly", "done")
+_PROGRESS_ORDER: Final = ("none", "waits", "partly", "done")
+_APPROVE_COMMAND: Final = "hamkor hits --agree"
 
 
 class AgencyAnswer(NamedTuple):
-    """One sentence on what an agency says. is_call: it says "call us"."""
+    """One sentence about one agency's answer."""
 
     agency: str
     text: str
-    is_call: bool = False
-
-
-def listed(texts: Sequence[str]) -> str:
-    """A few texts, and how many more there are."""
-    more = len(texts) - _LISTED_MAX
-    return ", ".join(texts[:_LISTED_MAX]) + (" " + _("and {count} more").format(count=more) if more > 0 else "")
-
-
-def answer_lines(
-    rows: Sequence[_Row], now_ms: int, heard: Mapping[str, int] | None = None, *, indent: int = 2, briefly: bool = False
-) -> list[str]:
-    """`agency_answers` as lines."""
-    width, lines = max(len(answer["agency"]) for answer in rows[0]["answers"]), list[str]()
-    for agency, text, is_call in agency_answers(rows, now_ms, heard, briefly=briefly):
-        start = " " * indent + f"{agency:<{width}}  "
-        lines += hanging(start, text, len(start), bold) if is_call else hanging(start, text, len(start))
-    return lines
-
-
-def agency_answers(
-    rows: Sequence[_Row], now_ms: int, heard: Mapping[str, int] | None = None, *, briefly: bool = False
-) -> list[AgencyAnswer]:
-    """What each agency says of these targets, calls first.
-
-    heard: when the desks that are not linked were last. briefly: nothing of those that say nothing.
-    """
-    calls, others, is_silent = list[AgencyAnswer](), list[AgencyAnswer](), rows[0]["mode"] == "silent"
-    is_single = sum(len(row["selectors"]) for row in rows) == 1
-    is_asked = any(answer["own"] and answer["progress"] == "done" for row in rows for answer in row["answers"])
-    for answers in zip(*(row["answers"] for row in rows), strict=True):
-        first, progress = answers[0], min((one["progress"] for one in answers), key=_ORDER.index)
-        found = [call for answer in answers for call in answer["calls"]]
-        for call in found:
-            text = _("call its desk, {phone}, and say: {words}").format(phone=first["phone"], words=call["words"])
-            about = "" if is_single else ", ".join(call["selectors"]) + ": "
-            calls.append(AgencyAnswer(first["agency"], about + text, is_call=True))
-        is_quiet = progress == "done" and (found or briefly or first["own"] or is_silent)
-        if not is_quiet and (is_asked or first["own"]):
-            text = _state(progress, own=first["own"], silent=is_silent)
-            if progress == "waits" and rows[0]["until_ms"] <= now_ms:
-                text = _("it waited until it ended, and was not compared")
-            elif progress == "none" and (heard_ms := (heard or {}).get(first["agency"])):
-                text += "; " + _("last heard {time}").format(time=moment(heard_ms, now_ms))
-            others.append(AgencyAnswer(first["agency"], text))
-    return calls + others
+    is_call: bool = False  # the agency says "call us"
+    command: str = ""  # what to type about it at a terminal
 
 
 class TargetText(NamedTuple):
-    """A target in sentences. all_clear: empty unless all have answered, and nobody says "call us"."""
+    """The sentences about a target that are shown with its `agency_answers`."""
 
     head: str
     askers: list[str]
-    all_clear: str
+    all_clear: str  # empty unless all have answered and nobody says "call us"
 
 
-def target_text(row: _Row, now_ms: int) -> TargetText:
-    """What `target_lines` and the page say beside `agency_answers`."""
+def is_answered(row: HitTargetRow) -> bool:
+    """Return whether every desk has compared a target with all that it keeps."""
+    return all(answer["progress"] == "done" for answer in row["answers"])
+
+
+def has_call(row: HitTargetRow) -> bool:
+    """Return whether a target had a hit, so that some agency says "call us"."""
+    return any(answer["calls"] for answer in row["answers"])
+
+
+def abbreviate_list(texts: Sequence[str]) -> str:
+    """Join the first few texts, and say how many more there are."""
+    first = ", ".join(texts[:_LISTED_MAX])
+    omitted_count = len(texts) - _LISTED_MAX
+    return first + " " + _("and {count} more").format(count=omitted_count) if omitted_count > 0 else first
+
+
+def approval_notice() -> Notice:
+    """Say that something waits at the desk for this officer's approval."""
+    return Notice(_("waits for a second person"), command=_APPROVE_COMMAND)
+
+
+def agency_answers(
+    rows: Sequence[HitTargetRow], now_ms: int, last_heard_ms: Mapping[str, int] | None = None, *, briefly: bool = False
+) -> list[AgencyAnswer]:
+    """Return what each agency says about the targets of one question, with the calls first.
+
+    `last_heard_ms` says, by agency, when a desk that is not linked was last heard from. With `briefly`, agencies that
+    have answered without a call are left out.
+    """
+    calls, states = list[AgencyAnswer](), list[AgencyAnswer]()
+    is_silent = rows[0]["mode"] == "silent"
+    has_one_selector = sum(len(row["selectors"]) for row in rows) == 1
+    has_left_desk = any(answer["own"] and answer["progress"] == "done" for row in rows for answer in row["answers"])
+    for answers in zip(*(row["answers"] for row in rows), strict=True):  # one agency's answers to all the targets
+        agency, phone, is_own = answers[0]["agency"], answers[0]["phone"], answers[0]["own"]
+        progress = min((answer["progress"] for answer in answers), key=_PROGRESS_ORDER.index)
+        agency_calls = [call for answer in answers for call in answer["calls"]]
+        for call in agency_calls:
+            text = _("call its desk, {phone}, and say: {words}").format(phone=phone, words=call["words"])
+            about = "" if has_one_selector else ", ".join(call["selectors"]) + ": "
+            calls.append(AgencyAnswer(agency, about + text, is_call=True))
+        needs_no_state = progress == "done" and (agency_calls or briefly or is_own or is_silent)
+        if needs_no_state or not (has_left_desk or is_own):
+            continue
+        if progress == "waits" and rows[0]["until_ms"] <= now_ms:
+            states.append(AgencyAnswer(agency, _("it waited until it ended, and was not compared")))
+            continue
+        text = _describe_progress(progress, is_own=is_own, is_silent=is_silent)
+        if progress == "none" and (heard_ms := (last_heard_ms or {}).get(agency)):
+            text += "; " + _("last heard {time}").format(time=moment(heard_ms, now_ms))
+        states.append(AgencyAnswer(agency, text, command=_APPROVE_COMMAND if progress == "waits" and is_own else ""))
+    return calls + states
+
+
+def target_text(row: HitTargetRow, now_ms: int) -> TargetText:
+    """Describe a target, and everybody who has asked about it."""
     day = when(row["until_ms"])[:10]
     if row["mode"] == "once":
         state = _("asked {time}").format(time=moment(row["time_ms"], now_ms))
@@ -83,24 +95,26 @@ def target_text(row: _Row, now_ms: int) -> TargetText:
     else:
         state = (_("silent until {day}") if row["mode"] == "silent" else _("kept until {day}")).format(day=day)
     why = f"«{row['why']}»" if row["why"] else _("record {id}").format(id=(row["record"] or "")[:7])
-    head = f"{listed(row['selectors'])} — {state}; {row['author']['name']}, {why}"
-    askers = [_asker_text(row, asker, now_ms) for asker in row["askers"]]
-    is_clear = row["mode"] == "once" and all(one["progress"] == "done" and not one["calls"] for one in row["answers"])
+    head = f"{abbreviate_list(row['selectors'])} — {state}; {row['author']['name']}, {why}"
+    askers = [_describe_asker(row, asker, now_ms) for asker in row["askers"]]
+    is_clear = row["mode"] == "once" and is_answered(row) and not has_call(row)
     return TargetText(head, askers, _("all have answered; nobody says: call us") if is_clear else "")
 
 
-def _state(progress: str, *, own: bool, silent: bool) -> str:
+def _describe_progress(progress: str, *, is_own: bool, is_silent: bool) -> str:
+    """Say how far a desk has got with a target. `is_own` means the desk of the officer's agency."""
     if progress == "none":
-        return _("your own desk has not taken it yet") if own else _("has not answered")
-    if progress == "waits" and own:
-        reason = _("silent") if silent else _("beyond a day's measure")
-        return _("{reason}: waits for a second person at your desk (hamkor hits --agree)").format(reason=reason)
+        return _("your own desk has not taken it yet") if is_own else _("has not answered")
+    if progress == "waits" and is_own:
+        reason = _("silent") if is_silent else _("beyond a day's measure")
+        return _("{reason}: waits for a second person at your desk").format(reason=reason)
     if progress == "waits":
         return _("beyond your agency's measure for today: waits for a person at that desk")
     return _("has not compared all yet") if progress == "partly" else _("says nothing")
 
 
-def _asker_text(row: _Row, asker: _Row, now_ms: int) -> str:
+def _describe_asker(row: HitTargetRow, asker: HitAskerRow, now_ms: int) -> str:
+    """Say who asked about a target, when and why, and which words they will say on the telephone."""
     who = ", ".join(filter(None, (asker["agency"], asker["name"], asker["unit"], asker["phone"])))
     why = f"«{asker['why']}»" if asker["why"] else _("has a sealed record on it")
     about = "" if len(row["selectors"]) == 1 else ", ".join(asker["selectors"]) + ": "

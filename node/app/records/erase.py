@@ -1,294 +1,315 @@
-"""Order the erasure of texts, and report how far it has got."""
+"""Orders the erasure of texts, and reports how far it has got (SPEC.md 14).
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+One key of an agency closes a text. The same order by a second key erases it.
+"""
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
-from pathlib import Path
-from typing import Any, Final, cast
+from dataclasses import dataclass
+from typing import Final
 
 from keys.errors import FormatError, HamkorError, UsageError
-from keys.keyfile import KeyOwner
 from keys.signing import SigningKey
 from keys.unlocked_key import OpenedKey
 from ledger.entries.ledger import Ledger
 from ledger.entries.rows import said_at
 from ledger.search.index import HISTORY_MAX
 from ledger.search.personal_words import personal_spans
+from node.api.calls.erasures import ErasureAnswer, ErasureRequest, VoidRequest
+from node.api.request import as_value, send
 from node.app.core.input_errors import digits, misuse
-from node.app.core.interaction import confirmed
+from node.app.core.interaction import confirmed, notify
+from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.local_cleanup import drop_leftovers
 from node.app.reading.store import open_reader
-from node.cli.terminal.output import hanging, note, print_json, say, say_lines, say_row
 from node.client import Node
 from node.client.offline import up_to_date
 from node.client.sealed_access import fetch
 from node.text.formatting import when, who_of
-from node.text.i18n import _, spoken
+from node.text.i18n import _, noted, spoken
+from node.text.notices import Notice, notice_of
 from protocol.codec import Value, decode
 from protocol.entry import EntryId
 from protocol.erasure import Erasure, encode_erasure
 from protocol.limits import BODY_BYTES_MAX, ERASED_AT_ONCE_MAX
 from protocol.sentences import GROUNDS_TOLD
 
-_GAP: Final = "[…]"
-STATES = {
-    "kept": lambda: _("is here"),
-    "closed": lambda: _("closed; a second key of the agency erases it by the same command"),
-    "erased": lambda: _("erased"),
+_OMISSION: Final = "[…]"  # stands for the words that were removed from a reason
+_STATE_TEXTS: Final = {
+    "kept": noted("is here"),
+    "closed": noted("closed; a second key of the agency erases it by the same command"),
+    "erased": noted("erased"),
 }
 
 
-def erase(session: Session, *, ids: list[str], void: str | None, reason: str, ground: str, undo: bool) -> int:
-    """`erase`: one key closes the texts, a second one of the same agency erases them. Exit 1 when not confirmed."""
-    if bool(ids) == bool(void):
-        raise UsageError("give ids, or with --void a key that was revoked")
-    path, owner = session.key
-    return (
-        _erase_void(session, path, owner, void=void, undo=undo, ground=ground, reason=reason)
-        if void
-        else _erase_these(session, path, owner, ids=ids, undo=undo, ground=ground, reason=reason)
-    )
+@dataclass(frozen=True, slots=True)
+class EraseResult(WriteResult):
+    """The outcome of an order to erase. `notices` says what state the texts are in, or why nothing was signed."""
+
+    rows: tuple[ErasureAnswer, ...] = ()  # of `erase_texts`: each text as it is afterwards
+    closed_count: int = 0  # of `erase_void_texts`: how many wait for a second key
+    erased_count: int = 0  # of `erase_void_texts`: how many are gone
 
 
-def _erase_these(
-    session: Session, path: Path, owner: KeyOwner, *, ids: list[str], reason: str, ground: str, undo: bool
-) -> int:
+def erase_texts(
+    session: Session,
+    *,
+    ids: Sequence[str],
+    reason: str,
+    ground: str = "expired",
+    undo: bool = False,
+    preview: Callable[[Notice], None] = notify,
+) -> EraseResult:
+    """Sign the order to erase these texts, after a confirmation. With `undo`, cancel this key's earlier order.
+
+    `preview` is given each line that describes what will be erased. Warnings go to the `Prompter`.
+    """
+    owner = session.key[1]
     rows = erasure_rows(session, ids, owner.public)
     for row in rows:
-        if row["kind"] in ("grant", "keys"):
-            raise UsageError("{id} holds keys and no text; others need these keys to open their texts", id=row["short"])
-        if not row["can_go"]:
-            raise UsageError("{id} decides or attests something; it cannot be erased", id=row["short"])
-        if not row["may"]:
-            raise UsageError(
-                "only coordinators and admins of {agency}, or its root key, can erase {id}",
-                id=row["short"],
-                agency=row["author"]["agency"] or "–",
-            )
+        _check_erasable(row)
     if not session.json:
         for row in rows:
-            _tell(row)
-        tell_old_nodes(rows[0])
-        for line in dict.fromkeys(line for row in rows for line in lost_node_lines(row)):
-            note(line)
+            for line in _describe_text(row):
+                preview(line)
+        lost_nodes = dict.fromkeys(line for row in rows for line in lost_node_lines(row))
+        for warning in (*old_node_notices(rows[0]), *map(Notice, lost_nodes)):
+            notify(warning)
         if not undo:
-            say(_("ground: {ground}; for another, give --ground").format(ground=spoken(GROUNDS_TOLD[ground])))
-        note(_("copies saved elsewhere are not erased: pages, tables, bundles, backups"))
-    known = _sign(session, path, _orders(session, owner, rows), rows, undo=undo, ground=ground, reason=reason)
-    if known is None:
-        return 1
-    after = erasure_rows(session, ids)
-    if session.json:
-        print_json({"id": known, "rows": after})
-        return 0
-    for row in after:
-        say_row(f"{row['short']}  {STATES[row['state']]()}")
-    return 0
+            text = _("ground: {ground}").format(ground=spoken(GROUNDS_TOLD[ground]))
+            preview(Notice(text, _("for another, give --ground")))
+        notify(Notice(_("copies saved elsewhere are not erased: pages, tables, bundles, backups")))
+        for line in _describe_own_steps(owner.agency, rows):
+            preview(line)
+    if others := {step["agency"] or "–" for row in rows for step in row.get("sealed_steps") or ()} - {owner.agency}:
+        text = _("sealed steps by others stay until they erase them: {agencies}")
+        notify(Notice(text.format(agencies=", ".join(sorted(others)))))
+    signed_ids = _sign_orders(session, _group_into_orders(owner.agency, rows), rows, None if undo else ground, reason)
+    if not signed_ids:
+        return EraseResult(notices=(Notice(_("nothing was signed")),), is_declined=True)
+    rows = erasure_rows(session, ids)
+    return EraseResult(signed_ids, notices=tuple(Notice(state_line(row)) for row in rows), rows=tuple(rows))
 
 
-def _orders(session: Session, owner: KeyOwner, rows: Sequence[dict[str, Any]]) -> list[list[bytes]]:
-    """The ids to name, by order: these texts, and what of the agency's goes with them, which is said."""
-    steps = [step for row in rows for step in row.get("sealed_steps") or ()]
-    mine = [step for step in steps if step["agency"] == owner.agency]
-    theirs = sorted({step["agency"] or "–" for step in steps} - {owner.agency})
-    for is_hit, text in (
+def erase_void_texts(
+    session: Session, *, name: str, reason: str, ground: str, undo: bool, preview: Callable[[Notice], None] = notify
+) -> EraseResult:
+    """Do as `erase_texts` does for all void texts here of the revoked key that has this name or these digits."""
+    request = VoidRequest(name=name, key=session.key[1].public)
+    before = send(session, request)
+    author = before["author"]
+    if not before["ids"] or author is None:
+        return EraseResult(notices=(Notice(_("that key has no void entries with a text here")),))
+    if not before["may"]:
+        raise UsageError(
+            "only coordinators and admins of {agency}, or its root key, can erase what {name} wrote",
+            name=author["name"] or author["key"][:12],
+            agency=", ".join(before["agencies"]) or "–",
+        )
+    if not session.json:
+        kinds = ", ".join(f"{count} {_(kind)}" for kind, count in before["kinds"].items())
+        preview(Notice(_("void, by {who}: {kinds}").format(who=who_of(before), kinds=kinds)))
+    signed_ids = _sign_orders(session, [before["ids"]], (), None if undo else ground, reason)
+    if not signed_ids:
+        return EraseResult(notices=(Notice(_("nothing was signed")),), is_declined=True)
+    after = send(session, request)
+    state = Notice(_(_STATE_TEXTS["closed" if after["ids"] else "erased"]))
+    erased_count = len(before["ids"]) - len(after["ids"])
+    return EraseResult(signed_ids, notices=(state,), closed_count=after["closed"], erased_count=erased_count)
+
+
+def erasure_rows(session: Session, ids: Sequence[str], key: bytes | None = None) -> list[ErasureAnswer]:
+    """Return the facts about erasing each of these texts, as `key` sees them. Raises UsageError for an unknown id."""
+    rows = []
+    with session.node() as node:
+        drop_leftovers(session, node)
+        for prefix in ids:
+            row = _fetch_row(session, node, ErasureRequest(prefix=digits(prefix), key=key))
+            if row is None:
+                raise UsageError("there is no entry {id} here", id=prefix)
+            rows.append(row)
+    return rows
+
+
+def state_line(row: ErasureAnswer) -> str:
+    """Return a text's short id, and whether it is here, closed or erased."""
+    return f"{row['short']}  {_(_STATE_TEXTS[row['state']])}"
+
+
+def old_node_notices(row: ErasureAnswer) -> list[Notice]:
+    """Name the nodes whose program is too old to erase the text."""
+    names = ", ".join(peer["node"]["name"] for peer in row["nodes"] if peer["state"] == "keeps")
+    text = _("{names}: runs 0.1. It keeps the text if it has it; if not, it gets nothing more by that author")
+    return [Notice(text.format(names=names))] if names else []
+
+
+def lost_node_lines(row: ErasureAnswer) -> list[str]:
+    """Return a sentence for each revoked or removed node, which no erasure reaches."""
+    text = _("{node} was shut out on {day}: it never hears of this, and keeps the text if it had it")
+    return [
+        text.format(node=lost["node"]["name"], day=when(lost["ended_ms"])[:10]) for lost in row.get("lost_nodes", ())
+    ]
+
+
+def foreign_steps_text(row: ErasureAnswer) -> str:
+    """Return how many steps of other agencies are erased with a record, as in "scc 2, sss 1"; "" if none are."""
+    return ", ".join(f"{agency} {count}" for agency, count in row.get("steps_by_others", {}).items())
+
+
+def _fetch_row(session: Session, node: Node, request: ErasureRequest) -> ErasureAnswer | None:
+    """Return the node's answer, with the sealed steps and hit targets added that only the officer's key opens."""
+    row = send(node, request)
+    if request.key is None or row is None or row["kind"] != "sealed":
+        return row
+    from node.app.hits.queries import own_companions  # imported late: most erased texts are plain
+    from node.app.reading.sealed import with_mine
+
+    row = request.answer_from(with_mine(session, node, request.as_map(), as_value(row))) or row
+    with suppress(UsageError):  # the node still runs an older program
+        companions = own_companions(session, node, EntryId(bytes.fromhex(row["id"])))
+        row["sealed_steps"] += [step for step in companions if step not in row["sealed_steps"]]
+    return row
+
+
+def _check_erasable(row: ErasureAnswer) -> None:
+    """Check that entries of this kind can be erased, and that the officer's key may order it."""
+    if row["kind"] in ("grant", "keys"):
+        raise UsageError("{id} holds keys and no text; others need these keys to open their texts", id=row["short"])
+    if not row["can_go"]:
+        raise UsageError("{id} decides or attests something; it cannot be erased", id=row["short"])
+    if not row["may"]:
+        raise UsageError(
+            "only coordinators and admins of {agency}, or its root key, can erase {id}",
+            id=row["short"],
+            agency=row["author"]["agency"] or "–",
+        )
+
+
+def _describe_text(row: ErasureAnswer) -> Iterator[Notice]:
+    """Describe the text's entry, its steps, the records that link to it, and who has read it."""
+    yield Notice(f"{row['short']}  {_(row['kind'])}  {who_of(row)}  {when(row['time_ms'])}")
+    if row["steps"]:
+        yield Notice("  " + _("{count} steps are erased with it; receipts stay").format(count=row["steps"]))
+    if foreign_steps := foreign_steps_text(row):
+        text = _("other agencies lose their steps on it, with attached files: {agencies}. Tell them first")
+        yield Notice("  " + text.format(agencies=foreign_steps))
+    if row["links"]:
+        names = ", ".join(f"{link['short']} ({link['relation']})" for link in row["links"])
+        yield Notice("  " + _("these refer to it, and stay: {names}").format(names=names))
+    if row["read_by"]:
+        readers = [(read["officer"] and read["officer"]["name"]) or read["user"] for read in row["read_by"]]
+        yield Notice("  " + _("read by {names}").format(names=", ".join(dict.fromkeys(readers))))
+        yield Notice("  " + _("the purposes that they gave stay"), command=f"hamkor consultations {row['short']}")
+
+
+def _describe_own_steps(agency: str, rows: Sequence[ErasureAnswer]) -> Iterator[Notice]:
+    """List the agency's own sealed steps and hit targets that are erased together with these texts."""
+    steps = [step for row in rows for step in row.get("sealed_steps") or () if step["agency"] == agency]
+    for is_hit, template in (
         (False, _("your agency's sealed steps are erased with it: {names}")),
         (True, _("its targets and the desk's questions are erased with it: {names}")),
     ):
-        names = ", ".join(step["id"][:7] for step in mine if step.get("hit", False) == is_hit)
-        if names and not session.json:
-            say(text.format(names=names))
-    if theirs:
-        message = _("sealed steps by others stay until they erase them: {agencies}")
-        note(message.format(agencies=", ".join(theirs)))
-    orders = [
-        [bytes.fromhex(one["id"]) for one in (row, *(row.get("sealed_steps") or ())) if one is row or one in mine]
-        for row in rows
-    ]
-    if not any(step.get("hit") for step in mine):  # else one for each: by that the second key knows what goes together
-        orders = [[known for order in orders for known in order]]
-    return orders
+        if names := ", ".join(step["id"][:7] for step in steps if step.get("hit", False) == is_hit):
+            yield Notice(template.format(names=names))
 
 
-def _erase_void(
-    session: Session, path: Path, owner: KeyOwner, *, void: str | None, reason: str, ground: str, undo: bool
-) -> int:
-    """Erase all of a revoked key's void texts that are held here."""
-    texts = _void(session, owner, void=void)
-    author, kinds = texts["author"], ", ".join(f"{count} {_(kind)}" for kind, count in texts["kinds"].items())
-    if not texts["ids"]:
-        note(_("that key has no void entries with a text here"))
-        return 1
-    if not texts["may"]:
-        whose = _("only coordinators and admins of {agency}, or its root key, can erase what {name} wrote")
-        agencies = ", ".join(texts["agencies"]) or "–"
-        raise UsageError(whose.format(name=author["name"] or author["key"][:12], agency=agencies))
-    if not session.json:
-        say(_("void, by {who}: {kinds}").format(who=who_of(texts), kinds=kinds))
-    known = _sign(session, path, [texts["ids"]], (), undo=undo, ground=ground, reason=reason)
-    if known is None:
-        return 1
-    after = _void(session, owner, void=void)
-    if session.json:
-        print_json({"id": known, "closed": after["closed"], "erased": len(texts["ids"]) - len(after["ids"])})
-    else:
-        say(STATES["closed" if after["ids"] else "erased"]())
-    return 0
+def _group_into_orders(agency: str, rows: Sequence[ErasureAnswer]) -> list[list[bytes]]:
+    """Return the ids that each order names: the texts, and the agency's own sealed steps on them.
 
-
-def _void(session: Session, owner: KeyOwner, *, void: str | None) -> dict[str, Any]:
-    return cast("dict[str, Any]", session.ask("void", name=void, key=owner.public))
-
-
-def _sign(
-    session: Session,
-    path: Path,
-    orders: Iterable[Iterable[bytes]],
-    rows: Sequence[dict[str, Any]],
-    *,
-    reason: str,
-    ground: str,
-    undo: bool,
-) -> EntryId | None:
-    """Sign the erasure of these texts. Returns the last entry's id, or None if the user did not confirm."""
-    each = [sorted(set(map(EntryId, ids))) for ids in orders]
-    parts = [texts[at : at + ERASED_AT_ONCE_MAX] for texts in each for at in range(0, len(texts), ERASED_AT_ONCE_MAX)]
-    basis = None if undo else ground
-    with misuse():
-        encode_erasure(Erasure(tuple(parts[0]), basis, reason))  # refuses a bad reason before anything is asked
-    if not confirmed(yes=session.yes):
-        note(_("nothing was signed"))
-        return None
-    before = session.memory.unlocked
-    signer = before[path][0] if path in before else None
-    if signer is None or isinstance(signer, OpenedKey):  # an open key may read; to destroy, a passphrase is typed
-        signer, _owner = session.unlock(path, "officer", "admin", "agency")
-    reason = without_names(session, signer, rows, reason)
-    with misuse():
-        drafts = [("erasure", encode_erasure(Erasure(tuple(part), basis, reason)), ()) for part in parts]
-    with session.node() as node:
-        return session.sign(node, signer, path, "erasure", drafts)[-1]
-
-
-def _tell(row: dict[str, Any]) -> None:
-    """Print the text's entry, its steps, the records that link to it, and its readers."""
-    say_row(f"{row['short']}  {_(row['kind'])}  {who_of(row)}  {when(row['time_ms'])}")
-    if row["steps"]:
-        say("  " + _("{count} steps are erased with it; receipts stay").format(count=row["steps"]))
-    if others := others_steps(row):
-        text = _("other agencies lose their steps on it, with attached files: {agencies}. Tell them first")
-        say_lines(hanging("  ", text.format(agencies=others), 2))
-    if row["links"]:
-        names = ", ".join(f"{one['short']} ({one['relation']})" for one in row["links"])
-        say("  " + _("these refer to it, and stay: {names}").format(names=names))
-    if row["read_by"]:
-        names = ", ".join(dict.fromkeys((one["officer"] or {}).get("name") or one["user"] for one in row["read_by"]))
-        say("  " + _("read by {names}").format(names=names))
-        say("  " + _("the purposes that they gave stay: hamkor consultations {id}").format(id=row["short"]))
-
-
-def without_names(session: Session, signer: SigningKey, rows: Sequence[Mapping[str, Any]], reason: str) -> str:
-    """The reason, less the names, plates and phones of the texts that go. rows: the node's facts about these.
-
-    Call it only when the erasure is about to be signed: it tells a little of marked and closed texts.
+    If hit targets are among them, each text gets its own order, from which the second key learns what belongs
+    together. Otherwise there is one order for all.
     """
-    bodies = _bodies(session, signer, rows)
-    spans = personal_spans(reason, [value for texts in bodies.values() for value in _decoded(texts)])
+    orders, has_targets = [], False
+    for row in rows:
+        steps = [step for step in row.get("sealed_steps") or () if step["agency"] == agency]
+        has_targets |= any(step.get("hit") for step in steps)
+        orders.append([bytes.fromhex(row["id"]), *(bytes.fromhex(step["id"]) for step in steps)])
+    return orders if has_targets else [[entry_id for order in orders for entry_id in order]]
+
+
+def _sign_orders(
+    session: Session, orders: Iterable[Iterable[bytes]], rows: Sequence[ErasureAnswer], ground: str | None, reason: str
+) -> tuple[EntryId, ...]:
+    """Ask for confirmation and the passphrase, and sign the orders. Return their ids, or () if the person declines.
+
+    A `ground` of None cancels earlier orders. Names from the texts in `rows` are removed from the reason.
+    """
+    batches = []
+    for order in orders:
+        ids = tuple(sorted(set(map(EntryId, order))))
+        batches += [ids[start : start + ERASED_AT_ONCE_MAX] for start in range(0, len(ids), ERASED_AT_ONCE_MAX)]
+    with misuse():
+        encode_erasure(Erasure(batches[0], ground, reason))  # refuses a bad reason before anything is asked
+    if not confirmed(yes=session.yes):
+        return ()
+    path, unlocked = session.key[0], session.memory.unlocked
+    signer = unlocked[path][0] if path in unlocked else None
+    if signer is None or isinstance(signer, OpenedKey):  # An open key may read, but erasing needs the passphrase.
+        signer, _owner = session.unlock(path, "officer", "admin", "agency")
+    reason = _remove_personal_words(session, signer, rows, reason)
+    with misuse():
+        drafts = [("erasure", encode_erasure(Erasure(batch, ground, reason)), ()) for batch in batches]
+    with session.node() as node:
+        return tuple(session.sign(node, signer, path, "erasure", drafts))
+
+
+def _remove_personal_words(session: Session, signer: SigningKey, rows: Sequence[ErasureAnswer], reason: str) -> str:
+    """Return the reason without the names, plates and phones that occur in these texts, because it is kept forever.
+
+    Call this only when the erasure is about to be signed: it reveals a little of marked and closed texts.
+    """
+    bodies = _load_bodies(session, signer, rows)
+    spans = personal_spans(reason, [fields for thread in bodies.values() for fields in _decode_bodies(thread)])
     if spans:
         text = _("{words} would stay in the ledger for ever, so the reason is signed without that")
-        note(text.format(words=", ".join(reason[start:stop] for start, stop in spans)))
+        notify(Notice(text.format(words=", ".join(reason[start:stop] for start, stop in spans))))
     for start, stop in reversed(spans):
-        reason = reason[:start] + _GAP + reason[stop:]
-    unread = [row for row in rows if not bodies.get(row["id"])]
-    earlier = [word["reason"] for row in unread for word in row["words"] if word["counts"] and _GAP in word["reason"]]
-    if earlier:
-        note(
-            _("names were taken out of the first key's reason, so that one is signed again: {text}").format(
-                text=earlier[0]
-            )
-        )
-        return str(earlier[0])
-    if unread:
-        note(_("this key cannot open the text, so the reason was not compared with the names in it"))
+        reason = reason[:start] + _OMISSION + reason[stop:]
+    unreadable = [row for row in rows if not bodies.get(row["id"])]
+    for earlier_order in (order for row in unreadable for order in row["words"]):
+        if earlier_order["counts"] and _OMISSION in earlier_order["reason"]:
+            text = _("names were taken out of the first key's reason, so that one is signed again: {text}")
+            notify(Notice(text.format(text=earlier_order["reason"])))
+            return earlier_order["reason"]
+    if unreadable:
+        notify(Notice(_("this key cannot open the text, so the reason was not compared with the names in it")))
     return reason
 
 
-def _bodies(session: Session, signer: SigningKey, rows: Sequence[Mapping[str, Any]]) -> dict[str, list[bytes]]:
-    """For each id the bodies of that entry and of the steps on it, as far as they can be read."""
+def _load_bodies(session: Session, signer: SigningKey, rows: Sequence[ErasureAnswer]) -> dict[str, list[bytes]]:
+    """Return, by id, the bodies of each entry and of the steps on it, as far as they can be read."""
     bodies: dict[str, list[bytes]] = {}
-    if sealed := [EntryId(bytes.fromhex(row["id"])) for row in rows if row["kind"] == "sealed"]:
+    if sealed_ids := [EntryId(bytes.fromhex(row["id"])) for row in rows if row["kind"] == "sealed"]:
         with session.node() as node:
             records = fetch(session.home, node, with_hits=True).open(signer).opened.records
-        for known in records.items.keys() & sealed:
-            bodies[known.hex()] = [item.entry.body or b"" for item in records.thread(known) or [records.items[known]]]
+        for entry_id in records.items.keys() & sealed_ids:
+            thread = records.thread(entry_id) or [records.items[entry_id]]
+            bodies[entry_id.hex()] = [decrypted.entry.body or b"" for decrypted in thread]
     try:
         with open_reader(session.home) as ledger:
             index = up_to_date(session.home, ledger)
-            for plain in (bytes.fromhex(row["id"]) for row in rows if row["kind"] != "sealed"):
-                entries = [plain, *index.steps_of(plain, HISTORY_MAX)]
-                bodies[plain.hex()] = [body for one in entries if (body := _stored_body(ledger, one))]
-    except HamkorError as error:  # the store may be another account's; that must not stop an erasure
-        note(spoken(error.told))
+            for plain_id in (bytes.fromhex(row["id"]) for row in rows if row["kind"] != "sealed"):
+                thread_ids = [plain_id, *index.steps_of(plain_id, HISTORY_MAX)]
+                bodies[plain_id.hex()] = [body for step_id in thread_ids if (body := _read_body(ledger, step_id))]
+    except HamkorError as error:  # The store may be another account's, and that must not stop an erasure.
+        notify(notice_of(error))
     return bodies
 
 
-def _stored_body(ledger: Ledger, known: bytes) -> bytes | None:
-    """The body of an entry, even if the first key has closed it."""
-    entry = ledger.entry(known)
-    if entry is None or entry.body is not None:
-        return None if entry is None else entry.body
+def _read_body(ledger: Ledger, entry_id: bytes) -> bytes | None:
+    """Return the stored body of an entry, even if the first key has closed it."""
+    entry = ledger.entry(entry_id)
+    if entry is None:
+        return None
+    if entry.body is not None:
+        return entry.body
     log = ledger.log(entry.key)
     with ledger.storage.read() as view:
         return said_at(view, log, entry.seq).body if log is not None and entry.seq < log.held else None
 
 
-def _decoded(bodies: Sequence[bytes]) -> Iterator[Value]:
+def _decode_bodies(bodies: Sequence[bytes]) -> Iterator[Value]:
     for body in bodies:
         with suppress(FormatError):  # a malformed body has no fields
             yield decode(body, size_max=BODY_BYTES_MAX)
-
-
-def erasure_rows(session: Session, ids: list[str], key: bytes | None = None) -> list[dict[str, Any]]:
-    """The node's erasure facts for each of these texts. Raises UsageError for an unknown id."""
-    with session.node() as node:
-        drop_leftovers(session, node)
-        found = [(known, _with_sealed_steps(session, node, digits(known), key)) for known in ids]
-    for known, row in found:
-        if row is None:
-            raise UsageError("there is no entry {id} here", id=known)
-    return [cast("dict[str, Any]", row) for _known, row in found]
-
-
-def _with_sealed_steps(session: Session, node: Node, prefix: str, key: bytes | None) -> Value:
-    """A text's erasure facts, plus the sealed steps on it that the caller's key opens."""
-    request: dict[str, Value] = {"op": "erasure", "prefix": prefix, "key": key}
-    row = node.ask("erasure", prefix=prefix, key=key)
-    if key is None or not isinstance(row, dict) or row["kind"] != "sealed":
-        return row
-    from node.app.hits.queries import own_companions  # imported late: most erased texts are plain
-    from node.app.reading.sealed import with_mine
-
-    facts = cast("dict[str, Any]", with_mine(session, node, request, row))
-    with suppress(UsageError):  # the node still runs the program before an upgrade
-        more = own_companions(session, node, EntryId(bytes.fromhex(facts["id"])))
-        facts["sealed_steps"] += [one for one in more if one not in facts["sealed_steps"]]
-    return facts
-
-
-def tell_old_nodes(row: dict[str, Any]) -> None:
-    """Name the nodes whose program is too old to erase the text."""
-    old = ", ".join(one["node"]["name"] for one in row["nodes"] if one["state"] == "keeps")
-    if old:
-        keeps = _("{names}: runs 0.1. It keeps the text if it has it; if not, it gets nothing more by that author")
-        note(keeps.format(names=old))
-
-
-def others_steps(row: dict[str, Any]) -> str:
-    """How many steps of which other agencies go with a record, as in "scc 2, sss 1"; empty if none do."""
-    return ", ".join(f"{agency} {count}" for agency, count in row.get("steps_by_others", {}).items())
-
-
-def lost_node_lines(row: dict[str, Any]) -> list[str]:
-    """A line for each revoked or removed node that no erasure reaches."""
-    text = _("{node} was shut out on {day}: it never hears of this, and keeps the text if it had it")
-    return [text.format(node=one["node"]["name"], day=when(one["ended_ms"])[:10]) for one in row.get("lost_nodes", ())]

@@ -1,15 +1,17 @@
-"""What a name after `--to`, `--add` or `--remove` means: a unit, an agency, a person or a list (SPEC.md 13.6).
+"""Resolves the name of a reader to a unit, an agency, a person or a list (SPEC.md 13.6).
 
-Any agency chooses the names of its people and lists. So no such name may ever stand in for another agency's unit.
+Every agency chooses the names of its own people and lists. Such a name must therefore never be taken for another
+agency's unit.
 """
 
 import re
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
 from difflib import get_close_matches
 
 from keys.errors import UsageError
 from keys.signing import PublicKey
+from keys.translatable import told
 from ledger.authority.units import owner_of
 from ledger.compartments.catalogue import Catalogue
 from ledger.compartments.lists import named_lists
@@ -24,147 +26,171 @@ from protocol.compartment import Definition, Grantee, list_name
 
 @dataclass(frozen=True)
 class Directory:
-    """The names that one writer can use."""
+    """The names of readers that one writer can use."""
 
-    held: Catalogue
-    who: People  # with the joint teams as the writer's agency has named them
-    key: PublicKey
+    catalogue: Catalogue
+    people: People  # includes the joint teams as the writer's agency has defined them
+    key: PublicKey  # the writer's
 
     def resolve(self, typed: Iterable[str]) -> tuple[list[Grantee], list[Definition]]:
-        """The readers and the lists that these options name. Raises UsageError."""
+        """Return the readers and the lists that these texts name. Raises UsageError if one is unknown or ambiguous."""
         grantees, lists = list[Grantee](), dict[Definition, None]()
-        for word in _words(typed, lambda word: bool(_named(self.who, word))):
-            chosen, others = self.own_list(word), _named(self.who, word)
-            if chosen is not None and others and word.casefold() == list_name(chosen):
-                raise _ambiguous(word, [list_text(self.who, chosen), *others])
-            if chosen is not None:
-                lists[chosen] = None
+        for name in _split_names(typed, self.people):
+            reader_list, other_meanings = self.find_list(name), _find_meanings(self.people, name)
+            if reader_list is None:
+                list_names = [list_text(self.people, definition) for definition in named_lists(self.catalogue)]
+                grantees += readers_named(self.people, name, list_names)
+            elif other_meanings and name.casefold() == list_name(reader_list):
+                raise _ambiguity_error(name, [list_text(self.people, reader_list), *other_meanings])
             else:
-                grantees += readers_named(self.who, word, [list_text(self.who, one) for one in named_lists(self.held)])
+                lists[reader_list] = None
         return grantees, list(lists)
 
-    def own_list(self, word: str, *, changing: bool = False) -> Definition | None:
-        """The list of that name. Another agency's needs its code before it, unless the writer is on it.
+    def find_list(self, name: str, *, prefer_own: bool = False) -> Definition | None:
+        """Return the list of that name, or None. Raises UsageError if several match.
 
-        changing: the writer adds readers, so the own agency's list is meant if there is one.
+        Another agency's list needs that agency's code before its name, unless the writer is on it. With `prefer_own`,
+        a list of the writer's agency is chosen over those.
         """
-        lists = [one for one in lists_called(self.held, word) if not has_lost_owner(self.held, one)]
-        if ":" not in word:
-            own = [one for one in lists if one.owner == self.who.agency(self.key)]
-            joined = [one for one in lists if one not in own and self.key in compartment(self.held, one).people]
-            lists = own if (changing and own) or self.is_taken(word) else own + joined
+        catalogue = self.catalogue
+        lists = [match for match in lists_called(catalogue, name) if not has_lost_owner(catalogue, match)]
+        if ":" not in name:
+            own = [match for match in lists if match.owner == self.people.agency(self.key)]
+            joined = [match for match in lists if match not in own and self.key in compartment(catalogue, match).people]
+            lists = own if (prefer_own and own) or self.is_taken(name) else own + joined
         if len(lists) > 1:
-            raise _ambiguous(word, [list_text(self.who, one) for one in lists])
+            raise _ambiguity_error(name, [list_text(self.people, match) for match in lists])
         return lists[0] if lists else None
 
-    def is_taken(self, word: str) -> bool:
-        """Whether a word names a unit, an agency or a person, or is kept for an agency's units."""
-        return bool(_named(self.who, word) or owner_of(word.casefold(), self.who.authority.agencies))
+    def is_taken(self, name: str) -> bool:
+        """Return whether a name is that of a unit, an agency or a person, or is reserved for an agency's units."""
+        return bool(_find_meanings(self.people, name) or owner_of(name.casefold(), self.people.authority.agencies))
 
-    def among(self, grantees: Collection[Grantee], typed: Iterable[str]) -> list[Grantee]:
-        """Those of a list's readers that are named, also where nobody is certified for them now. Raises UsageError."""
-        listed = replace(self.who, readers=dict.fromkeys(grantees, frozenset()), teams={})
-        chosen: list[Grantee] = []
-        for word in _words(typed, lambda word: bool(_named(listed, word))):
-            meant = [one for one in readers_named(listed, word) if one in grantees] if _named(listed, word) else []
-            if not meant:
-                names = sorted(reader_text(self.who, one) for one in grantees if not one.name.startswith("#"))
+    def select_members(self, members: Collection[Grantee], typed: Iterable[str]) -> list[Grantee]:
+        """Return the members of a list that these texts name, even those for whom no key is certified now.
+
+        Raises UsageError if a name is not on the list.
+        """
+        only_members = replace(self.people, readers=dict.fromkeys(members, frozenset()), teams={})
+        selected: list[Grantee] = []
+        for name in _split_names(typed, only_members):
+            readers = readers_named(only_members, name) if _find_meanings(only_members, name) else []
+            matches = [reader for reader in readers if reader in members]
+            if not matches:
+                names = [reader_text(self.people, member) for member in members if not member.name.startswith("#")]
                 raise UsageError(
                     "{name} is not on the list by that name; it has or had: {names}",
-                    name=repr(word),
-                    names=", ".join(names),
+                    name=repr(name),
+                    names=", ".join(sorted(names)),
                 )
-            chosen += meant
-        return chosen
+            selected += matches
+        return selected
 
 
 def directory_of(sealed: Sealed, node: Node, key: PublicKey) -> Directory:
-    """The directory of a writer at a node."""
-    return Directory(sealed.held, replace(sealed.held.people, teams=agencies(team_words(sealed, node, key))), key)
+    """Return the directory of the writer who has this key, from the entries that the node holds."""
+    teams = agencies(team_words(sealed, node, key))
+    return Directory(sealed.held, replace(sealed.held.people, teams=teams), key)
 
 
-def lists_called(held: Catalogue, word: str) -> list[Definition]:
-    """The lists of all agencies that have this name; for mia:shamol, that one."""
-    wanted = word.strip().casefold()
+def lists_called(catalogue: Catalogue, name: str) -> list[Definition]:
+    """Return the lists of all agencies that have this name. A name such as "mia:shamol" selects one agency's."""
+    wanted = name.strip().casefold()
     return [
-        one for one in named_lists(held) if wanted == (list_text(held.people, one) if ":" in word else list_name(one))
+        definition
+        for definition in named_lists(catalogue)
+        if wanted == (list_text(catalogue.people, definition) if ":" in name else list_name(definition))
     ]
 
 
-def _words(typed: Iterable[str], is_name: Callable[[str], bool]) -> list[str]:
-    """The names in these options. Commas part them, except in one name whose parts name nobody."""
-    words = []
-    for option in typed:
-        parts = [part.strip() for part in option.split(",") if part.strip()]
-        is_whole = len(parts) > 1 and is_name(option.strip()) and not all(map(is_name, parts))
-        words += [option.strip()] if is_whole or not parts else parts
-    return words
-
-
 def readers_named(who: People, word: str, lists: Iterable[str] = ()) -> list[Grantee]:
-    """The circles of a unit or agency, or the person of that name. Raises UsageError with the nearest names.
+    """Return the readers that the name of a unit, an agency or a person stands for.
 
-    A joint team means the people of the agencies that the writer's own has named (`hamkor team`). If it has named none,
-    it means those of every agency. lists: more names to suggest.
+    A joint team stands for its people at the agencies that the writer's agency has named (`hamkor team`). If it has
+    named none, it stands for its people at every agency.
+
+    Raises:
+        UsageError: the name is ambiguous or unknown. The message suggests similar names, including those in `lists`.
     """
-    meanings = _named(who, word)
+    meanings = _find_meanings(who, word)
     if len(meanings) > 1:
-        raise _ambiguous(word, meanings)
+        raise _ambiguity_error(word, meanings)
     for readers in meanings.values():
         if not readers:
             raise UsageError(
-                "your agency has named different agencies for {unit} at once; name them again: hamkor team", unit=word
+                "your agency has named different agencies for {unit} at once",
+                hint=told("name them again: hamkor team"),
+                unit=word,
             )
         return readers
     owner = owner_of(word.casefold(), who.authority.agencies)
     if owner is not None and who.member(owner) is None:
         raise UsageError("the council has removed {agency}; nothing is sealed for it any more", agency=owner)
-    texts = {text for reader in who.readers for text in (reader.unit, reader.name, reader_text(who, reader))}
-    texts |= {*map(who.authority.unit_of, who.authority.standings), *lists}
-    near = get_close_matches(
-        word.casefold(), sorted({text.casefold() for text in texts} - {"", word.casefold()}), 5, 0.5
-    )
-    names = ", ".join(sorted(text for text in texts if text.casefold() in near)) or "-"
     raise UsageError(
-        "no unit, agency or person is called {name}; the nearest names are: {names}", name=repr(word), names=names
+        "no unit, agency or person is called {name}; the nearest names are: {names}",
+        name=repr(word),
+        names=", ".join(_find_similar_names(who, word, lists)) or "-",
     )
 
 
-def _ambiguous(word: str, choices: Iterable[str]) -> UsageError:
+def _find_similar_names(people: People, name: str, list_names: Iterable[str]) -> list[str]:
+    """Return the known names that are spelt most like `name`, in alphabetical order."""
+    names = {text for reader in people.readers for text in (reader.unit, reader.name, reader_text(people, reader))}
+    names |= {*map(people.authority.unit_of, people.authority.standings), *list_names}
+    candidates = sorted({text.casefold() for text in names} - {"", name.casefold()})
+    closest = get_close_matches(name.casefold(), candidates, n=5, cutoff=0.5)
+    return sorted(text for text in names if text.casefold() in closest)
+
+
+def _split_names(typed: Iterable[str], people: People) -> list[str]:
+    """Split texts into names at commas. A known name that contains a comma stays whole, unless its parts are names."""
+    names = []
+    for text in map(str.strip, typed):
+        parts = [part.strip() for part in text.split(",") if part.strip()]
+        is_one_name = (
+            len(parts) > 1 and _find_meanings(people, text) and not all(_find_meanings(people, part) for part in parts)
+        )
+        names += [text] if is_one_name or not parts else parts
+    return names
+
+
+def _ambiguity_error(name: str, choices: Iterable[str]) -> UsageError:
     return UsageError(
-        "{name} may be any of: {choices}; write one of these", name=repr(word), choices=", ".join(choices)
+        "{name} may be any of: {choices}; write one of these", name=repr(name), choices=", ".join(choices)
     )
 
 
-def _named(who: People, word: str) -> dict[str, list[Grantee]]:
-    """Each meaning of a name: the spelling that means nothing else -> its readers."""
-    wanted, codes = word.casefold(), who.authority.agencies
+def _find_meanings(people: People, name: str) -> dict[str, list[Grantee]]:
+    """Return every meaning of a name, as a map from its unambiguous spelling to its readers."""
+    wanted, codes = name.casefold(), people.authority.agencies
     bare = wanted.removeprefix("unit ").removeprefix("agency ")
     claimed = owner_of(re.split(r"[ /:,]", bare)[0], codes)  # the agency with whose code the name begins
     meanings: dict[str, list[Grantee]] = {}
-    whole = {Grantee(agency) for code in who.authority.council.members if (agency := who.member(code)) is not None}
-    for reader in sorted(whole | who.readers.keys()):
-        if any(code and who.member(code) != reader.agency for code in (owner_of(reader.unit, codes), claimed)):
-            continue
-        text = reader_text(who, reader)
+    root_keys = map(people.member, people.authority.council.members)
+    whole_agencies = {Grantee(root_key) for root_key in root_keys if root_key is not None}
+    for reader in sorted(whole_agencies | people.readers.keys()):
+        if any(code and people.member(code) != reader.agency for code in (owner_of(reader.unit, codes), claimed)):
+            continue  # the name or the unit belongs to another agency than the one that certified this reader
+        text = reader_text(people, reader)
         label = text if reader.name else f"unit {reader.unit}" if reader.unit else f"agency {text}"
         if wanted in (label.casefold(), (reader.name or reader.unit or text).casefold()):
             meanings.setdefault(label, []).append(reader)
         elif wanted == text.casefold():
             meanings[text] = [reader]
-    if claimed is None and bare in who.teams:
-        meanings[f"unit {bare}"] = [Grantee(agency, bare) for agency in sorted(who.teams[bare])]
-    return meanings or _headquarters(who, bare)
+    if claimed is None and bare in people.teams:
+        meanings[f"unit {bare}"] = [Grantee(agency, bare) for agency in sorted(people.teams[bare])]
+    return meanings or _find_headquarters(people, bare)
 
 
-def _headquarters(who: People, unit: str) -> dict[str, list[Grantee]]:
-    """The whole agency, for a unit of its own for which nobody is certified.
+def _find_headquarters(people: People, unit: str) -> dict[str, list[Grantee]]:
+    """Return the whole agency as the meaning of one of its own units for which nobody is certified.
 
     Such a unit exists if a node without a unit bears its name, or if the agency has given it a title.
     """
-    owner = owner_of(unit, who.authority.agencies)
-    agency = None if owner is None else who.member(owner)
-    served = (key for key, one in who.authority.standings.items() if one.serves == unit and one.ended is None)
-    if agency is None or not (unit in who.authority.units or any(who.authority.unit_of(key) for key in served)):
+    authority = people.authority
+    owner = owner_of(unit, authority.agencies)
+    agency = None if owner is None else people.member(owner)
+    keys = (key for key, standing in authority.standings.items() if standing.serves == unit and standing.ended is None)
+    if agency is None or not (unit in authority.units or any(map(authority.unit_of, keys))):
         return {}
     return {f"unit {unit}": [Grantee(agency)]}

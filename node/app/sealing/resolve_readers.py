@@ -1,51 +1,62 @@
-"""At a terminal, turns a word after `--to` that names no reader into one that does (`parse_readers.py`)."""
+"""Asks the person whom they mean when `parse_readers.py` does not know the name of a reader."""
 
 from difflib import get_close_matches
 from typing import Final
 
 from keys.errors import UsageError
-from node.app.core.interaction import Unranked, choose
+from node.app.core.interaction import Unranked, choose, notify
 from node.app.core.session import Session
 from node.app.forms.unit_lookup import UnitNames, titled
 from node.app.forms.unit_match import agencies_called, phrases
 from node.app.sealing.parse_readers import Directory
-from node.cli.terminal.output import note
 from node.client import Node
-from node.text.i18n import _, spoken
+from node.text.i18n import _
+from node.text.notices import notice_of
 
-_UNITS_MAX: Final = 12  # that are offered
+_UNITS_OFFERED_MAX: Final = 12
 
 
-def readers_meant(session: Session, node: Node, directory: Directory, typed: str) -> list[str]:
-    """The names for one `--to`. Only an agency's title is taken unasked: anybody may give a unit any title."""
-    if _fault(directory, typed) is None:
+def clarify_names(session: Session, node: Node, directory: Directory, typed: str) -> list[str]:
+    """Turn a text such as "customs and mia" into names that the directory knows.
+
+    Only an agency's title is accepted without a question, because anybody may give a unit any title.
+    """
+    if _resolution_error(directory, typed) is None:
         return [typed]
-    known = UnitNames(node)
-    return [_meant(session, known, directory, phrase) for phrase in phrases(typed) or [typed]]
+    titles = UnitNames(node)
+    return [_clarify_name(session, titles, directory, phrase) for phrase in phrases(typed) or [typed]]
 
 
-def _meant(session: Session, known: UnitNames, directory: Directory, phrase: str) -> str:
-    fault = _fault(directory, phrase)
-    if fault is None:
+def _clarify_name(session: Session, titles: UnitNames, directory: Directory, phrase: str) -> str:
+    """Return the name of the agency or unit that one phrase means. Raises UsageError if the person picks none."""
+    error = _resolution_error(directory, phrase)
+    if error is None:
         return phrase
     if directory.is_taken(phrase):
-        raise fault  # it names somebody, and says why that is not enough
-    fitting = agencies_called(phrase, known.agencies)
-    if len(fitting) == 1:
-        return f"agency {fitting[0]}"
-    agencies = fitting or sorted(known.agencies)
-    units = sorted(known.certain(phrase) or get_close_matches(phrase.casefold(), known.units, _UNITS_MAX, 0))
-    options = (*(titled(code, known.agencies) for code in agencies), *(titled(unit, known.units) for unit in units))
-    asked = _("Who is meant by {name}?").format(name=f"«{phrase}»"), (*options, _("none of these"))
-    if asked not in session.memory.choices:  # a form asks who reads before it is filled in, and when it is signed
-        note(spoken(fault.told))
-        session.memory.choices[asked] = choose(asked[0], Unranked(asked[1]))
-    if (at := session.memory.choices[asked]) == len(options):
+        raise error  # The name is known, and the error says why it cannot be used.
+    matching_agencies = agencies_called(phrase, titles.agencies)
+    if len(matching_agencies) == 1:
+        return f"agency {matching_agencies[0]}"
+    agencies = matching_agencies or sorted(titles.agencies)
+    units = sorted(titles.certain(phrase) or get_close_matches(phrase.casefold(), titles.units, _UNITS_OFFERED_MAX, 0))
+    names = [*(f"agency {code}" for code in agencies), *units]
+    question = _("Who is meant by {name}?").format(name=f"«{phrase}»")
+    options = (
+        *(titled(code, titles.agencies) for code in agencies),
+        *(titled(unit, titles.units) for unit in units),
+        _("none of these"),
+    )
+    choices = session.memory.choices
+    if (question, options) not in choices:  # A form resolves its readers twice: at the start, and when it is signed.
+        notify(notice_of(error))
+        choices[question, options] = choose(question, Unranked(options))
+    if choices[question, options] == len(names):
         raise UsageError("nothing was changed; nothing was written")
-    return [*(f"agency {code}" for code in agencies), *units][at]
+    return names[choices[question, options]]
 
 
-def _fault(directory: Directory, typed: str) -> UsageError | None:
+def _resolution_error(directory: Directory, typed: str) -> UsageError | None:
+    """Return the reason why the directory cannot resolve this text, or None if it can."""
     try:
         directory.resolve([typed])
     except UsageError as error:

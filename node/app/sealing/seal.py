@@ -1,148 +1,178 @@
-"""Writes sealed records: for `--to`, and for TLP RED and AMBER+STRICT (SPEC.md 13).
+"""Writes sealed records: those with named readers, and those marked TLP RED or AMBER+STRICT (SPEC.md 13).
 
-This process seals and signs them, so the node sees no plain text. The readers are derived from the node's entries.
+This process encrypts and signs them, so the node sees no plain text. The readers are derived from the node's entries.
 """
 
-import sys
 from collections.abc import Mapping, Sequence
 from typing import Final
 
 from keys.errors import LocalError, UsageError
 from keys.signing import PublicKey
+from keys.translatable import told
 from ledger.compartments.scope import compartment
-from node.app.core.interaction import can_ask, confirmed
+from node.api.calls.members import CannotRequest
+from node.api.calls.writing import PrepareRequest
+from node.api.request import send
+from node.app.core.interaction import can_ask, confirmed, current_prompter, notify
 from node.app.core.plain_text_rules import Readers, never_plain
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.hits.auto_watch import keep_named
-from node.app.reading.reader import answer_rows
+from node.app.hits.auto_watch import SealedRecord, keep_named
 from node.app.reading.sealed import seal, told_readers
 from node.app.sealing.parse_readers import Directory, directory_of
-from node.cli.terminal.output import note
 from node.client import Node
 from node.client.sealed_access import Sealed, fetch
 from node.requests.views.reader_names import list_text, reader_text
 from node.text.i18n import _
+from node.text.notices import Notice
 from protocol.codec import Value
 from protocol.compartment import Definition, Grantee, definition
-from protocol.entry import EntryId
 from protocol.frame import Draft
 
-_TOLD: Final = frozenset({"alert", "evidence", "operation", "rfi", "sop"})  # types that are there for others to see
+_TYPES_FOR_OTHERS: Final = frozenset({"alert", "evidence", "operation", "rfi", "sop"})  # they need named readers
 
 
 def write_sealed(
     session: Session, type_name: str, records: Sequence[tuple[Mapping[str, Value], Draft]], *, readers: Readers = None
 ) -> WriteResult:
-    """Write new records, each sealed for those whom `--to` names, or its handling.
+    """Write new records, given as (fields, draft). Each is sealed for `readers`, or else as its handling says.
 
-    Raises UsageError before anything is signed where nobody can be found by a name, or who reads is not confirmed.
+    Raises:
+        UsageError: a name is unknown, or the readers were not confirmed. Nothing has been signed then.
     """
     path = session.own_key()
     assert path is not None, "whoever writes has named a key"
     signer, _owner = session.signer(path)
     with session.node() as node:
-        node.ask("prepare", key=signer.public, kind="sealed")  # fails early if the key may not write
+        send(node, PrepareRequest(key=signer.public, kind="sealed"))  # fails early if the key may not write
         sealed = fetch(session.home, node)
         directory = directory_of(sealed, node, signer.public)
-        readers = _as_meant(session, node, directory, readers)
-        groups: dict[Definition, list[int]] = {}
-        for number, (fields, _draft) in enumerate(records):
-            where = _readers_for(directory, type_name, fields, readers=readers)
-            groups.setdefault(where, []).append(number)
+        readers = _clarify_readers(session, node, directory, readers)
+        groups: dict[Definition, list[int]] = {}  # the indexes of the records for each audience
+        for index, (fields, _draft) in enumerate(records):
+            audience = _choose_audience(directory, type_name, fields, readers)
+            groups.setdefault(audience, []).append(index)
         addressees: set[str] = set()
-        for found in groups:
-            warn_of_old_nodes(node, sealed, found, "sealed")
-            _confirm(session, sealed, found, signer.public, readers=readers)
-            if can_ask():  # "sent" is true only when it has reached these
-                places = (one.unit or reader_text(sealed.held.people, Grantee(one.agency)) for one in found.readers)
-                addressees.update(set(places) - {session.key[1].unit, session.key[1].agency})
-        ids: dict[int, EntryId] = {}
-        for found, numbers in groups.items():
-            known = seal(session, node, sealed.open(signer), found, [records[number][1] for number in numbers])
-            ids |= dict(zip(numbers, known, strict=True))
-            sealed = fetch(session.home, node) if len(groups) > 1 else sealed  # with the keys that were just made
-        if session.hit:
-            written = [(ids[at], where, records[at][0]) for where, numbers in groups.items() for at in numbers]
-            keep_named(session, node, type_name, written)
-    return WriteResult(tuple(ids[number] for number in range(len(records))), frozenset(addressees))
+        for audience in groups:
+            warn_of_old_nodes(node, sealed, audience, "sealed")
+            _confirm_audience(session, sealed, audience, signer.public, readers)
+            if can_ask():
+                addressees |= _other_places(session, sealed, audience)
+        written: dict[int, SealedRecord] = {}
+        for audience, indexes in groups.items():
+            entry_ids = seal(session, node, sealed.open(signer), audience, [records[index][1] for index in indexes])
+            for index, entry_id in zip(indexes, entry_ids, strict=True):
+                written[index] = SealedRecord(entry_id, audience, records[index][0])
+            if len(groups) > 1:
+                sealed = fetch(session.home, node)  # now with the keys that were just made
+        is_follow_up = isinstance(readers, Definition)  # such as an alert that cancels another: it has no new targets
+        notices = [] if is_follow_up else keep_named(session, node, type_name, [*written.values()])
+    ids = tuple(written[index].id for index in range(len(records)))
+    return WriteResult(ids, frozenset(addressees), tuple(notices))
 
 
 def readers_sentence(session: Session, type_name: str, fields: Mapping[str, Value], readers: Readers) -> str:
-    """Who will read a sealed record, before any passphrase is asked for. Raises UsageError for a wrong name."""
+    """Return a sentence that says who will read a sealed record. Needs no passphrase.
+
+    Raises UsageError if a name is unknown.
+    """
     with session.node() as node:
         sealed = fetch(session.home, node, ())
         directory = directory_of(sealed, node, session.key[1].public)
-        where = _readers_for(directory, type_name, fields, readers=_as_meant(session, node, directory, readers))
-    return _("who will be able to read it: {readers}").format(readers=told_readers(sealed, where))
+        audience = _choose_audience(directory, type_name, fields, _clarify_readers(session, node, directory, readers))
+    return describe_audiences(sealed, [audience])
 
 
-def _as_meant(session: Session, node: Node, directory: Directory, readers: Readers) -> Readers:
-    """At a terminal, readers as people say them: "customs", or «mia и sss». What fits none or several is asked."""
+def describe_audiences(sealed: Sealed, audiences: Sequence[Definition]) -> str:
+    """Return the sentence that names everybody in these audiences, for the writer to confirm."""
+    readers = "; ".join(told_readers(sealed, audience) for audience in audiences)
+    return _("who will be able to read it: {readers}").format(readers=readers)
+
+
+def warn_of_old_nodes(node: Node, sealed: Sealed, audience: Definition, capability: str) -> None:
+    """Tell the person which nodes of these readers run a program that lacks a capability (SPEC.md 4.5)."""
+    old_nodes = send(node, CannotRequest(can=capability, keys=[*compartment(sealed.held, audience).people]))
+    if names := ", ".join(f"{row['name']} ({row['agency']}, {row['program']})" for row in old_nodes):
+        notify(Notice(_("nodes whose program cannot read it yet, until it is upgraded: {names}").format(names=names)))
+
+
+def unconfirmed_readers_error() -> UsageError:
+    """Return the error for a script that gives new readers access without having confirmed them."""
+    return UsageError("nothing was written: confirm these readers once, at the prompt or with --yes")
+
+
+def _clarify_readers(session: Session, node: Node, directory: Directory, readers: Readers) -> Readers:
+    """If a person is there, accept readers as people say them, such as "customs", and ask about unclear ones."""
     if not isinstance(readers, list) or not can_ask() or session.yes or session.json:
         return readers
-    from node.app.sealing.resolve_readers import readers_meant  # not above: programs need none of it
+    from node.app.sealing.resolve_readers import clarify_names  # imported late: programs need none of it
 
-    return [name for typed in readers for name in readers_meant(session, node, directory, typed)]
+    return [name for typed in readers for name in clarify_names(session, node, directory, typed)]
 
 
-def _readers_for(
-    directory: Directory, type_name: str, fields: Mapping[str, Value], *, readers: Readers = None
-) -> Definition:
-    """The readers that a record is sealed for."""
-    given, who, key = readers or (), directory.who, directory.key
-    if isinstance(given, Definition):
-        return given
-    standing, agency = who.authority.of(key), who.agency(key)
-    circles = who.circles(key)
+def _choose_audience(directory: Directory, type_name: str, fields: Mapping[str, Value], readers: Readers) -> Definition:
+    """Return the compartment that a record is sealed for: one list, or the named readers and the writer's circle.
+
+    Under TLP RED the writer takes the place of their circle. Without names, AMBER+STRICT means the writer's agency.
+    """
+    if isinstance(readers, Definition):
+        return readers
+    people, key = directory.people, directory.key
+    standing, agency, circles = people.authority.of(key), people.agency(key), people.circles(key)
     if standing is None or agency is None or not circles:
         raise LocalError("your key has no valid certificate here, so nothing can be sealed for you")
-    tlp, me = never_plain(fields), Grantee(agency, name=standing.name)
-    named = list(given)
-    if not named and type_name in _TOLD:
+    tlp = never_plain(fields)
+    if not readers and type_name in _TYPES_FOR_OTHERS:
         raise UsageError(
-            "TLP {tlp} would hide this from its addressees: say who is to read it, with hamkor add {type} --to or"
-            " rfi new --sealed; or mark it AMBER",
+            "TLP {tlp} would hide this from its addressees: say who is to read it, or mark it AMBER",
+            hint=told("name the readers with hamkor add {type} --to or rfi new --sealed", type=type_name),
             tlp=tlp,
-            type=type_name,
         )
-    if not named and tlp == "AMBER+STRICT":
+    if not readers and tlp == "AMBER+STRICT":
         return definition([Grantee(agency)])
-    if not named:
-        handling = fields["handling"]
-        recipients = handling.get("recipients") if isinstance(handling, dict) else None
-        named = [str(word) for word in recipients] if isinstance(recipients, list) else []
-    others, lists = directory.resolve(named)
+    grantees, lists = directory.resolve(readers or _stated_recipients(fields))
     if not lists:
-        return definition([me if tlp == "RED" else circles[0], *others])
-    if others or len(lists) > 1:
-        raise UsageError("a record is written for one list alone; hand it on to others afterwards: hamkor tell")
-    if key not in compartment(directory.held, lists[0]).people:
+        writer = Grantee(agency, name=standing.name) if tlp == "RED" else circles[0]
+        return definition([writer, *grantees])
+    if grantees or len(lists) > 1:
         raise UsageError(
-            "you are not on the list {list}, so you cannot write for it; see: hamkor readers {list}",
-            list=list_text(who, lists[0]),
+            "a record is written for one list alone", hint=told("hand it on to others afterwards: hamkor tell")
+        )
+    if key not in compartment(directory.catalogue, lists[0]).people:
+        name = list_text(people, lists[0])
+        raise UsageError(
+            "you are not on the list {list}, so you cannot write for it",
+            hint=told("see: hamkor readers {list}", list=name),
+            list=name,
         )
     return lists[0]
 
 
-def warn_of_old_nodes(node: Node, sealed: Sealed, found: Definition, can: str) -> None:
-    """Say which nodes of the readers run a program that cannot read it yet."""
-    keys: list[Value] = [*compartment(sealed.held, found).people]
-    rows = answer_rows(node.ask("cannot", can=can, keys=keys))
-    names = [f"{row['name']} ({row['agency']}, {row['program']})" for row in rows]
-    if names:
-        note(_("nodes whose program cannot read it yet, until it is upgraded: {names}").format(names=", ".join(names)))
+def _stated_recipients(fields: Mapping[str, Value]) -> list[str]:
+    """Return the names in the record's field "handling.recipients"."""
+    handling = fields["handling"]
+    recipients = handling.get("recipients") if isinstance(handling, dict) else None
+    return [str(name) for name in recipients] if isinstance(recipients, list) else []
 
 
-def _confirm(session: Session, sealed: Sealed, found: Definition, key: PublicKey, *, readers: Readers = None) -> None:
-    """Say who will read, and have it confirmed unless the writer has named the same readers before."""
-    space, named = found.space(sealed.held.network_id), readers
-    is_known = named and any(item.entry.key == key and item.entry.space == space for item in sealed.entries)
-    sentence = _("who will be able to read it: {readers}").format(readers=told_readers(sealed, found))
-    if sentence == session.memory.readers_shown or (is_known and not can_ask()):
+def _other_places(session: Session, sealed: Sealed, audience: Definition) -> set[str]:
+    """Return the readers' units and agencies other than the writer's. The record is sent once it has reached these."""
+    owner = session.key[1]
+    places = {reader.unit or reader_text(sealed.held.people, Grantee(reader.agency)) for reader in audience.readers}
+    return places - {owner.unit, owner.agency}
+
+
+def _confirm_audience(session: Session, sealed: Sealed, audience: Definition, key: PublicKey, readers: Readers) -> None:
+    """Say who will read the record, and have named readers confirmed unless this key has written for them before."""
+    space = audience.space(sealed.held.network_id)
+    is_familiar = readers and any(stored.entry.key == key and stored.entry.space == space for stored in sealed.entries)
+    sentence = describe_audiences(sealed, [audience])
+    if sentence == session.memory.readers_shown or (is_familiar and not can_ask()):
         return
-    note(sentence)
-    if is_known or not isinstance(named, list) or not named or session.yes:
+    notify(Notice(sentence))
+    if is_familiar or not isinstance(readers, list) or not readers or session.yes:
         return
-    if not (sys.stdin.isatty() or can_ask()) or not confirmed(yes=session.yes):
-        raise UsageError("nothing was written: confirm these readers once, at the prompt or with --yes")
+    # Whoever can type a passphrase can also answer, even if the command's messages are redirected.
+    can_answer = can_ask() or current_prompter().can_ask_passphrase()
+    if not can_answer or not confirmed(yes=False):
+        raise unconfirmed_readers_error()

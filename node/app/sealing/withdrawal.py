@@ -1,39 +1,49 @@
-"""What the author is told after taking a sealed record back (SPEC.md 13.10)."""
+"""Tells the author who may have read a sealed record that they have withdrawn (SPEC.md 13.10)."""
 
 from ledger.compartments.holders import Holders, envelope_of
+from node.api.calls.checkpoints import ReceiptsRequest
+from node.api.calls.members import CannotRequest
+from node.api.request import send
+from node.app.core.interaction import notify
 from node.app.core.session import Session
-from node.app.reading.reader import answer_rows
-from node.cli.terminal.output import note
 from node.client.sealed_access import Mine
 from node.text.i18n import _
+from node.text.notices import Notice
 from protocol.entry import EntryId
 
 
-def report_withdrawal(session: Session, mine: Mine, record: EntryId) -> None:
-    """Say who at other agencies could open the record, whose nodes had it, and where its text stays in sight."""
-    who, entry, audiences = mine.sealed.held.people, mine.courier.sealed(record), mine.courier.audiences(record)
-    if entry is None or audiences is None:
-        return
-    keys = Holders(mine.sealed.held).of_entry(envelope_of(entry))
-    others = [
-        one for key in sorted(keys) if who.agency(key) != who.agency(entry.key) and (one := who.authority.of(key))
-    ]
-    if not others:
-        note(_("Nobody at another agency could open it."))
-        return
+def withdrawal_notices(session: Session, decrypted: Mine, record: EntryId) -> list[Notice]:
+    """Say who at other agencies could open the record, which of their nodes had it, and where it stays visible."""
+    catalogue = decrypted.sealed.held
+    entry, access = decrypted.courier.sealed(record), decrypted.courier.audiences(record)
+    if entry is None or access is None:
+        return []
+    people, keys = catalogue.people, sorted(Holders(catalogue).of_entry(envelope_of(entry)))
+    foreign_keys = [key for key in keys if people.agency(key) != people.agency(entry.key)]
+    readers = [*filter(None, map(people.authority.of, foreign_keys))]
+    if not readers:
+        return [Notice(_("Nobody at another agency could open it."))]
     with session.node() as node:
-        nodes = answer_rows(node.ask("receipts", prefix=record.hex(), all=False))[0]["nodes"]
-        old = answer_rows(node.ask("cannot", can="grant", keys=[one.key for one in others]))
-    theirs = [row for row in nodes if any(one.agency == row["agency"] or one.serves == row["unit"] for one in others)]
-    former = [one.name for one in others if one.key not in audiences.people]
-    note(_("Its text is hidden at other agencies as soon as their nodes hear of this."))
-    for text, names in (
-        (_("Could open it, and may have read it: {names}"), [f"{one.agency} {one.name}" for one in others]),
-        (_("Nodes that had it: {names}"), [row["name"] for row in theirs if row["checkpoint"]]),
-        (_("Nodes that may have had it: {names}"), [row["name"] for row in theirs if not row["checkpoint"]]),
-        (_("Nodes whose older program goes on showing it: {names}"), [row["name"] for row in old]),
-        (_("Former readers, who do not hear of this: {names}"), former),
+        receipts = send(node, ReceiptsRequest(prefix=record.hex()))
+        old_nodes = send(node, CannotRequest(can="grant", keys=[reader.key for reader in readers]))
+    agencies, units = {reader.agency for reader in readers}, {reader.serves for reader in readers}
+    all_nodes = receipts[0]["nodes"] if receipts else []
+    nodes = [row for row in all_nodes if row["agency"] in agencies or row["unit"] in units]
+    former_readers = [reader.name for reader in readers if reader.key not in access.people]
+    notices = [Notice(_("Its text is hidden at other agencies as soon as their nodes hear of this."))]
+    for template, names in (
+        (_("Could open it, and may have read it: {names}"), [f"{reader.agency} {reader.name}" for reader in readers]),
+        (_("Nodes that had it: {names}"), [row["name"] for row in nodes if row["checkpoint"]]),
+        (_("Nodes that may have had it: {names}"), [row["name"] for row in nodes if not row["checkpoint"]]),
+        (_("Nodes whose older program goes on showing it: {names}"), [row["name"] for row in old_nodes]),
+        (_("Former readers, who do not hear of this: {names}"), former_readers),
     ):
         if names:
-            note(text.format(names=", ".join(sorted(set(names)))))
-    note(_("To take it off all disks, too: hamkor erase {id}").format(id=record.hex()[:7]))
+            notices.append(Notice(template.format(names=", ".join(sorted(set(names))))))
+    return [*notices, Notice("", _("To take it off all disks, too: hamkor erase {id}").format(id=record.hex()[:7]))]
+
+
+def report_withdrawal(session: Session, decrypted: Mine, record: EntryId) -> None:
+    """Show the `withdrawal_notices` at once."""
+    for notice in withdrawal_notices(session, decrypted, record):
+        notify(notice)

@@ -68,7 +68,7 @@ def keep_records(session: Session, ids: Sequence[str], reason: str, *, until: st
 
 def erase_expired(session: Session, ids: list[str], reason: str) -> int:
     """Order records to be erased, on the ground that their time is over."""
-    from node.app.records.erase import erase  # imported late: most reviewed records are kept
+    from node.cli.commands.access.erase import erase  # imported late: most reviewed records are kept
 
     return erase(session, ground="expired", undo=False, void=None, ids=ids, reason=reason)
 

@@ -1,21 +1,36 @@
-"""How targets look on a terminal: in `hit`, `hits` and `news`."""
+"""Lays out targets and their answers for the commands `hit`, `hits` and `news`."""
 
-from node.app.hits.summaries import _Row, answer_lines, target_text
-from node.cli.terminal.output import hanging, red
+from collections.abc import Sequence
+
+from node.api.calls.hits import HitApprovalRow, HitTargetRow
+from node.app.hits.summaries import AgencyAnswer, agency_answers, target_text
+from node.cli.terminal.output import bold, hanging, red
 from node.text.i18n import _
+from node.text.notices import Notice
 
 
-def target_lines(row: _Row, now_ms: int) -> list[str]:
-    """A target, what was answered, and who has asked about it."""
+def target_lines(row: HitTargetRow, now_ms: int) -> list[str]:
+    """Return the lines for a target, the answers to it, and who has asked about it."""
     head, askers, all_clear = target_text(row, now_ms)
-    lines = [*hanging(f"  {row['id'][:7]}  ", head, 11), *answer_lines([row], now_ms, indent=6, briefly=True)]
+    lines = hanging(f"  {row['id'][:7]}  ", head, 11)
+    lines += answer_lines(row, agency_answers([row], now_ms, briefly=True), indent=6)
     for asker in askers:
         lines += hanging(" " * 6, asker, 8, red)
     return lines + hanging(" " * 6, all_clear, 6) if all_clear else lines
 
 
-def waiting_lines(group: _Row) -> list[str]:
-    """Something that waits for a second person at the desk."""
+def answer_lines(row: HitTargetRow, answers: Sequence[AgencyAnswer], *, indent: int = 2) -> list[str]:
+    """Return the answers to a target in two columns, with the calls in bold."""
+    width, lines = max(len(answer["agency"]) for answer in row["answers"]), list[str]()
+    for answer in answers:
+        start = " " * indent + f"{answer.agency:<{width}}  "
+        text = Notice(answer.text, command=answer.command).with_advice()
+        lines += hanging(start, text, len(start), bold if answer.is_call else str)
+    return lines
+
+
+def waiting_lines(group: HitApprovalRow) -> list[str]:
+    """Return the lines for targets or questions that wait for a second person at the desk."""
     if not group["name"]:
         text = _("asks beyond a day's measure: {count} more").format(count=group["count"])
         return hanging(f"  {group['agency']}  ", text, 6)

@@ -1,59 +1,62 @@
-"""The news of hits on the first screen: what `hamkor news` tells, and what it takes as seen."""
+"""The cards on the first screen that show new hits. They are the same news as in `hamkor news`."""
 
-from typing import Any, Final, NamedTuple
+from typing import Final, NamedTuple
 
-from node.app.hits.news import hit_news, mark_seen, news_mark
-from node.app.hits.summaries import AgencyAnswer, TargetText, agency_answers, target_text
+from node.api.calls.hits import HitTargetRow
+from node.app.hits.news import HitNews, hash_news, mark_seen, read_hit_news
+from node.app.hits.summaries import AgencyAnswer, TargetText, agency_answers, has_call, target_text
 from node.client import Node
-from node.web.core.dialogue import without_commands
 from node.web.core.request import PageCall
 
-_Row = dict[str, Any]
-_TARGETS: Final = 3  # until the officer asks for all
-_ASKERS: Final = 2  # of each
+_TARGETS_SHOWN_MAX: Final = 3  # until the officer asks for all
+_ASKERS_SHOWN_MAX: Final = 2  # for each target
 
 
 class HitCard(NamedTuple):
-    """A target of which there is news. mark: names what the card shows."""
+    """A target about which there is news."""
 
     short: str
-    mark: str
+    mark: str  # a hash of what the card shows, which the form sends back to mark it as seen
     text: TargetText
     answers: list[AgencyAnswer]
 
 
 class HitCards(NamedTuple):
-    """unlisted: so many targets and askers are left for "Show more". remarks: what waits for this officer."""
-
     cards: list[HitCard]
-    unlisted: int
-    remarks: list[str]
+    unlisted: int  # how many targets and askers "Show more" would add
+    remarks: list[str]  # what else waits for this officer
 
 
 def hit_cards(call: PageCall, node: Node, now_ms: int) -> HitCards:
-    """What this officer has not seen; calls and askers first. A look marks nothing, since the screen renews itself."""
-    rows = sorted(_news(call, node), key=lambda row: not (row["askers"] or any(one["calls"] for one in row["answers"])))
-    shown = rows if call.part("all") else [*map(_shortened, rows[:_TARGETS])]
-    cards = [HitCard(row["id"][:7], news_mark(row), target_text(row, now_ms), _answers(row, now_ms)) for row in shown]
-    askers = sum(len(row["askers"]) - len(short["askers"]) for row, short in zip(rows, shown, strict=False))
-    return HitCards(cards, len(rows) - len(shown) + askers, [*call.session.memory.last_words])
+    """Return what this officer has not seen, with calls and askers first.
+
+    Nothing is marked as seen, because the screen refreshes itself.
+    """
+    news = _read_news(call, node)
+    rows = sorted(news.rows, key=lambda row: not (row["askers"] or has_call(row)))
+    visible_rows = rows if call.part("all") else [*map(_with_first_askers, rows[:_TARGETS_SHOWN_MAX])]
+    cards = [
+        HitCard(row["id"][:7], hash_news(row), target_text(row, now_ms), agency_answers([row], now_ms, briefly=True))
+        for row in visible_rows
+    ]
+    pairs = zip(rows, visible_rows, strict=False)
+    hidden_askers = sum(len(row["askers"]) - len(visible["askers"]) for row, visible in pairs)
+    return HitCards(cards, len(rows) - len(cards) + hidden_askers, [notice.text for notice in news.notices])
 
 
 def mark_hits_seen(call: PageCall, node: Node) -> None:
-    """The officer has seen the cards that the form names. A target with anything newer stays news."""
-    if marks := set(call.fields("hit")):
-        rows = _news(call, node)
-        mark_seen(call.session, [row for row in (*rows, *map(_shortened, rows)) if news_mark(row) in marks])
+    """Mark the cards that the form names as seen. A target about which something newer has come stays news."""
+    if hashes := set(call.fields("hit")):
+        rows = _read_news(call, node).rows
+        candidates = (*rows, *map(_with_first_askers, rows))
+        mark_seen(call.session, [row for row in candidates if hash_news(row) in hashes])
 
 
-def _news(call: PageCall, node: Node) -> list[_Row]:
-    call.session.memory.asks_to_open = False  # the key is open; `news` is still to ask for it until all was seen
-    return hit_news(call.session, node, views=call.shift.hit_views)
+def _read_news(call: PageCall, node: Node) -> HitNews:
+    # The page's key is open already. Leave the entries "unopened", so that `hamkor news` still asks for the passphrase.
+    call.session.memory.asks_to_open = False
+    return read_hit_news(call.session, node, cache=call.shift.hit_views)
 
 
-def _shortened(row: _Row) -> _Row:
-    return row | {"askers": row["askers"][:_ASKERS]}
-
-
-def _answers(row: _Row, now_ms: int) -> list[AgencyAnswer]:
-    return [one._replace(text=without_commands(one.text)) for one in agency_answers([row], now_ms, briefly=True)]
+def _with_first_askers(row: HitTargetRow) -> HitTargetRow:
+    return {**row, "askers": row["askers"][:_ASKERS_SHOWN_MAX]}

@@ -10,15 +10,16 @@ from node.api.calls.records import ShowAnswer
 from node.app.core.input_errors import digits
 from node.app.core.results import WriteResult
 from node.app.forms.questions import Question, grams_of, step_questions
+from node.app.records.erase import erase_texts
 from node.app.records.links import same
 from node.app.records.proposals import accept, settle
 from node.app.records.steps import comment, retract
 from node.app.records.write import target_of, write_step
-from node.app.sealing.share import tell
+from node.app.sealing.share import share_records
 from node.app.teamwork.alerts import send_alert
 from node.app.teamwork.assets import move_asset, record_service
 from node.app.teamwork.exhibits import ExhibitCondition, begin_taking, find_held_exhibit, give_exhibit, take_exhibit
-from node.app.teamwork.reviews import erase_expired, keep_records
+from node.app.teamwork.reviews import keep_records
 from node.app.teamwork.rfi import delay, refuse, reply_to
 from node.app.teamwork.sending import Audience, stated_fields
 from node.app.teamwork.steps import acknowledge, available_steps
@@ -138,9 +139,10 @@ def _settle(call: PageCall, id_: str) -> WriteResult:
     return settle(call.session, id_=id_, take=[f"{name}={entries.index(call.field('entry')) + 1}"])
 
 
-def _review(call: PageCall, id_: str) -> int | WriteResult:
-    action = erase_expired if call.field("erase") else keep_records
-    return action(call.session, [id_], _require(call, "reason"))
+def _review(call: PageCall, id_: str) -> WriteResult:
+    if call.field("erase"):
+        return erase_texts(call.session, ids=[id_], reason=_require(call, "reason"))
+    return keep_records(call.session, [id_], _require(call, "reason"))
 
 
 _ACTIONS: Final[Mapping[str, Callable[[PageCall, str], object]]] = {
@@ -154,7 +156,7 @@ _ACTIONS: Final[Mapping[str, Callable[[PageCall, str], object]]] = {
     "same": lambda call, id_: same(
         call.session, id_=id_, other=_require(call, "other"), remove=False, no=bool(call.field("no"))
     ),
-    "tell": lambda call, id_: tell(call.session, ids=[id_], to=[_require(call, "recipients")]),
+    "tell": lambda call, id_: share_records(call.session, ids=[id_], to=[_require(call, "recipients")]),
     "ack": lambda call, id_: acknowledge(call.session, id_, fields=stated_fields(text=call.field("text"))),
     "reply": _reply,
     "reply-sealed": _reply,

@@ -287,7 +287,10 @@ def test_steps_on_a_sealed_marked_record(units: Units, window: Window) -> None:
     assert "Burgut" in window.get(window.send("/purpose", {"why": "case 8, duty officer", ":back": address}))
     assert len(readings(units, "tosheva", address[3:])) == 1
     assert "seen again" in window.get(window.send(f"{address}/step/comment", {"text": "seen again"}))
-    assert "A. Karimov" in window.get(window.send(f"{address}/step/tell", {"recipients": "oct"}, press=["Yes"]))
+    shared = window.get(window.send(f"{address}/step/tell", {"recipients": "oct"}, press=["Yes"]))
+    assert "A. Karimov" in shared
+    assert "is handed on to" in shared
+    assert "Saved here; this network has no other node yet." in shared  # whether it was sent
     assert "RETRACTED: twice" in window.get(window.send(f"{address}/step/retract", {"reason": "twice"}))
     assert "RETRACTED" not in window.get(window.send(f"{address}/step/restore"))
 

@@ -1,20 +1,22 @@
-"""`hamkor consultations`: who read marked records, when, what for, and through which node."""
+"""`hamkor consultations`: show who read marked records, when, why, and through which node."""
 
-from typing import Any
+from typing import Final
 
+from node.api.calls.readings import ConsultationsRequest, ReadingRow
+from node.api.request import send
 from node.app.core.session import Session
-from node.app.reading.reader import answer_map, answer_rows, open_reading
+from node.app.reading.reader import open_reading
 from node.cli.parsing.arguments import Parser, add_own_key, runs
 from node.cli.terminal.output import note, print_json, red, say
 from node.cli.views.gaps import tell_cut
 from node.text.formatting import when
 from node.text.i18n import _
 
-_RECORDS_SHOWN = 8  # of one consultation, in a line
+_RECORDS_SHOWN_MAX: Final = 8  # in the line of one reading
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `consultations`."""
+    """Declare the arguments of `consultations`."""
     runs(parser, consultations, "hamkor consultations tosheva --since 7d")
     parser.add_argument(
         "about",
@@ -29,36 +31,33 @@ def declare(parser: Parser) -> None:
 
 
 def consultations(session: Session, *, about: str | None, since: str | None, until: str | None, limit: int) -> int:
-    """`consultations`: exit 1 when none is known here."""
+    """List the readings, newest first. Exits with 1 if none is known here."""
     with open_reading(session) as node:
-        answer = answer_map(node.ask("consultations", about=about, since=since, until=until, limit=limit))
-    rows, waiting = answer_rows(answer["rows"]), answer_rows(answer["pending"])
+        answer = send(node, ConsultationsRequest(about=about, since=since, until=until, limit=limit))
+    status = 0 if answer["rows"] or answer["pending"] else 1
     if session.json:
         print_json(answer)
-        return 0 if rows or waiting else 1
-    for row in waiting:
-        _say(row, _("through this node"), red("  " + _("waits to be written into its log")))
-    for row in rows:
-        state = "" if row["status"] == "ok" else red(f"  [{_(str(row['status']))}]")
-        _say(row, _("through {node}").format(node=f"{row['node']['agency']}/{row['node']['name']}"), state)
-    tell_cut(len(rows), answer.get("total"))
-    if not rows and not waiting:
+        return status
+    for pending in answer["pending"]:
+        _print_reading(pending, _("through this node"), red("  " + _("waits to be written into its log")))
+    for row in answer["rows"]:
+        state = "" if row["status"] == "ok" else red(f"  [{_(row['status'])}]")
+        _print_reading(row, _("through {node}").format(node=f"{row['node']['agency']}/{row['node']['name']}"), state)
+    tell_cut(len(answer["rows"]), answer.get("total"))
+    if status:
         note(_("no consultation is known here"))
-    return 0 if rows or waiting else 1
+    return status
 
 
-def _say(row: dict[str, Any], through: str, state: str) -> None:
-    officer = row["officer"]
-    who = row["user"]
-    if officer:
-        name = officer["name"] or officer["key"][:12]
-        who = (
-            f"{name} ({who})"
-            if row["signed"]
-            else _("{account}, as {name} without a signature").format(account=who, name=name)
-        )
-    shown = ", ".join(record["short"] for record in row["records"][:_RECORDS_SHOWN]) or _("searched, and found none")
-    more = len(row["records"]) - _RECORDS_SHOWN
-    tail = " " + _("and {count} more").format(count=more) if more > 0 else ""
-    say(f"{when(row['time_ms'])}  {who}  {row['command']}  {shown}{tail}  {through}" + state)
+def _print_reading(row: ReadingRow, node_text: str, state: str) -> None:
+    """Print who read which records, and their purpose on a second line."""
+    reader = row["user"]
+    if officer := row["officer"]:
+        template = "{name} ({account})" if row["signed"] else _("{account}, as {name} without a signature")
+        reader = template.format(account=row["user"], name=officer["name"] or officer["key"][:12])
+    records = ", ".join(record["short"] for record in row["records"][:_RECORDS_SHOWN_MAX])
+    if len(row["records"]) > _RECORDS_SHOWN_MAX:
+        records += " " + _("and {count} more").format(count=len(row["records"]) - _RECORDS_SHOWN_MAX)
+    records = records or _("searched, and found none")
+    say(f"{when(row['time_ms'])}  {reader}  {row['command']}  {records}  {node_text}" + state)
     say("    " + row["why"].replace("\n", " "))

@@ -1,12 +1,16 @@
-"""`hamkor tell`: hand sealed records on to more readers, with all that was said on them (SPEC.md 13.8)."""
+"""`hamkor tell`: share sealed records, with all their steps, with more readers (SPEC.md 13.8)."""
 
-from node.app.sealing.share import tell
+from node.app.core.session import Session
+from node.app.sealing.share import share_records
 from node.cli.parsing.arguments import Parser, add_key, list_of, runs
+from node.cli.terminal.output import print_json, say
+from node.cli.terminal.prompter import print_notices
+from node.cli.views.written import print_delivery
 from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `tell`."""
+    """Declare the arguments of `tell`."""
     runs(parser, tell, "hamkor tell 3fa9c1d --to scc-hq")
     list_of(parser, "ids", str, "ID")
     parser.add_argument(
@@ -14,3 +18,19 @@ def declare(parser: Parser) -> None:
     )
     parser.add_argument("--yes", action="store_true", help=_("do not ask whether these are the right readers"))
     add_key(parser)
+
+
+def tell(session: Session, *, ids: list[str], to: list[str]) -> int:
+    """Share the records. Exits with 1 if the person declines."""
+    shared = share_records(session, ids=ids, to=to)
+    if not shared.records:
+        print_notices(shared.notices)
+    if shared.is_declined:
+        return 1
+    if session.json:
+        print_json({"records": shared.records, "readers": shared.readers})
+    elif shared.records:
+        for notice in shared.notices:
+            say(notice.text)
+    print_delivery(session, shared)
+    return 0

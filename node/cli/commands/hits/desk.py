@@ -11,12 +11,13 @@ from keys.signing import PublicKey
 from ledger.authority.units import owner_of
 from ledger.compartments.people import People
 from ledger.hits.desks import DESK, AgencyDesk, desk_at
+from node.api.calls.status import StatusRequest
+from node.api.request import send
 from node.app.core.input_errors import misuse
 from node.app.core.interaction import confirmed
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.hits.queries import desks_at
-from node.app.reading.reader import answer_map
 from node.cli.parsing.arguments import Parser, add_signing, runs
 from node.cli.terminal.output import hanging, note, print_json, say_lines
 from node.cli.views.written import print_delivery
@@ -32,7 +33,7 @@ _HOUR_MS: Final = 3_600_000
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `desk`."""
+    """Declare the arguments of `desk`."""
     runs(parser, desk, "hamkor desk --phone '+998 71 120 76 00' --key scc.key")
     parser.add_argument("--phone", metavar="NUMBER", help=_("which others call on a hit, by day and night"))
     parser.add_argument("--unit", help=_("one of your agency's own; by default that of this node"))
@@ -49,118 +50,137 @@ def declare(parser: Parser) -> None:
 
 
 def desk(session: Session, *, phone: str | None, unit: str | None, round_: int | None, key: Path | None) -> int:
-    """`desk`: exit 1 where no agency has one, or nothing was signed."""
+    """List the desks, or set up the agency's. Exits with 1 if no agency has a desk, or nothing was signed."""
     with session.node() as node:
         sealed = fetch(session.home, node, ())
-        who, desks = sealed.held.people, desks_at(node, sealed)
+        people, desks = sealed.held.people, desks_at(node, sealed)
         if (phone, unit, round_) == (None, None, None):
-            _show(session, who, desks)
+            _print_desks(session, people, desks)
             return 0 if desks else 1
         if key is None:
             raise UsageError("a desk is set up with the agency's root key, or an admin's: --key FILE")
         signer, owner = session.unlock(key, "agency", "admin")
-        before = desks.get(owner.agency)
-        said, certificate = _plan(node, who, owner, before, unit)
-        round_ms = round_ * _HOUR_MS if round_ else said.round_ms
-        said = replace(said, phone=" ".join((phone or said.phone).split()), round_ms=round_ms)
-        if not any(map(str.isdigit, said.phone)):
+        old_desk = desks.get(owner.agency)
+        body, certificate = _plan_desk(node, people, owner, old_desk, unit)
+        round_ms = round_ * _HOUR_MS if round_ else body.round_ms
+        body = replace(body, phone=" ".join((phone or body.phone).split()), round_ms=round_ms)
+        if not any(map(str.isdigit, body.phone)):
             raise UsageError("--phone takes a telephone number, such as '+998 90 123 45 67'")
         with misuse():
-            draft: Draft = (DESK, encode_desk(said), ())
-        if not _is_agreed(session, who, desk_at(who, owner.agency, said), before, certificate):
+            draft: Draft = (DESK, encode_desk(body), ())
+        if not _confirm_desk(session, people, desk_at(people, owner.agency, body), old_desk, certificate):
             note(_("nothing was signed"))
             return 1
         if certificate is not None:
             session.sign(node, signer, key, "act", [("act", encode_act(certificate), ())])
-            who = fetch_people(sealed.charter, node)
-            if certificate.subject not in desk_at(who, owner.agency, said).members:
+            people = fetch_people(sealed.charter, node)
+            if certificate.subject not in desk_at(people, owner.agency, body).members:
                 raise LocalError("another key's certificate for this node comes first; sign with that key")
         ids = session.sign(node, signer, key, DESK, [draft])
-    _show(session, who, desks | {owner.agency: desk_at(who, owner.agency, said)})
+    _print_desks(session, people, desks | {owner.agency: desk_at(people, owner.agency, body)})
     print_delivery(session, WriteResult(tuple(ids)))
     return 0
 
 
-def _plan(
-    node: Node, who: People, owner: KeyOwner, before: AgencyDesk | None, unit: str | None
+def _plan_desk(
+    node: Node, people: People, owner: KeyOwner, old_desk: AgencyDesk | None, unit: str | None
 ) -> tuple[DeskBody, Certify | None]:
-    """What to say, and a certificate that puts this node into the unit if it has none and the unit has no node."""
-    status = answer_map(node.ask("status")).get("node")
-    here = who.authority.of(PublicKey(bytes.fromhex(str(status["key"])))) if isinstance(status, dict) else None
-    here = here if here is not None and here.agency == owner.agency and here.ended is None else None
-    if who.member(owner.agency) != who.agency(owner.public):
+    """Return the desk's entry, and a certificate if one is needed to give the desk a node.
+
+    The certificate puts this node into the desk's unit. That is possible only if this node has no unit yet.
+    """
+    node_row = send(node, StatusRequest()).get("node")
+    local_node = people.authority.of(PublicKey(bytes.fromhex(node_row["key"]))) if node_row else None
+    local_node = (
+        local_node
+        if local_node is not None and local_node.agency == owner.agency and local_node.ended is None
+        else None
+    )
+    if people.member(owner.agency) != people.agency(owner.public):
         raise LocalError("{name} is no key of a member of the council here", name=owner.name)
-    unit = unit or (before.said.unit if before else "") or (who.authority.unit_of(here.key) if here else "")
-    if here is not None and not here.unit and unit == here.name and owner_of(unit, who.authority.agencies) is None:
+    unit = (
+        unit
+        or (old_desk.said.unit if old_desk else "")
+        or (people.authority.unit_of(local_node.key) if local_node else "")
+    )
+    if (
+        local_node is not None
+        and not local_node.unit
+        and unit == local_node.name
+        and owner_of(unit, people.authority.agencies) is None
+    ):
         unit = f"{owner.agency}-desk"
-    if owner_of(unit, who.authority.agencies) != owner.agency:
+    if owner_of(unit, people.authority.agencies) != owner.agency:
         raise UsageError(
             "a desk is a unit of your agency's own, such as {agency}-hq: type this at its node, or give --unit",
             agency=owner.agency,
         )
-    said = replace(before.said, unit=unit, number=before.said.number + 1) if before else DeskBody(unit, "")
-    found = desk_at(who, owner.agency, said)
-    if found.nodes & found.members:
-        return said, None
-    if here is None or here.unit:
+    body = replace(old_desk.said, unit=unit, number=old_desk.said.number + 1) if old_desk else DeskBody(unit, "")
+    new_desk = desk_at(people, owner.agency, body)
+    if new_desk.nodes & new_desk.members:
+        return body, None
+    if local_node is None or local_node.unit:
         raise UsageError(
             "no node serves in {unit}; certify one for it first: hamkor certify CARD --unit {unit}", unit=unit
         )
-    acts = (act for _signer, act in who.leaving.certified() if act.subject == here.key)
-    consent = next((act.consent for act in acts if act.consent is not None and act.agency == here.agency), None)
-    return said, Certify(here.key, "node", here.name, here.agency, unit, here.roles, consent)
+    acts = (act for _signer, act in people.leaving.certified() if act.subject == local_node.key)
+    consent = next((act.consent for act in acts if act.consent is not None and act.agency == local_node.agency), None)
+    return body, Certify(local_node.key, "node", local_node.name, local_node.agency, unit, local_node.roles, consent)
 
 
-def _is_agreed(
-    session: Session, who: People, new: AgencyDesk, before: AgencyDesk | None, certificate: Certify | None
+def _confirm_desk(
+    session: Session, people: People, new_desk: AgencyDesk, old_desk: AgencyDesk | None, certificate: Certify | None
 ) -> bool:
-    """Say what follows from naming that unit, and ask."""
-    if before is not None and before.circle == new.circle and certificate is None:
+    """Explain what follows from making this unit the desk, and return whether the person agrees."""
+    if old_desk is not None and old_desk.circle == new_desk.circle and certificate is None:
         return True
     if certificate is not None:
         note(_("node {name} serves in {unit} from now on").format(name=certificate.name, unit=certificate.unit))
-    note(_("all who serve in {unit} will read what your agency's officers ask and keep").format(unit=new.said.unit))
-    if before is not None and before.circle != new.circle:
-        note(_("the targets that {unit} keeps end with this, and must be asked again").format(unit=before.said.unit))
-    if not _names(who, new, "officer"):
+    note(
+        _("all who serve in {unit} will read what your agency's officers ask and keep").format(unit=new_desk.said.unit)
+    )
+    if old_desk is not None and old_desk.circle != new_desk.circle:
+        note(_("the targets that {unit} keeps end with this, and must be asked again").format(unit=old_desk.said.unit))
+    if not _member_names(people, new_desk, "officer"):
         note(
             _("no officer serves there yet: to take calls and to agree, certify some with --unit {unit}").format(
-                unit=new.said.unit
+                unit=new_desk.said.unit
             )
         )
     return confirmed(yes=session.yes)
 
 
-def _names(who: People, found: AgencyDesk, rank: str) -> list[str]:
-    standings = (who.authority.standings[key] for key in found.members)
-    return sorted({one.name for one in standings if one.rank == rank})
+def _member_names(people: People, agency_desk: AgencyDesk, rank: str) -> list[str]:
+    """Return the names of the desk's members that have this rank, such as "node" or "officer"."""
+    standings = (people.authority.standings[key] for key in agency_desk.members)
+    return sorted({standing.name for standing in standings if standing.rank == rank})
 
 
-def _show(session: Session, who: People, desks: Mapping[str, AgencyDesk]) -> None:
+def _print_desks(session: Session, people: People, desks: Mapping[str, AgencyDesk]) -> None:
     if session.json:
         rows: list[Value] = [
             {
                 "agency": code,
-                "unit": one.said.unit,
-                "phone": one.said.phone,
-                "round_ms": one.said.round_ms,
-                "nodes": [*_names(who, one, "node")],
-                "officers": [*_names(who, one, "officer")],
+                "unit": agency_desk.said.unit,
+                "phone": agency_desk.said.phone,
+                "round_ms": agency_desk.said.round_ms,
+                "nodes": [*_member_names(people, agency_desk, "node")],
+                "officers": [*_member_names(people, agency_desk, "officer")],
             }
-            for code, one in sorted(desks.items())
+            for code, agency_desk in sorted(desks.items())
         ]
         print_json({"desks": rows})
         return
-    codes = sorted(who.authority.council.members)
+    codes = sorted(people.authority.council.members)
     for code in codes:
         text = _("has no desk")
-        if (one := desks.get(code)) is not None:
+        if (agency_desk := desks.get(code)) is not None:
             text = _("{unit}, {phone}; a round every {hours} h; nodes: {nodes}; officers: {officers}").format(
-                unit=one.said.unit,
-                phone=one.said.phone,
-                hours=f"{one.said.round_ms / _HOUR_MS:.2g}",
-                nodes=", ".join(_names(who, one, "node")) or "–",
-                officers=", ".join(_names(who, one, "officer")) or "–",
+                unit=agency_desk.said.unit,
+                phone=agency_desk.said.phone,
+                hours=f"{agency_desk.said.round_ms / _HOUR_MS:.2g}",
+                nodes=", ".join(_member_names(people, agency_desk, "node")) or "–",
+                officers=", ".join(_member_names(people, agency_desk, "officer")) or "–",
             )
         start = f"{code:<{max(map(len, codes))}}  "
         say_lines(hanging(start, text, len(start)))

@@ -1,15 +1,39 @@
-"""`hamkor hit`: ask whether another agency is after a plate, a phone, a paper, a device or a person."""
+"""`hamkor hit`: ask whether another agency is watching a plate, a phone, a document, a device or a person."""
 
+from dataclasses import dataclass
 from pathlib import Path
+from typing import Final
 
-from node.app.hits.ask import hit
+from keys.errors import IndexBehindError, UsageError
+from ledger.hits.forms import read_selector
+from node.app.core.session import Session
+from node.app.core.typed_text import text_of
+from node.app.hits.ask import ask_agencies
+from node.app.hits.summaries import abbreviate_list, has_call, is_answered
 from node.cli.parsing.arguments import Parser, add_key, list_of, runs
+from node.cli.terminal.output import print_json, say, say_lines
+from node.cli.terminal.prompter import print_notices
+from node.cli.views.hit_lines import answer_lines
 from node.text.i18n import _
-from protocol.hit import KEEP, ONCE, SILENT
+from protocol.hit import KEEP, ONCE, SILENT, Selector
+
+_WAIT_S_MAX: Final = 3600
+
+
+@dataclass
+class HitOptions:
+    """What to ask about, and how."""
+
+    what: list[str]
+    file: Path | None = None
+    column: str | None = None
+    mode: str = ONCE
+    phone: str | None = None
+    wait: int = 5
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `hit`."""
+    """Declare the arguments of `hit`."""
     runs(parser, hit, "hamkor hit 01A777BC --why 'stop at Sariosiyo, papers do not fit'")
     what = _("a plate, phone, paper or device, or a name with the year of birth")
     list_of(parser, "what", str, "WHAT", nargs="*", text=what)
@@ -25,3 +49,48 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--phone", metavar="NUMBER", help=_("where they can call you; it is remembered"))
     parser.add_argument("--wait", type=int, default=5, metavar="S", help=_("seconds to wait for answers (default: 5)"))
     add_key(parser)
+
+
+def hit(session: Session, *, options: HitOptions) -> int:
+    """Ask, and print the answers. Exits with 0 on a hit, with 9 while some agency has not answered, else with 1."""
+    selectors = _read_selectors(options)
+    if not 0 <= options.wait <= _WAIT_S_MAX:
+        raise UsageError("--wait takes 0 to {most} seconds", most=_WAIT_S_MAX)
+    report = ask_agencies(session, selectors, mode=options.mode, phone=options.phone, wait_s=options.wait)
+    if session.json:
+        print_json({"ids": report.ids, "rows": report.rows, "no_desk": report.no_desk})
+    else:
+        say(abbreviate_list([selector.text for selector in selectors]))
+        say_lines(answer_lines(report.rows[0], report.answers) if report.rows else [])
+        print_notices(report.warnings)
+        for notice in report.advice:
+            say(notice.with_advice())
+    if any(map(has_call, report.rows)):
+        return 0
+    return 1 if report.rows and all(map(is_answered, report.rows)) else IndexBehindError.exit_code
+
+
+def _read_selectors(options: HitOptions) -> list[Selector]:
+    """Return the selectors on the command line and in the file, without duplicates.
+
+    Words that are no selectors by themselves are read together as one, as in: Karimov Olim 1985.
+    """
+    if options.file is not None:
+        from node.cli.commands.hits.selector_file import selectors_in  # imported late: it loads the table readers
+
+        selectors = [*map(read_selector, options.what), *selectors_in(options.file, options.column)]
+    else:
+        words = options.what or [text_of([], _("Plate, phone, or name with the year of birth"))]
+        try:
+            selectors = [read_selector(word) for word in words]
+        except UsageError:
+            if any(" " in word for word in words) or sum(map(_looks_complete, words)) > 1:
+                raise
+            selectors = [read_selector(" ".join(words))]
+    unique = {selector.forms: selector for selector in reversed(selectors)}  # reversed, so the first spelling wins
+    return [*reversed(unique.values())]
+
+
+def _looks_complete(word: str) -> bool:
+    """Return whether a word has digits, and is too long to be just one group of a plate or a phone number."""
+    return len(word) > 6 and any(map(str.isdigit, word))

@@ -1,26 +1,23 @@
-"""`hamkor hits`: your targets, who says to call, and who has asked; at the desk, what waits for a second person."""
+"""`hamkor hits`: list your targets, whom to call and who has asked. At the desk, also list what needs approval."""
 
-from typing import Any
-
-from keys.errors import LocalError, UsageError
-from node.app.core.interaction import can_ask, confirmed
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
+from node.app.hits.decisions import approve, drop_targets, find_approvable, find_kept_targets
 from node.app.hits.news import mark_seen
-from node.app.hits.queries import agree_to, drop_targets, read_hits
+from node.app.hits.queries import read_hits
+from node.app.hits.summaries import approval_notice
 from node.cli.parsing.arguments import Parser, add_key, list_of, runs
 from node.cli.terminal.output import alarm, bold, note, print_json, say, say_lines
+from node.cli.terminal.prompter import print_notices
 from node.cli.views.gaps import tell_cut
 from node.cli.views.hit_lines import target_lines, waiting_lines
 from node.cli.views.written import print_delivery
 from node.client import Node
 from node.text.i18n import _
 
-_ID_DIGITS_MIN = 6
-
 
 def declare(parser: Parser) -> None:
-    """The arguments of `hits`."""
+    """Declare the arguments of `hits`."""
     runs(parser, hits, "hamkor hits lofah-hipur")
     what = _("an id, a plate or the like, or the two words that a caller says")
     list_of(parser, "words", str, "WORD", nargs="*", text=what)
@@ -35,78 +32,59 @@ def declare(parser: Parser) -> None:
 
 
 def hits(session: Session, *, words: list[str], agree: bool, drop: bool, limit: int) -> int:
-    """`hits`: exit 1 where there is nothing to show, or to sign."""
+    """List, approve or drop targets. Exits with 1 if there is nothing to show, or nothing was signed."""
     with session.node() as node:
-        if agree or drop:
-            return (_agree if agree else _drop)(session, node, words)
-        view = read_hits(session, node, words=" ".join(words), limit=max(1, limit))
-    rows = view.get("rows", [])
+        if agree:
+            return _approve_waiting(session, node, words)
+        if drop:
+            return _drop_kept(session, node, words)
+        answer = read_hits(session, node, words=" ".join(words), limit=max(1, limit))
+    rows = answer.get("rows", [])
     if session.json:
-        print_json({"rows": [], "waiting": [], "total": 0} | view)
+        print_json({"rows": [], "waiting": [], "total": 0, **answer})
         return 0 if rows else 1
-    say_lines(line for row in rows for line in target_lines(row, view["now_ms"]))
-    tell_cut(len(rows), view.get("total"), counted=True)
+    say_lines(line for row in rows for line in target_lines(row, answer["now_ms"]))
+    tell_cut(len(rows), answer.get("total"), counted=True)
     mark_seen(session, rows)
     if not rows:
         note(_("no target that you read fits these words") if words else _("no targets yet; to ask: hamkor hit PLATE"))
-    if view.get("more"):
-        alarm(_("more has come than the last round had room for: {count}; ask your desk").format(count=view["more"]))
-    if view.get("waiting") and not words:
-        say(bold(_("waits for a second person: hamkor hits --agree")))
-        say_lines(line for group in view["waiting"] for line in waiting_lines(group))
-    return 0 if rows or (view.get("waiting") and not words) else 1
+    if overflow_count := answer.get("more"):
+        alarm(_("more has come than the last round had room for: {count}; ask your desk").format(count=overflow_count))
+    waiting = [] if words else answer.get("waiting", [])
+    if waiting:
+        say(bold(approval_notice().with_advice()))
+        say_lines(line for group in waiting for line in waiting_lines(group))
+    return 0 if rows or waiting else 1
 
 
-def _agree(session: Session, node: Node, words: list[str]) -> int:
-    owner, view = session.key[1], read_hits(session, node, limit=0)
-    if not view.get("at_desk"):
-        raise LocalError("{name} does not serve at the desk; who does: hamkor desk", name=owner.name)
-    if not words and not (can_ask() or session.yes):
-        raise UsageError("name the ids or agencies that may pass, or give --yes for all that waits")
-    groups = [group for group in view["waiting"] if not words or any(_is_named(group, word) for word in words)]
-    for word in words:
-        if not any(_is_named(group, word) for group in groups):
-            raise UsageError("nothing that waits is called {word}; see: hamkor hits", word=word)
-    if any(group.get("own") for group in groups):
-        note(_("you cannot agree to your own targets: that takes a second person"))
-    groups = [group for group in groups if not group.get("own")]
+def _approve_waiting(session: Session, node: Node, words: list[str]) -> int:
+    groups = find_approvable(session, node, words)
     if not groups:
         note(_("nothing waits for you"))
         return 1
-    say_lines(() if session.json else (line for group in groups for line in waiting_lines(group)))
-    if not confirmed(yes=session.yes):
-        note(_("nothing was signed"))
-        return 1
-    return _done(
-        session, node, agree_to(session, node, (known for group in groups for known in group["ids"])), _("agreed")
-    )
+    if not session.json:
+        say_lines(line for group in groups for line in waiting_lines(group))
+    return _print_decision(session, node, approve(session, node, groups), _("agreed"))
 
 
-def _is_named(group: dict[str, Any], word: str) -> bool:
-    if not group["name"]:
-        return bool(group["agency"] == word)
-    return len(word) >= _ID_DIGITS_MIN and any(known.hex().startswith(word.lower()) for known in group["ids"])
-
-
-def _drop(session: Session, node: Node, words: list[str]) -> int:
-    if not words:
-        raise UsageError("say which target: its id, its record's id, or its plate or the like")
-    view = read_hits(session, node, words=" ".join(words))
-    rows = [row for row in view.get("rows", ()) if row["mode"] != "once" and row["until_ms"] > view["now_ms"]]
+def _drop_kept(session: Session, node: Node, words: list[str]) -> int:
+    rows, now_ms = find_kept_targets(session, node, words)
     if not rows:
         note(_("no target that is kept fits these words"))
         return 1
-    say_lines(() if session.json else (line for row in rows for line in target_lines(row, view["now_ms"])))
-    if not confirmed(yes=session.yes):
-        note(_("nothing was signed"))
+    if not session.json:
+        say_lines(line for row in rows for line in target_lines(row, now_ms))
+    return _print_decision(session, node, drop_targets(session, node, rows), _("kept no longer"))
+
+
+def _print_decision(session: Session, node: Node, written: WriteResult, outcome: str) -> int:
+    """Print what was signed and whether it was sent, and return the exit status."""
+    print_notices(written.notices)
+    if written.is_declined:
         return 1
-    return _done(session, node, drop_targets(session, node, rows), _("kept no longer"))
-
-
-def _done(session: Session, node: Node, ids: list[Any], text: str) -> int:
     if session.json:
-        print_json({"ids": ids})
+        print_json({"ids": written.ids})
     else:
-        say(f"{ids[-1].hex()[:10]}  {text}")
-    print_delivery(session, WriteResult(tuple(ids)), node)
+        say(f"{written.ids[-1].hex()[:10]}  {outcome}")
+    print_delivery(session, written, node)
     return 0

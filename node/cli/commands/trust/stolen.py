@@ -24,7 +24,7 @@ from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.purpose import consult
 from node.app.reading.store import open_reader
-from node.cli.commands.access.exposure import exposed_records, say_exposed
+from node.cli.commands.access.exposure import ExposedRecord, exposed_records, say_exposed
 from node.cli.commands.trust.council import (
     NoEffectError,
     entry_of,
@@ -151,7 +151,7 @@ def _close(
     session: Session,
     key: Path,
     keys: Sequence[Standing],
-    exposed: list[dict[str, Any]],
+    exposed: list[ExposedRecord],
     since_ms: int | None,
     last: str | None,
 ) -> int:
@@ -208,7 +208,7 @@ def _could_read(ledger: Ledger, search: Index) -> dict[str, int]:
     }
 
 
-def _say_access(keys: Sequence[Standing], could_read: dict[str, int], exposed: list[dict[str, Any]]) -> None:
+def _say_access(keys: Sequence[Standing], could_read: dict[str, int], exposed: list[ExposedRecord]) -> None:
     if len(keys) > 1:
         say(_("Keys taken to be on it (to name others: --with): {names}").format(names=keys_text(keys)))
     say(_("It could read all that is here in plain ({records} records, {files} files).").format(**could_read))
@@ -216,7 +216,7 @@ def _say_access(keys: Sequence[Standing], could_read: dict[str, int], exposed: l
 
 
 def _report(
-    session: Session, keys: Sequence[Standing], exposed: list[dict[str, Any]], since_ms: int | None, last: str | None
+    session: Session, keys: Sequence[Standing], exposed: list[ExposedRecord], since_ms: int | None, last: str | None
 ) -> None:
     """What the keys could read, what the first one signed, and what revoking it would change."""
     home, subject = session.home, keys[0]

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from node.app.hits.queries import is_answered
+from node.app.hits.summaries import is_answered
 from node.client import open_node
 from node.client.sealed_access import fetch
 from tests.support.cluster import seeded, until

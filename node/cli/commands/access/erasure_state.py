@@ -1,1 +1,0 @@
-"""Whether a text is here, closed or erased: what `erase` and `erased` both show."""
