@@ -1,14 +1,15 @@
-"""`hamkor council`: the council of agencies: who belongs to it, and under which key."""
+"""`hamkor council`: propose, approve and list changes to which agencies belong to the network, and to their keys."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Final, cast
+from typing import Final, TypedDict
 
 from keys.errors import LocalError, UsageError
 from keys.keyfile import read_owner
 from keys.signing import PublicKey
-from ledger.authority.council import Motion
+from keys.translatable import told
+from ledger.authority.council import ActEntry, Motion
 from ledger.authority.evaluate import Authority
 from ledger.entries.ledger import Ledger
 from ledger.entries.what_if import (
@@ -22,7 +23,8 @@ from ledger.entries.what_if import (
     without_effect,
     would_pass,
 )
-from ledger.records.view import author_view, short_id
+from ledger.records.view import short_id
+from node.api.calls.rows import Author
 from node.app.core.files import read_card
 from node.app.core.input_errors import misuse
 from node.app.core.interaction import confirmed
@@ -31,20 +33,20 @@ from node.app.reading.store import open_reader
 from node.cli.parsing.arguments import Parser, add_agency_key, command, group, subcommands
 from node.cli.terminal.output import note, print_json, red, say, table
 from node.requests.views.key_lookup import one_standing
+from node.requests.views.rows import author_row
 from node.text.formatting import when
 from node.text.i18n import _, spoken
-from protocol.acts import Admit, Approve, Change, Cutoff, Propose, Rekey, Remove, Threshold, encode_act
+from protocol.acts import Act, Admit, Approve, Change, Cutoff, Propose, Rekey, Remove, Threshold, encode_act
 from protocol.charter import Agency
-from protocol.codec import Value
 from protocol.entry import Entry, EntryId
 from protocol.sentences import act_sentence, change_sentence
 
-_PASSED_NAMED: Final = 16  # of the 32 ids that an entry may name
-_ROWS_SHOWN: Final = 20
+_DECIDING_ACTS_MAX: Final = 16  # of the 32 ids that an entry may refer to
+_ROWS_SHOWN_MAX: Final = 20
 
 
 def declare(parser: Parser) -> None:
-    """The subcommands of `council`."""
+    """Declare the subcommands of `council`."""
     commands = subcommands(parser)
 
     changes = group(commands, "propose", _("put a change to the council"))
@@ -125,27 +127,59 @@ class NoEffectError(LocalError):
     """The requested act would change nothing."""
 
 
-# -- asking -------------------------------------------------------------------------------------------
+class ProposalRow(TypedDict):
+    id: str
+    short: str
+    agency: str  # that proposed it
+    what: str
+    state: str
+    yes: list[str]  # the agencies that have agreed
+    missing: list[str]  # the agencies that still can
+    more: int  # how many more must agree
+    passed: str | None  # the id of the act by which it passed
+    impossible: str | None  # why it cannot pass
+    time_ms: int | None
+
+
+class IneffectiveActRow(TypedDict):
+    id: str
+    short: str
+    author: Author
+    what: str
+    why: str
+
+
+class ChangedLogRow(Author):
+    """What an act would do to one key's log."""
+
+    counts: int  # how many of its entries count now
+    stays: int  # how many would still count
+    void: int
+    ended: bool
+    certified: bool  # its certificate would still be valid
+
+
+# -- reading ------------------------------------------------------------------------------------------
 
 
 def list_(session: Session, *, ids: bool) -> int:
-    """`council list`: proposals, and the acts that do nothing. Exit 1 when nothing was ever proposed."""
+    """List the proposals, and the acts that have no effect. Exits with 1 if nothing was ever proposed."""
     with open_reader(session.home) as ledger:
         council = ledger.authority.council
-        rows = [_proposal_view(ledger, proposal) for proposal in council.proposals]
-        nothing = [_nothing_view(ledger, *found) for found in without_effect(ledger)]
+        rows = [_describe_proposal(ledger, proposal) for proposal in council.proposals]
+        ineffective = [_describe_ineffective_act(ledger, *finding) for finding in without_effect(ledger)]
     if ids:
-        still_open = [str(row["id"]) for row in rows if row["state"] == "open"]
-        for known in still_open:
-            say(known)
-        return 0 if still_open else 1
+        open_ids = [row["id"] for row in rows if row["state"] == "open"]
+        for proposal_id in open_ids:
+            say(proposal_id)
+        return 0 if open_ids else 1
     if session.json:
         print_json(
             {
                 "members": sorted(council.members),
                 "threshold": council.threshold,
                 "proposals": rows,
-                "without_effect": nothing,
+                "without_effect": ineffective,
             }
         )
         return 0 if rows else 1
@@ -158,14 +192,21 @@ def list_(session: Session, *, ids: bool) -> int:
         table(
             (_("proposal"), _("state"), _("by"), _("what"), _("yes"), _("missing")),
             [
-                (row["short"], _(str(row["state"])), row["agency"], row["what"], ", ".join(row["yes"]), _missing(row))
+                (
+                    row["short"],
+                    _(row["state"]),
+                    row["agency"],
+                    row["what"],
+                    ", ".join(row["yes"]),
+                    _describe_missing_votes(row),
+                )
                 for row in rows
             ],
         )
-    if nothing:
+    if ineffective:
         say()
         say(_("acts without effect:"))
-        for row in nothing:
+        for row in ineffective:
             say(f"  {row['short']}  {row['author']['name'] or row['author']['key'][:12]}: {row['what']}")
             say(f"      {spoken(row['why'])}")
     if not rows:
@@ -173,7 +214,8 @@ def list_(session: Session, *, ids: bool) -> int:
     return 0 if rows else 1
 
 
-def _missing(row: dict[str, Any]) -> str:
+def _describe_missing_votes(row: ProposalRow) -> str:
+    """Say how many more agencies must agree to a proposal, and which ones can; "" if it has passed."""
     if row["state"] == "passed":
         return ""
     if row["impossible"]:
@@ -182,52 +224,53 @@ def _missing(row: dict[str, Any]) -> str:
 
 
 def show(session: Session, *, id_: str) -> int:
-    """`council show`: exit 1 when there is no such proposal."""
+    """Print a proposal, and what would change if it passed. Exits with 1 if there is no such proposal."""
     with open_reader(session.home) as ledger:
-        proposal = _proposal(ledger, id_)
+        proposal = _find_proposal(ledger, id_)
         if proposal is None:
             note(_("there is no such proposal here; see: hamkor council list"))
             return 1
-        view = _proposal_view(ledger, proposal)
-        after = None
+        view = _describe_proposal(ledger, proposal)
+        new_authority = None
         if proposal.passed is None and not view["impossible"]:
-            speaker = ledger.authority.council.members[(view["missing"] or [proposal.agency])[0]].key
-            after = would_pass(ledger, speaker, Approve(proposal.id), proposal.change, proposal.yes)
-        losses = [moved_view(ledger, row) for row in moved(ledger, after)] if after is not None else []
-        back = returning_view(ledger, after) if after is not None else []
+            voter_key = ledger.authority.council.members[(view["missing"] or [proposal.agency])[0]].key
+            new_authority = would_pass(ledger, voter_key, Approve(proposal.id), proposal.change, proposal.yes)
+        losses = [moved_view(ledger, row) for row in moved(ledger, new_authority)] if new_authority is not None else []
+        reinstated = returning_view(ledger, new_authority) if new_authority is not None else []
     if session.json:
-        print_json({**view, "would_change": losses, "would_return": back})
+        print_json({**view, "would_change": losses, "would_return": reinstated})
         return 0
     say(f"{view['short']}  {view['what']}")
     say(
         "  "
         + _("proposed by {agency}, {time}; {state}").format(
-            agency=view["agency"], time=when(view["time_ms"]), state=_(str(view["state"]))
+            agency=view["agency"], time=when(view["time_ms"]), state=_(view["state"])
         )
     )
     say("  " + _("yes: {names}").format(names=", ".join(view["yes"])))
-    if view["state"] == "passed":
+    if view["passed"] is not None:
         say("  " + _("passed by entry {id}").format(id=view["passed"][:12]))
     elif view["impossible"]:
         say("  " + red(_("it cannot pass: {why}").format(why=spoken(view["impossible"]))))
     else:
-        say("  " + _("missing: {what}").format(what=_missing(view)))
+        say("  " + _("missing: {what}").format(what=_describe_missing_votes(view)))
         say_moved(losses)
-        say_returning(back)
+        say_returning(reinstated)
     return 0
 
 
-def _proposal(ledger: Ledger, prefix: str) -> Motion | None:
-    found = [item for item in ledger.authority.council.proposals if item.id.hex().startswith(prefix.lower())]
-    if len(found) > 1:
+def _find_proposal(ledger: Ledger, prefix: str) -> Motion | None:
+    """Return the proposal whose id begins with `prefix`, or None. Raises UsageError if there are several."""
+    matches = [motion for motion in ledger.authority.council.proposals if motion.id.hex().startswith(prefix.lower())]
+    if len(matches) > 1:
         raise UsageError("{digits} is the beginning of several proposals; give more digits", digits=prefix)
-    return found[0] if found else None
+    return matches[0] if matches else None
 
 
-def _proposal_view(ledger: Ledger, proposal: Motion) -> dict[str, Any]:
+def _describe_proposal(ledger: Ledger, proposal: Motion) -> ProposalRow:
     authority = ledger.authority
-    able = voters(authority, proposal.change)
-    yes = [name for name in proposal.yes if name in able]
+    eligible = voters(authority, proposal.change)
+    counted_votes = [name for name in proposal.yes if name in eligible]
     impossible = why_not(ledger, proposal.change) if proposal.passed is None else None
     entry = ledger.entry(proposal.id)
     return {
@@ -237,8 +280,8 @@ def _proposal_view(ledger: Ledger, proposal: Motion) -> dict[str, Any]:
         "what": change_sentence(proposal.change),
         "state": proposal.state,
         "yes": list(proposal.yes),
-        "missing": [name for name in able if name not in yes] if proposal.passed is None else [],
-        "more": max(0, authority.council.threshold - len(yes)) if proposal.passed is None else 0,
+        "missing": [name for name in eligible if name not in counted_votes] if proposal.passed is None else [],
+        "more": max(0, authority.council.threshold - len(counted_votes)) if proposal.passed is None else 0,
         "passed": proposal.passed.hex() if proposal.passed is not None else None,
         "impossible": impossible,
         "time_ms": entry.time_ms if entry is not None else None,
@@ -246,16 +289,16 @@ def _proposal_view(ledger: Ledger, proposal: Motion) -> dict[str, Any]:
 
 
 def why_not(ledger: Ledger, change: Change) -> str | None:
-    """Why no root key is to propose or approve that change, in a sentence; None: it may."""
+    """Return the reason why no root key should propose or approve this change, or None if there is none."""
     return why_not_change(ledger.authority, change) or why_not_root(ledger, change)
 
 
-def _nothing_view(ledger: Ledger, entry: Any, act: Any, why: str) -> dict[str, Any]:
+def _describe_ineffective_act(ledger: Ledger, entry: ActEntry, act: Act | None, why: str) -> IneffectiveActRow:
     return {
         "id": entry.id.hex(),
         "short": short_id(ledger, entry.id),
-        "author": author_view(ledger.authority, entry.key),
-        "what": "" if act is None else act_sentence(entry.body),
+        "author": author_row(ledger.authority, entry.key),
+        "what": "" if act is None or entry.body is None else act_sentence(entry.body),
         "why": why,
     }
 
@@ -263,10 +306,10 @@ def _nothing_view(ledger: Ledger, entry: Any, act: Any, why: str) -> dict[str, A
 # -- what would change --------------------------------------------------------------------------------
 
 
-def moved_view(ledger: Ledger, row: Moved) -> dict[str, Any]:
-    """The view of a log whose counted part would change."""
+def moved_view(ledger: Ledger, row: Moved) -> ChangedLogRow:
+    """Describe a log in which the number of entries that count would change."""
     return {
-        **author_view(ledger.authority, row.standing.key),
+        **author_row(ledger.authority, row.standing.key),
         "counts": row.now,
         "stays": row.then,
         "void": row.void,
@@ -275,23 +318,29 @@ def moved_view(ledger: Ledger, row: Moved) -> dict[str, Any]:
     }
 
 
-def returning_view(ledger: Ledger, after: Authority) -> list[dict[str, Any]]:
-    """The revoked keys that could read again under authority `after`."""
-    return [author_view(after, standing.key) for standing in returning(ledger, after)]
+def returning_view(ledger: Ledger, after: Authority) -> list[Author]:
+    """Return the owners of the revoked keys that could read again under the authority `after`."""
+    return [author_row(after, standing.key) for standing in returning(ledger, after)]
 
 
-def say_returning(people: Sequence[dict[str, Any]]) -> None:
-    """Warn of them."""
+def say_returning(people: Sequence[Author]) -> None:
+    """Warn that these revoked keys become valid again."""
     if people:
         text = _(
             "This cancels the revocation of {names}: they can read and write again. Revoke them again right "
             "afterwards: hamkor revoke"
         )
-        say(red(text.format(names=", ".join(f"{one['name']} ({one['agency']}, {one['key'][:12]})" for one in people))))
+        say(
+            red(
+                text.format(
+                    names=", ".join(f"{owner['name']} ({owner['agency']}, {owner['key'][:12]})" for owner in people)
+                )
+            )
+        )
 
 
-def say_moved(losses: Sequence[dict[str, Any]], *, supposed: bool = False) -> None:
-    """Say what becomes of each log. supposed: what would, since this command signs nothing."""
+def say_moved(losses: Sequence[ChangedLogRow], *, supposed: bool = False) -> None:
+    """Print what becomes of each log. With `supposed`, say what would happen, for a command that signs nothing."""
     if not losses:
         say("  " + _("no log is ended by it"))
         return
@@ -307,11 +356,11 @@ def say_moved(losses: Sequence[dict[str, Any]], *, supposed: bool = False) -> No
                 row["void"],
                 falls if not row["certified"] else ends if row["ended"] else _("stays"),
             )
-            for row in losses[:_ROWS_SHOWN]
+            for row in losses[:_ROWS_SHOWN_MAX]
         ],
     )
-    if len(losses) > _ROWS_SHOWN:
-        say(_("and {count} more").format(count=len(losses) - _ROWS_SHOWN))
+    if len(losses) > _ROWS_SHOWN_MAX:
+        say(_("and {count} more").format(count=len(losses) - _ROWS_SHOWN_MAX))
 
 
 # -- writing ------------------------------------------------------------------------------------------
@@ -319,7 +368,7 @@ def say_moved(losses: Sequence[dict[str, Any]], *, supposed: bool = False) -> No
 
 @dataclass
 class ChangeOptions:
-    """The options of `council propose`; each kind of change uses some of them."""
+    """The options of `council propose`. Each kind of change uses some of them."""
 
     what: str
     agency: str = ""
@@ -330,53 +379,59 @@ class ChangeOptions:
 
 
 def propose(session: Session, *, key: Path, options: ChangeOptions) -> int:
-    """`council propose`: refuses what cannot pass; exit 1 when the person does not agree."""
+    """Sign a proposal, unless it could not pass. Exits with 1 if the person declines."""
     with open_reader(session.home) as ledger:
         with misuse():
-            change = _change(ledger, options=options)
+            change = _build_change(ledger, options=options)
             act = Propose(change)
             body = encode_act(act)
-        owner = _speaker(ledger.authority, key=key)
-        why = why_not(ledger, change) or _proposed_already(ledger, change)
-        if why is not None:
-            raise NoEffectError(why)
-        after = would_pass(ledger, owner, act, change, ())
-        losses, back = [moved_view(ledger, row) for row in moved(ledger, after)], returning_view(ledger, after)
-        able = voters(ledger.authority, change)
-        passed = deciding_acts(ledger.authority)
-        name = ledger.authority.council.roots[owner].name
-        more = ledger.authority.council.threshold - (name in able)
+        root_key = _check_voting_key(ledger.authority, key=key)
+        refusal = why_not(ledger, change) or _duplicate_refusal(ledger, change)
+        if refusal is not None:
+            raise NoEffectError(refusal)
+        new_authority = would_pass(ledger, root_key, act, change, ())
+        losses, reinstated = (
+            [moved_view(ledger, row) for row in moved(ledger, new_authority)],
+            returning_view(ledger, new_authority),
+        )
+        eligible = voters(ledger.authority, change)
+        refs = deciding_acts(ledger.authority)
+        name = ledger.authority.council.roots[root_key].name
+        votes_needed = ledger.authority.council.threshold - (name in eligible)
     if not session.json:
         say(_("{agency} proposes: {what}").format(agency=name, what=change_sentence(change)))
-        _say_effects(change)
+        _print_effects(change)
         say_moved(losses)
-        say_returning(back)
-    answer = {"what": change_sentence(change), "would_change": losses, "would_return": back, "more": more}
-    return _sign(
-        session, body, passed, answer, _("others agree with: hamkor council approve {id} --key ROOT.key"), key=key
+        say_returning(reinstated)
+    answer = {"what": change_sentence(change), "would_change": losses, "would_return": reinstated, "more": votes_needed}
+    return _confirm_and_sign(
+        session, body, refs, answer, _("others agree with: hamkor council approve {id} --key ROOT.key"), key=key
     )
 
 
-def _speaker(authority: Authority, *, key: Path) -> PublicKey:
+def _check_voting_key(authority: Authority, *, key: Path) -> PublicKey:
+    """Return the public key in this file. Raises NoEffectError unless it may vote in the council."""
     public = read_owner(key).public
-    why = why_not_speak(authority, public)
-    if why is not None:
-        raise NoEffectError(why)
+    refusal = why_not_speak(authority, public)
+    if refusal is not None:
+        raise NoEffectError(refusal)
     return public
 
 
-def _proposed_already(ledger: Ledger, change: Change) -> str | None:
-    for item in ledger.authority.council.proposals:
-        if item.passed is None and item.change == change:
-            return _("that is proposed already: hamkor council approve {id}").format(id=short_id(ledger, item.id))
+def _duplicate_refusal(ledger: Ledger, change: Change) -> str | None:
+    """Return a message if the same change is already proposed and still open, or else None."""
+    for motion in ledger.authority.council.proposals:
+        if motion.passed is None and motion.change == change:
+            return told("that is proposed already: hamkor council approve {id}", id=short_id(ledger, motion.id))
     return None
 
 
-def _change(ledger: Ledger, *, options: ChangeOptions) -> Change:
+def _build_change(ledger: Ledger, *, options: ChangeOptions) -> Change:
+    """Return the change that the options describe. Raises UsageError if a card does not fit."""
     if options.what == "threshold":
         return Threshold(options.number)
     if options.what == "remove":
-        return Remove(options.agency, _cutoffs(ledger, options=options))
+        return Remove(options.agency, _build_cutoffs(ledger, options=options))
     card = read_card(options.card)
     if card.rank != "agency":
         raise UsageError(
@@ -387,101 +442,126 @@ def _change(ledger: Ledger, *, options: ChangeOptions) -> Change:
     if card.agency != options.agency:
         raise UsageError("the card is of {other}, not of {agency}", other=card.agency, agency=options.agency)
     member = ledger.authority.council.members.get(options.agency)
-    old = member.key if member is not None else card.key
-    seq, last = _last_of(ledger, old, options.last)
-    return Rekey(options.agency, card.key, seq, last)
+    old_key = member.key if member is not None else card.key
+    seq, last_id = _find_last_entry(ledger, old_key, options.last)
+    return Rekey(options.agency, card.key, seq, last_id)
 
 
-def _cutoffs(ledger: Ledger, *, options: ChangeOptions) -> tuple[Cutoff, ...]:
-    """A cutoff for every key of the agency: from --cutoff, or else the end of its log here."""
+def _build_cutoffs(ledger: Ledger, *, options: ChangeOptions) -> tuple[Cutoff, ...]:
+    """Return a cutoff for every key of the agency: the one given with --cutoff, or else the end of its log here."""
     last_entries: dict[PublicKey, str] = {}
-    for given in options.cutoff:
-        name, _equals, entry = given.partition("=")
-        last_entries[one_standing(ledger.authority, name).key] = entry
-    keys = sorted(key for key, item in ledger.authority.standings.items() if item.agency == options.agency)
+    for option in options.cutoff:
+        name, _equals, prefix = option.partition("=")
+        last_entries[one_standing(ledger.authority, name).key] = prefix
+    keys = sorted(key for key, standing in ledger.authority.standings.items() if standing.agency == options.agency)
     for key in last_entries:
         if key not in keys:
             raise UsageError("key {key} is not of {agency}", key=key.hex()[:12], agency=options.agency)
-    return tuple(Cutoff(key, *_last_of(ledger, key, last_entries.get(key))) for key in keys)
+    return tuple(Cutoff(key, *_find_last_entry(ledger, key, last_entries.get(key))) for key in keys)
 
 
-def _last_of(ledger: Ledger, key: PublicKey, given: str | None) -> tuple[int, EntryId | None]:
-    """(seq, id) of the last entry of a log that is to count: the one that is given, or the last held that counts."""
-    if given == "none":
+def _find_last_entry(ledger: Ledger, key: PublicKey, prefix: str | None) -> tuple[int, EntryId | None]:
+    """Return (seq, id) of the last entry of a log that is to count.
+
+    That is the entry whose id begins with `prefix`, no entry for "none", or by default the last one that counts here.
+    """
+    if prefix == "none":
         return 0, None
-    if given is not None:
-        entry = entry_of(ledger, key, given)
+    if prefix is not None:
+        entry = entry_of(ledger, key, prefix)
         return entry.seq, entry.id
     log = ledger.log(key)
     return (log.size - 1, log.id) if log is not None and log.size else (0, None)
 
 
 def entry_of(ledger: Ledger, key: PublicKey, prefix: str) -> Entry:
-    """The entry of that log with this id prefix. Raises UsageError."""
+    """Return the entry of this key's log whose id begins with `prefix`.
+
+    Raises UsageError unless there is exactly one.
+    """
     with misuse():
-        found = [entry for known in ledger.ids_with(prefix) if (entry := ledger.entry(known)) and entry.key == key]
-    if len(found) != 1:
+        matches = [
+            entry for entry_id in ledger.ids_with(prefix) if (entry := ledger.entry(entry_id)) and entry.key == key
+        ]
+    if len(matches) != 1:
         raise UsageError(
             "{digits} is not an entry of log {key} that is held here (hamkor log --key)",
             digits=prefix,
             key=key.hex()[:12],
         )
-    return found[0]
+    return matches[0]
 
 
-def _say_effects(change: Change) -> None:
+def _print_effects(change: Change) -> None:
+    """Print what an admitted agency will read, or where the logs of a removed agency end."""
     if isinstance(change, Admit):
         say("  " + _("{agency} will read all that was ever written in plain").format(agency=change.agency.name))
     cutoffs = change.cutoffs if isinstance(change, Remove) else ()
     for cutoff in cutoffs:
-        last = _("nothing counts") if cutoff.id is None else _("counts up to entry {seq}").format(seq=cutoff.seq)
-        say(f"  {cutoff.key.hex()[:12]}: {last}" + (f"  {cutoff.id.hex()[:12]}" if cutoff.id is not None else ""))
+        extent = _("nothing counts") if cutoff.id is None else _("counts up to entry {seq}").format(seq=cutoff.seq)
+        say(f"  {cutoff.key.hex()[:12]}: {extent}" + (f"  {cutoff.id.hex()[:12]}" if cutoff.id is not None else ""))
 
 
 def approve(session: Session, *, id_: str, key: Path) -> int:
-    """`council approve`: refuses a yes that would not count."""
+    """Sign the agency's vote for a proposal, unless it would not count. Exits with 1 if the person declines."""
     with open_reader(session.home) as ledger:
-        proposal = _proposal(ledger, id_)
+        proposal = _find_proposal(ledger, id_)
         if proposal is None:
             raise UsageError("there is no such proposal here; see: hamkor council list")
-        owner = _speaker(ledger.authority, key=key)
-        name = ledger.authority.council.roots[owner].name
-        able = voters(ledger.authority, proposal.change)
+        root_key = _check_voting_key(ledger.authority, key=key)
+        name = ledger.authority.council.roots[root_key].name
+        eligible = voters(ledger.authority, proposal.change)
         if proposal.passed is not None:
-            raise NoEffectError(_("it has passed already"))
+            raise NoEffectError("it has passed already")
         if name in proposal.yes:
-            raise NoEffectError(_("{agency} has said yes to it already").format(agency=name))
-        if name not in able:
-            raise NoEffectError(_("it is about {agency} itself, whose yes is not counted").format(agency=name))
-        why = why_not(ledger, proposal.change)
-        if why is not None:
-            raise NoEffectError(why)
-        after = would_pass(ledger, owner, Approve(proposal.id), proposal.change, proposal.yes)
-        losses, back = [moved_view(ledger, row) for row in moved(ledger, after)], returning_view(ledger, after)
-        yes = sum(said in able for said in proposal.yes) + 1
-        more = max(0, ledger.authority.council.threshold - yes)
-        what = change_sentence(proposal.change)
-        passed = deciding_acts(ledger.authority)
+            raise NoEffectError("{agency} has said yes to it already", agency=name)
+        if name not in eligible:
+            raise NoEffectError("it is about {agency} itself, whose yes is not counted", agency=name)
+        refusal = why_not(ledger, proposal.change)
+        if refusal is not None:
+            raise NoEffectError(refusal)
+        new_authority = would_pass(ledger, root_key, Approve(proposal.id), proposal.change, proposal.yes)
+        losses, reinstated = (
+            [moved_view(ledger, row) for row in moved(ledger, new_authority)],
+            returning_view(ledger, new_authority),
+        )
+        vote_count = sum(agency in eligible for agency in proposal.yes) + 1
+        votes_needed = max(0, ledger.authority.council.threshold - vote_count)
+        description = change_sentence(proposal.change)
+        refs = deciding_acts(ledger.authority)
     if not session.json:
-        say(_("{agency} says yes to: {what}").format(agency=name, what=what))
-        _say_effects(proposal.change)
+        say(_("{agency} says yes to: {what}").format(agency=name, what=description))
+        _print_effects(proposal.change)
         say_moved(losses)
-        say_returning(back)
+        say_returning(reinstated)
     body = encode_act(Approve(proposal.id))
-    answer = {"proposal": proposal.id, "what": what, "would_change": losses, "would_return": back, "more": more}
-    message = _("it has passed, once other nodes receive this") if not more else ""
-    return _sign(session, body, (proposal.id, *passed), answer, message, key=key)
+    answer = {
+        "proposal": proposal.id,
+        "what": description,
+        "would_change": losses,
+        "would_return": reinstated,
+        "more": votes_needed,
+    }
+    message = _("it has passed, once other nodes receive this") if not votes_needed else ""
+    return _confirm_and_sign(session, body, (proposal.id, *refs), answer, message, key=key)
 
 
 def deciding_acts(authority: Authority) -> tuple[EntryId, ...]:
-    """The acts by which the last changes passed: an act of the council names them, so that it is read after them."""
-    passed = [proposal.passed for proposal in authority.council.proposals if proposal.passed is not None]
-    return tuple(passed[-_PASSED_NAMED:])
+    """Return the acts by which the latest changes passed.
+
+    A new act of the council refers to them, so it is read after them.
+    """
+    act_ids = [proposal.passed for proposal in authority.council.proposals if proposal.passed is not None]
+    return tuple(act_ids[-_DECIDING_ACTS_MAX:])
 
 
-def _sign(
-    session: Session, body: bytes, refs: Sequence[EntryId], answer: dict[str, Any], told: str, *, key: Path
+def _confirm_and_sign(
+    session: Session, body: bytes, refs: Sequence[EntryId], answer: Mapping[str, object], next_step: str, *, key: Path
 ) -> int:
+    """Ask for confirmation, sign an act with the root key, print the outcome, and return the exit status.
+
+    `answer` is what --json prints. `next_step` is a message in which {id} stands for the act's id.
+    """
     if not confirmed(yes=session.yes):
         note(_("nothing was signed"))
         return 1
@@ -490,10 +570,13 @@ def _sign(
         drafts = [("act", body, tuple(refs))]
         act_id = session.sign(node, signer, key, "act", drafts)[0]
     if session.json:
-        print_json({**cast("dict[str, Value]", answer), "id": act_id})
+        print_json({**answer, "id": act_id})
         return 0
-    more = answer["more"]
-    say(f"{act_id.hex()[:12]}  " + (_("{count} more must agree").format(count=more) if more else _("enough agree")))
-    if told:
-        say(told.format(id=act_id.hex()[:12]))
+    votes_needed = answer["more"]
+    say(
+        f"{act_id.hex()[:12]}  "
+        + (_("{count} more must agree").format(count=votes_needed) if votes_needed else _("enough agree"))
+    )
+    if next_step:
+        say(next_step.format(id=act_id.hex()[:12]))
     return 0

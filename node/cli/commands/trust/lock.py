@@ -8,12 +8,12 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `lock`."""
+    """Declare the arguments of `lock`."""
     runs(parser, lock, "hamkor lock")
 
 
 def lock(session: Session) -> int:
-    """`lock`: forget the opened key; exit 1 where none was open."""
+    """Make the keeper forget the unlocked key. Exits with 1 if no key was unlocked."""
     key = opened()
     if key is not None:
         key.forget()

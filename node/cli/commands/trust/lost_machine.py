@@ -1,6 +1,7 @@
-"""Which keys lay on a lost machine, and ending them together.
+"""Finds the keys that were on a lost machine, and revokes them together.
 
-The ledger does not know where key files lie. A small unit with one machine keeps them there; otherwise the person says.
+The ledger does not know where key files are stored. A small unit with one machine is assumed to keep them there. In
+other cases the person must name them.
 """
 
 import shlex
@@ -21,22 +22,29 @@ from node.text.i18n import _
 from protocol.acts import Revoke, encode_act
 from protocol.entry import EntryId
 
-_CREW_MAX: Final = 8  # officers who share one laptop; a larger unit is an office, whose server holds no officer's key
+_CREW_MAX: Final = 8  # officers who share one laptop; a larger unit is an office, whose server has no officer's key
 
 
 def machine_of(authority: Authority, unit: str) -> Standing | None:
-    """The node of a unit that has exactly one."""
-    nodes = _serving(authority, unit.casefold(), "node")
+    """Return the node of a unit, or None unless it has exactly one."""
+    nodes = _find_serving_keys(authority, unit.casefold(), "node")
     return nodes[0] if len(nodes) == 1 else None
 
 
 def crew_of(authority: Authority, node: Standing) -> list[Standing] | None:
-    """The officers whose keys are taken to have been on a machine; None: that cannot be told."""
-    crew = _serving(authority, node.serves, "officer") if node.rank == "node" else []
-    if node.rank == "node" and _is_stolen(node):  # an earlier time of the theft holds for those closed with it, too
-        officers = (one for one in authority.standings.values() if one.rank == "officer" and one.serves == node.serves)
-        crew += [one for one in officers if _is_stolen(one) and one.agency == node.agency]
-    is_shared = all(one.key == node.key for one in _serving(authority, node.serves, "node")) and len(crew) <= _CREW_MAX
+    """Return the officers whose keys are assumed to have been on a machine, or None if that cannot be determined."""
+    crew = _find_serving_keys(authority, node.serves, "officer") if node.rank == "node" else []
+    if node.rank == "node" and _is_stolen(node):  # An earlier time of theft also applies to keys revoked with it.
+        officers = (
+            standing
+            for standing in authority.standings.values()
+            if standing.rank == "officer" and standing.serves == node.serves
+        )
+        crew += [standing for standing in officers if _is_stolen(standing) and standing.agency == node.agency]
+    is_shared = (
+        all(standing.key == node.key for standing in _find_serving_keys(authority, node.serves, "node"))
+        and len(crew) <= _CREW_MAX
+    )
     return crew if is_shared or not crew else None
 
 
@@ -44,18 +52,24 @@ def _is_stolen(key: Standing) -> bool:
     return key.ended is not None and key.ended.reason == "stolen"
 
 
-def _serving(authority: Authority, unit: str, rank: str) -> list[Standing]:
-    standings = [one for one in authority.standings.values() if one.rank == rank and one.ended is None]
-    return sorted((one for one in standings if authority.unit_of(one.key) == unit), key=lambda one: one.name)
+def _find_serving_keys(authority: Authority, unit: str, rank: str) -> list[Standing]:
+    """Return the unrevoked keys of this rank that serve in a unit, sorted by name."""
+    standings = [
+        standing for standing in authority.standings.values() if standing.rank == rank and standing.ended is None
+    ]
+    return sorted(
+        (standing for standing in standings if authority.unit_of(standing.key) == unit),
+        key=lambda standing: standing.name,
+    )
 
 
 def keys_text(keys: Sequence[Standing]) -> str:
-    """Keys as people know them."""
-    return ", ".join(f"{one.name} ({_(one.rank)}, {one.agency})" for one in keys)
+    """Return the name, rank and agency of each key, in one line."""
+    return ", ".join(f"{key.name} ({_(key.rank)}, {key.agency})" for key in keys)
 
 
 def close_keys(session: Session, key: Path, acts: Sequence[Revoke], names: str) -> list[EntryId]:
-    """Ask once, and sign all revocations in one go; returns their ids, or none if the person says no."""
+    """Ask once, and sign all the revocations together. Return their ids, or [] if the person declines."""
     if not session.yes and not can_ask():
         raise UsageError("nothing was signed: to close these keys without a question, give --yes")
     if not session.yes and not agreed(_("Close for good: {names}?").format(names=names), default=False):
@@ -69,21 +83,26 @@ def close_keys(session: Session, key: Path, acts: Sequence[Revoke], names: str) 
 
 
 def say_open_keys(others: Sequence[Standing]) -> None:
-    """Name the keys on the machine that another key must close."""
-    for one in others:
-        command = f"hamkor stolen {one.key.hex()[:12]} --key {one.agency}.key"
+    """Name the keys on the machine that somebody else must revoke."""
+    for standing in others:
+        command = f"hamkor stolen {standing.key.hex()[:12]} --key {standing.agency}.key"
         text = _("STILL OPEN: the key of {name}. Telephone {agency}, who close it with: {command}")
-        alarm(text.format(name=one.name, agency=one.agency, command=command))
+        alarm(text.format(name=standing.name, agency=standing.agency, command=command))
 
 
 def replace_machine(session: Session, key: Path, closed: Sequence[Standing], revocations: WriteResult) -> None:
-    """Say how the people get new keys and whether the revocations were sent, and give the code for the new machine."""
-    for one in closed:
-        if one.rank == "officer":
-            unit = ["--unit", one.unit] if one.unit else []
-            say(_("a new key for {name}; under the same name it reads what the old one did:").format(name=one.name))
-            file = [] if can_ask() else ["-o", "NEW.key"]
-            say("  hamkor officer new " + shlex.join(["--name", one.name, "--agency", one.agency, *unit, *file]))
+    """Say how the officers get new keys and whether the revocations were sent, and offer to invite a new machine."""
+    for standing in closed:
+        if standing.rank == "officer":
+            unit_option = ["--unit", standing.unit] if standing.unit else []
+            say(
+                _("a new key for {name}; under the same name it reads what the old one did:").format(name=standing.name)
+            )
+            output_option = [] if can_ask() else ["-o", "NEW.key"]
+            say(
+                "  hamkor officer new "
+                + shlex.join(["--name", standing.name, "--agency", standing.agency, *unit_option, *output_option])
+            )
     has_node = any(standing.rank == "node" for standing in closed)
     if has_node:
         say(_("A code for the new machine, at any time: hamkor invite --key {key}").format(key=key))

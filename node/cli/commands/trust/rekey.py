@@ -1,4 +1,4 @@
-"""`hamkor rekey`: replace the node's key, or with --key an officer's or agency's; the old one stops signing."""
+"""`hamkor rekey`: replace the node's key, or with --key an officer's or agency's. The old key can no longer sign."""
 
 import shlex
 import sys
@@ -16,6 +16,8 @@ from keys.signing import SEED_BYTES, PublicKey, SigningKey
 from ledger.compartments.key_repair import help_out, lacks_now
 from ledger.compartments.ring import Ring
 from ledger.entries.ledger import Ledger, load
+from node.api.calls.writing import PrepareRequest
+from node.api.request import send
 from node.app.core.files import card_path, read_card, write_key
 from node.app.core.session import Session
 from node.app.reading.store import open_reader
@@ -33,7 +35,7 @@ from protocol.card import Card
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `rekey`."""
+    """Declare the arguments of `rekey`."""
     runs(parser, rekey, "hamkor --home /srv/hamkor rekey")
     parser.add_argument("--key", metavar="FILE", type=Path, help=_("the old key file, where it is not a node's"))
     parser.add_argument("-o", "--output", metavar="FILE", type=Path, help=_("the key file to make"))
@@ -50,71 +52,74 @@ def declare(parser: Parser) -> None:
 def rekey(
     session: Session, *, key: Path | None, output: Path | None, hand_to: Path | None, no_passphrase: bool, kdf: str
 ) -> int:
-    """`rekey`: replace this node's key, or the key given with --key."""
+    """Replace this node's key or the one given with --key, or with --hand-to pass an old key's access to a new one."""
     if hand_to is not None:
         if key is None or output is not None:
             raise UsageError("give both key files: hamkor rekey --key OLD.key --hand-to NEW.key")
-
         return take_over(session, key, hand_to)
     if (key is None) != (output is None):
         raise UsageError("for a key file give both: hamkor rekey --key OLD.key -o NEW.key")
-    return (
-        _of_file(session, key, output, kdf=kdf)
-        if key and output
-        else _of_node(session, no_passphrase=no_passphrase, kdf=kdf)
-    )
+    if key and output:
+        return _replace_key_file(session, key, output, kdf=kdf)
+    return _replace_node_key(session, no_passphrase=no_passphrase, kdf=kdf)
 
 
-def _of_node(session: Session, *, no_passphrase: bool, kdf: str) -> int:
+def _replace_node_key(session: Session, *, no_passphrase: bool, kdf: str) -> int:
+    """Give the stopped node a new key, and print the commands that certify it and revoke the old one."""
     home = session.home
     if is_alive(home):
         raise BusyError("the node runs with the old key; stop it first")
-    old = _card_of(home.card_path, home.key_path)
-    if old.rank != "node":
+    old_card = _load_card(home.card_path, home.key_path)
+    if old_card.rank != "node":
         raise KeyFileError("{file} does not belong to a node", file=home.card_path)
-    free = not home.key_path.exists() or read_cost(home.key_path) == NO_PASSPHRASE_COST
-    secret = b"" if free or no_passphrase else session.passphrase(old.name, new=True, is_optional=True)
-    before = _for_readings(session, home, old.name)
+    is_unprotected = no_passphrase or not home.key_path.exists() or read_cost(home.key_path) == NO_PASSPHRASE_COST
+    passphrase = b"" if is_unprotected else session.passphrase(old_card.name, new=True, is_optional=True)
+    old_signer = _unlock_for_pending_readings(session, home, old_card.name)
     signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
-    last = _last_signed(home, old.key, mark_path(home.key_path))
-    cost = NO_PASSPHRASE_COST if not secret else COSTS[kdf]
-    card = replace(old, key=signer.public, addresses=dialable(home.settings, signer.public))
+    last_id = _find_last_signed(home, old_card.key, mark_path(home.key_path))
+    cost = NO_PASSPHRASE_COST if not passphrase else COSTS[kdf]
+    card = replace(old_card, key=signer.public, addresses=dialable(home.settings, signer.public))
     new_key, new_card = home.path / "node.key.new", home.path / "node.card.new"
-    for left in (new_key, mark_path(new_key), new_card):  # of a try that was cut short: nothing knows that key
-        left.unlink(missing_ok=True)
-    write_key(new_key, signer, secret, card, new_card, cost)  # what can fail comes before the old key ends
-    _put_aside(home, old.key)
-    for made, name in ((mark_path(new_key), home.mark_path), (new_card, home.card_path), (new_key, home.key_path)):
-        made.rename(name)
+    for leftover in (new_key, mark_path(new_key), new_card):  # from an interrupted attempt; nobody knows that key
+        leftover.unlink(missing_ok=True)
+    # Whatever can fail comes before the old key is retired.
+    write_key(new_key, signer, passphrase, card, new_card, cost)
+    _archive_old_key(home, old_card.key)
+    for source, destination in (
+        (mark_path(new_key), home.mark_path),
+        (new_card, home.card_path),
+        (new_key, home.key_path),
+    ):
+        source.rename(destination)
     sync_folder(home.path)
-    if before is not None:
+    if old_signer is not None:
         with _open_ledger(home) as ledger:
-            ReadingJournal(home.journal_path, ledger, signer.public, unseal=before.unseal).next()
-    return _tell(session, card, home.key_path, home.card_path, old.key, last)
+            ReadingJournal(home.journal_path, ledger, signer.public, unseal=old_signer.unseal).next()
+    return _print_next_steps(session, card, home.key_path, home.card_path, old_card.key, last_id)
 
 
-def _for_readings(session: Session, home: Home, name: str) -> SigningKey | None:
-    """The old key, where readings of sealed records wait here that only it opens; None: none do, or they are given up.
+def _unlock_for_pending_readings(session: Session, home: Home, name: str) -> SigningKey | None:
+    """Return the old key if the journal has readings of sealed records that only it opens, so the new key can log them.
 
-    The new key takes them over.
+    Return None if there are none, or if the person gives them up.
     """
     try:
         with _open_ledger(home) as ledger:
             count = ReadingJournal(home.journal_path, ledger, None).sealed()
-    except HamkorError:  # no store, or a damaged one: the key is to be had all the same
+    except HamkorError:  # A missing or damaged store must not prevent a new key.
         return None
     if not count or not home.key_path.exists():
         return None
-    secret = b""
+    passphrase = b""
     if read_cost(home.key_path) != NO_PASSPHRASE_COST:
         if session.passphrase_fd is None and not sys.stdin.isatty():
             note(_("{count} readings of sealed records wait for the old key, and are lost with it").format(count=count))
             return None
-        what = _("the old key of {name}: {count} readings of sealed records wait for it; Enter gives them up")
-        secret = session.passphrase(what.format(name=name, count=count))
-        if not secret:
+        prompt = _("the old key of {name}: {count} readings of sealed records wait for it; Enter gives them up")
+        passphrase = session.passphrase(prompt.format(name=name, count=count))
+        if not passphrase:
             return None
-    return load_key_file(home.key_path, secret)[0]
+    return load_key_file(home.key_path, passphrase)[0]
 
 
 @contextmanager
@@ -126,79 +131,84 @@ def _open_ledger(home: Home) -> Iterator[Ledger]:
         storage.close()
 
 
-def _of_file(session: Session, old_path: Path, path: Path, *, kdf: str) -> int:
-    old = _card_of(card_path(old_path), old_path)
-    for taken in (path, card_path(path)):
-        if taken.exists():
-            raise KeyFileError("{file} exists already; nothing was changed: choose another name", file=taken)
-    secret = session.passphrase(old.name, new=True)
+def _replace_key_file(session: Session, old_path: Path, path: Path, *, kdf: str) -> int:
+    """Create a new key at `path` for the owner of `old_path`, retire the old one, and print the next steps."""
+    old_card = _load_card(card_path(old_path), old_path)
+    for new_file in (path, card_path(path)):
+        if new_file.exists():
+            raise KeyFileError("{file} exists already; nothing was changed: choose another name", file=new_file)
+    passphrase = session.passphrase(old_card.name, new=True)
     signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
     home = None
-    with suppress(HamkorError):  # without a home there is nothing to look the log up in
+    with suppress(HamkorError):  # without a home, only the mark says where the old log ends
         home = session.home
-    last = _last_signed(home, old.key, mark_path(old_path))
-    card = replace(old, key=signer.public)
-    write_key(path, signer, secret, card, card_path(path), COSTS[kdf])
-    _retire(old_path, old.key)
-    return _tell(session, card, path, card_path(path), old.key, last)
+    last_id = _find_last_signed(home, old_card.key, mark_path(old_path))
+    card = replace(old_card, key=signer.public)
+    write_key(path, signer, passphrase, card, card_path(path), COSTS[kdf])
+    _retire(old_path, old_card.key)
+    return _print_next_steps(session, card, path, card_path(path), old_card.key, last_id)
 
 
-def _card_of(card: Path, key_path: Path) -> Card:
-    """A key's card, or one made from its key file if the card is missing."""
+def _load_card(card: Path, key_path: Path) -> Card:
+    """Return a key's card, or one made from its key file if the card is missing."""
     if card.exists():
         return read_card(card)
     owner = read_owner(key_path)
     return Card(owner.rank, owner.public, owner.name, owner.agency, owner.unit, roles_of(owner.rank, ()))
 
 
-def _put_aside(home: Home, old: PublicKey) -> None:
-    """Keep the old key, mark and card under other names, the mark so that it lets nothing be signed."""
-    aside = home.path / f"node.key.{old.hex()[:12]}"
-    names = (
-        (home.key_path, aside),
-        (home.mark_path, mark_path(aside)),
-        (home.card_path, home.path / f"node.card.{old.hex()[:12]}"),
+def _archive_old_key(home: Home, old_key: PublicKey) -> None:
+    """Rename the old key, mark and card. The mark is retired first, so that the key can sign nothing more."""
+    archived_key = home.path / f"node.key.{old_key.hex()[:12]}"
+    renames = (
+        (home.key_path, archived_key),
+        (home.mark_path, mark_path(archived_key)),
+        (home.card_path, home.path / f"node.card.{old_key.hex()[:12]}"),
     )
-    for _path, kept in names:
-        if kept.exists():
-            raise LocalError("{file} exists already; nothing was changed: choose another name", file=kept)
+    for _path, archived in renames:
+        if archived.exists():
+            raise LocalError("{file} exists already; nothing was changed: choose another name", file=archived)
     if home.key_path.exists():
-        _retire(home.key_path, old)
-    for path, kept in names:
+        _retire(home.key_path, old_key)
+    for path, archived in renames:
         if path.exists():
-            path.rename(kept)
+            path.rename(archived)
 
 
 def _retire(key_path: Path, public: PublicKey) -> None:
-    with suppress(HamkorError):  # a damaged mark lets nothing be signed either
+    """Change a key's mark so that nothing more can be signed with it."""
+    with suppress(HamkorError):  # a damaged mark also prevents signing
         Mark.open(mark_path(key_path), public).retire()
 
 
-def _last_signed(home: Home | None, old: PublicKey, mark: Path) -> bytes | None:
-    """The id of the last entry that the old key has signed, as the mark or the log here knows it: the later one."""
-    found: list[tuple[int, bytes]] = []
+def _find_last_signed(home: Home | None, old_key: PublicKey, mark: Path) -> bytes | None:
+    """Return the id of the old key's last entry, according to its mark or its log here, whichever is later."""
+    candidates: list[tuple[int, bytes]] = []
     with suppress(HamkorError):
-        known = Mark.open(mark, old)
-        if known.seq is not None and known.id is not None:
-            found.append((known.seq, known.id))
+        stored_mark = Mark.open(mark, old_key)
+        if stored_mark.seq is not None and stored_mark.id is not None:
+            candidates.append((stored_mark.seq, stored_mark.id))
     if home is not None:
         with suppress(HamkorError), open_reader(home) as ledger:
-            head = ledger.heads.get(old)
-            found += [(head.size - 1, head.id)] if head.id is not None else []
-    return max(found)[1] if found else None
+            head = ledger.heads.get(old_key)
+            candidates += [(head.size - 1, head.id)] if head.id is not None else []
+    return max(candidates)[1] if candidates else None
 
 
-def _tell(session: Session, card: Card, path: Path, card_file: Path, old: PublicKey, last: bytes | None) -> int:
+def _print_next_steps(
+    session: Session, card: Card, path: Path, card_file: Path, old_key: PublicKey, last_id: bytes | None
+) -> int:
+    """Print where the new key is, and the commands that make it replace the old one. Return the exit status."""
     if card.rank == "agency":
-        end = last.hex() if last is not None else "none"
+        end = last_id.hex() if last_id is not None else "none"
         file = shlex.quote(str(card_file))
         steps = [f"hamkor council propose rekey {card.agency} {file} --last {end} --key ROOT.key"]
     else:
-        end = f"--last {last.hex()}" if last is not None else "--all"
-        signer = f"--key {card.agency}.key"
+        end = f"--last {last_id.hex()}" if last_id is not None else "--all"
+        key_option = f"--key {card.agency}.key"
         steps = [
-            f"hamkor certify {shlex.quote(str(card_file))} {signer}",
-            f"hamkor revoke {old.hex()} {end} --reason replaced {signer}",
+            f"hamkor certify {shlex.quote(str(card_file))} {key_option}",
+            f"hamkor revoke {old_key.hex()} {end} --reason replaced {key_option}",
         ]
     if session.json:
         print_json(
@@ -206,15 +216,15 @@ def _tell(session: Session, card: Card, path: Path, card_file: Path, old: Public
                 "key": card.key,
                 "key_file": str(path),
                 "card": str(card_file),
-                "old": old,
-                "last": last,
+                "old": old_key,
+                "last": last_id,
                 "commands": steps,
             }
         )
         return 0
     say(_("new key of {name}: {file}; the old one signs nothing more").format(name=card.name, file=path))
-    who = _("another agency's council") if card.rank == "agency" else card.agency
-    say(_("for {agency} to run, with its own key file:").format(agency=who))
+    certifier = _("another agency's council") if card.rank == "agency" else card.agency
+    say(_("for {agency} to run, with its own key file:").format(agency=certifier))
     for step in steps:
         say("  " + step)
     if card.rank == "officer":
@@ -224,23 +234,23 @@ def _tell(session: Session, card: Card, path: Path, card_file: Path, old: Public
 
 
 def take_over(session: Session, old_path: Path, path: Path) -> int:
-    """Let the new, certified key seal to itself every secret that the old key opens."""
-    old, (signer, owner) = session.signer(old_path)[0], session.signer(path)
+    """Give the new, certified key every secret that the old key opens, by sealing them to it."""
+    old_signer, (signer, owner) = session.signer(old_path)[0], session.signer(path)
     with session.node() as node:
-        node.ask("prepare", key=signer.public, kind="keys")  # fails early if the key is not certified
-        held, ring = fetch(session.home, node).held, Ring(signer)
-        ring.take(held, Ring(old))
-        drafts = help_out(held, ring, lacks_now(held, ring), system_entropy)
+        send(node, PrepareRequest(key=signer.public, kind="keys"))  # fails early if the key is not certified
+        catalogue, ring = fetch(session.home, node).held, Ring(signer)
+        ring.take(catalogue, Ring(old_signer))
+        drafts = help_out(catalogue, ring, lacks_now(catalogue, ring), system_entropy)
         ids = write(
             node,
             signer,
             path,
             "keys",
-            [(one.kind, one.body, ()) for one in drafts],
-            spaces=[one.space for one in drafts],
+            [(draft.kind, draft.body, ()) for draft in drafts],
+            spaces=[draft.space for draft in drafts],
         )
     if session.json:
-        print_json({"ids": [known.hex() for known in ids]})
+        print_json({"ids": [entry_id.hex() for entry_id in ids]})
     elif ids:
         say(_("the new key of {name} now opens everything that the old one does").format(name=owner.name))
     else:

@@ -1,4 +1,4 @@
-"""`hamkor revoke`: revoke a key: its entries after a chosen one become void."""
+"""`hamkor revoke`: revoke a key. Its entries after a chosen one become void."""
 
 from pathlib import Path
 
@@ -31,7 +31,7 @@ from protocol.entry import EntryId, entry_id
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `revoke`."""
+    """Declare the arguments of `revoke`."""
     runs(parser, revoke, "hamkor revoke tosheva --last 3fa9c1d --reason 'laptop stolen at Denov' --key scc.key")
     parser.add_argument("name", metavar="KEY_OR_NAME")
     one_of = parser.add_mutually_exclusive_group()
@@ -44,52 +44,55 @@ def declare(parser: Parser) -> None:
 
 
 def revoke(session: Session, *, name: str, last: str | None, all_: bool, reason: str, key: Path) -> int:
-    """`revoke`: says what becomes void, asks, signs. Refuses what would change nothing."""
+    """Print what would become void, ask, and sign. A revocation that would change nothing is refused."""
     actor_key = read_owner(key).public
     with open_reader(session.home) as ledger:
         subject = key_named(ledger, name)
-        seq, last_id = _cutoff(ledger, subject, all_=all_, last=last)
+        seq, last_id = _choose_cutoff(ledger, subject, all_=all_, last=last)
         with misuse():
             act = Revoke(subject.key, seq, last_id, reason)
             body = encode_act(act)
-        why = why_not_revoke(ledger, ledger.authority.of(actor_key), act)
-        if why is not None:
-            raise NoEffectError(why)
-        after = with_acts(ledger, [(actor_key, act)])
-        losses, back = [moved_view(ledger, row) for row in moved(ledger, after)], returning_view(ledger, after)
+        refusal = why_not_revoke(ledger, ledger.authority.of(actor_key), act)
+        if refusal is not None:
+            raise NoEffectError(refusal)
+        new_authority = with_acts(ledger, [(actor_key, act)])
+        losses, reinstated = (
+            [moved_view(ledger, row) for row in moved(ledger, new_authority)],
+            returning_view(ledger, new_authority),
+        )
         log = ledger.log(subject.key)
         endorses = log is not None and log.forked_at is not None and last_id is not None and seq >= log.forked_at
     if not session.json:
-        where = _("nothing counts") if last_id is None else _("counts up to entry {seq}").format(seq=seq)
+        extent = _("nothing counts") if last_id is None else _("counts up to entry {seq}").format(seq=seq)
         say(
             _("{name} ({rank}, {agency}), key {key}: {where}").format(
-                name=subject.name, rank=subject.rank, agency=subject.agency, key=subject.key.hex()[:12], where=where
+                name=subject.name, rank=subject.rank, agency=subject.agency, key=subject.key.hex()[:12], where=extent
             )
         )
         if endorses:
             say(_("its log is forked: this endorses the branch of that entry, and the other becomes void"))
         say_moved(losses)
-        say_returning(back)
+        say_returning(reinstated)
     if not confirmed(yes=session.yes):
         note(_("nothing was signed"))
         return 1
     signer, _owner = session.unlock(key, "agency", "admin")
     with session.node() as node:
-        known = session.sign(node, signer, key, "act", [("act", body, ())])[0]
+        act_id = session.sign(node, signer, key, "act", [("act", body, ())])[0]
     if session.json:
         print_json(
             {
-                "id": known,
+                "id": act_id,
                 "subject": subject.key,
                 "seq": seq,
                 "last": last_id,
                 "endorses": endorses,
                 "changes": losses,
-                "would_return": back,
+                "would_return": reinstated,
             }
         )
         return 0
-    say(f"{known.hex()[:12]}  " + _("{name} can no longer write with that key").format(name=subject.name))
+    say(f"{act_id.hex()[:12]}  " + _("{name} can no longer write with that key").format(name=subject.name))
     say(_("That key still opens what was sealed for it: hamkor stolen {key}").format(key=subject.key.hex()[:12]))
     if subject.rank == "node":
         say(_("the node makes a new key (hamkor rekey); then: hamkor certify NEW.card --key {key}").format(key=key))
@@ -99,51 +102,59 @@ def revoke(session: Session, *, name: str, last: str | None, all_: bool, reason:
                 key=key
             )
         )
-    print_delivery(session, WriteResult((known,)))
+    print_delivery(session, WriteResult((act_id,)))
     return 0
 
 
 def key_named(ledger: Ledger, name: str) -> Standing:
-    """The key that is meant; of several with one name, the one that still writes."""
+    """Return the key that has this name or these digits.
+
+    Of several with one name, return the one that is not revoked.
+    """
     return one_standing(ledger.authority, name, prefer_open=True)
 
 
-def _cutoff(ledger: Ledger, subject: Standing, *, last: str | None, all_: bool) -> tuple[int, EntryId | None]:
-    """(seq, id) of the last entry that is to count. Raises UsageError where a fork leaves that open."""
+def _choose_cutoff(ledger: Ledger, subject: Standing, *, last: str | None, all_: bool) -> tuple[int, EntryId | None]:
+    """Return (seq, id) of the last entry that is to count.
+
+    Raises UsageError if the log is forked and none was named.
+    """
     if all_:
         return 0, None
     log = ledger.log(subject.key)
     forked_at = log.forked_at if log is not None else None
     if last:
-        if forked_at is not None and (proved := _entry_in_proof(ledger, subject.key, last)) is not None:
-            return forked_at, proved
+        if forked_at is not None and (fork_entry_id := _find_in_fork_proof(ledger, subject.key, last)) is not None:
+            return forked_at, fork_entry_id
         entry = entry_of(ledger, subject.key, last)
         return entry.seq, entry.id
     if forked_at is not None:
-        below = ledger.ids_at(subject.key, [forked_at - 1])
+        before_fork = ledger.ids_at(subject.key, [forked_at - 1])
         raise UsageError(
             "the log of {name} forks at entry {seq}: say with --last which entry is the last to count: "
-            "{below} (below"
-            " the fork), or one on the branch that is right, of {branches}",
+            "{below} (below the fork), or one on the branch that is right, of {branches}",
             name=subject.name,
             seq=forked_at,
-            below=below[0][1].hex()[:12] if below else "-",
-            branches=", ".join(known.hex()[:12] for known in _branches(ledger, subject.key)),
+            below=before_fork[0][1].hex()[:12] if before_fork else "-",
+            branches=", ".join(branch_id.hex()[:12] for branch_id in _list_branch_entries(ledger, subject.key)),
         )
     return (log.size - 1, log.id) if log is not None and log.size else (0, None)
 
 
-def _branches(ledger: Ledger, key: PublicKey) -> list[EntryId]:
-    """The two entries at the fork, and the last that is held on the branch that the log follows."""
+def _list_branch_entries(ledger: Ledger, key: PublicKey) -> list[EntryId]:
+    """Return the ids of the two entries at the fork, and of the last one on the branch that the log follows."""
     proof = ledger.fork(key)
-    found = [entry_id(*side) for side in (proof.first, proof.second)] if proof is not None else []
+    fork_ids = [entry_id(*side) for side in (proof.first, proof.second)] if proof is not None else []
     log = ledger.log(key)
     tip = ledger.ids_at(key, [log.held - 1]) if log is not None else []
-    return list(dict.fromkeys([*found, *(known for _seq, known in tip)]))
+    return list(dict.fromkeys([*fork_ids, *(tip_id for _seq, tip_id in tip)]))
 
 
-def _entry_in_proof(ledger: Ledger, key: PublicKey, prefix: str) -> EntryId | None:
-    """An entry at the fork that only its proof names."""
+def _find_in_fork_proof(ledger: Ledger, key: PublicKey, prefix: str) -> EntryId | None:
+    """Return the id of one of the two entries in the fork's proof if it begins with `prefix`.
+
+    It may not be stored here.
+    """
     proof = ledger.fork(key)
     sides = [entry_id(*side) for side in (proof.first, proof.second)] if proof is not None else []
-    return next((known for known in sides if known.hex().startswith(prefix.lower())), None)
+    return next((side_id for side_id in sides if side_id.hex().startswith(prefix.lower())), None)

@@ -1,4 +1,4 @@
-"""`hamkor team`: name the agencies of a joint team, for your agency's use of --to."""
+"""`hamkor team`: name the agencies of a joint team. This decides who reads what your agency seals for that team."""
 
 from collections.abc import Mapping
 from pathlib import Path
@@ -13,11 +13,11 @@ from node.client import open_node
 from node.client.sealed_access import fetch, team_words
 from node.text.i18n import _
 from protocol.team import encode_team
-from protocol.team import team as made
+from protocol.team import team as make_team
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `team`."""
+    """Declare the arguments of `team`."""
     runs(parser, team, "hamkor team imt-4 mia scc --key mia.key")
     parser.add_argument("unit")
     parser.add_argument("agency", nargs="+", help=_("all of them; it replaces what your agency said before"))
@@ -28,31 +28,32 @@ def declare(parser: Parser) -> None:
 
 
 def team(session: Session, *, unit: str, agency: list[str], key: Path) -> int:
-    """`team`: sign the list of a team's agencies. It replaces this agency's earlier lists for that team."""
+    """Sign the list of a team's agencies. It replaces this agency's earlier lists for that team."""
     home = session.home
     signer, owner = session.unlock(key, "agency", "admin")
     with open_node(home) as node:
         sealed = fetch(home, node)
-        who = sealed.held.people
-        named = {code: who.member(code) for code in agency}
-        _check(who, named)
-        before = [said.id for said in team_words(sealed, node, signer.public).get(unit, ())]
+        people = sealed.held.people
+        root_keys = {code: people.member(code) for code in agency}
+        _check_members(people, root_keys)
+        earlier_ids = [earlier.id for earlier in team_words(sealed, node, signer.public).get(unit, ())]
         with misuse():
-            body = encode_team(made(unit, [root for root in named.values() if root is not None], before))
+            body = encode_team(make_team(unit, [root for root in root_keys.values() if root is not None], earlier_ids))
         ids = session.sign(node, signer, key, "team", [("team", body, ())])
     if session.json:
         print_json({"ids": ids})
     else:
-        means = _("{id}  when people of {agency} write with --to {unit}, the readers are its people from: {agencies}")
-        say(means.format(id=ids[0].hex()[:10], agency=owner.agency, unit=unit, agencies=", ".join(sorted(named))))
+        message = _("{id}  when people of {agency} write with --to {unit}, the readers are its people from: {agencies}")
+        say(message.format(id=ids[0].hex()[:10], agency=owner.agency, unit=unit, agencies=", ".join(sorted(root_keys))))
     return 0
 
 
-def _check(who: People, named: Mapping[str, object]) -> None:
-    unknown = [code for code, key in named.items() if key is None]
+def _check_members(people: People, root_keys: Mapping[str, object]) -> None:
+    """Raise UsageError if an agency has no root key, because it is not a member of the council."""
+    unknown = [code for code, key in root_keys.items() if key is None]
     if unknown:
         raise UsageError(
             "no member of the council is called {name}; its members are: {names}",
             name=", ".join(unknown),
-            names=", ".join(sorted(who.authority.council.members)),
+            names=", ".join(sorted(people.authority.council.members)),
         )

@@ -12,7 +12,7 @@ from protocol.acts import Unit, encode_act
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `unit`."""
+    """Declare the arguments of `unit`."""
     runs(parser, unit, "hamkor unit imt-4 --title 'Mobile Team 4' --region UZ-SU --region UZ-QA --key mia.key")
     parser.add_argument("unit")
     parser.add_argument("--title", required=True)
@@ -22,7 +22,7 @@ def declare(parser: Parser) -> None:
 
 
 def unit(session: Session, *, unit: str, title: str, region: list[str], key: Path) -> int:
-    """`unit`."""
+    """Sign the act that gives a unit its title and regions."""
     with misuse():
         body = encode_act(Unit(unit, title, tuple(sorted(set(region)))))
     home = session.home
@@ -32,6 +32,6 @@ def unit(session: Session, *, unit: str, title: str, region: list[str], key: Pat
     if session.json:
         print_json({"ids": ids})
     else:
-        covers = _("{id}  unit {unit} covers {regions}")
-        say(covers.format(id=ids[0].hex()[:10], unit=unit, regions=", ".join(region) or _("no region")))
+        message = _("{id}  unit {unit} covers {regions}")
+        say(message.format(id=ids[0].hex()[:10], unit=unit, regions=", ".join(region) or _("no region")))
     return 0

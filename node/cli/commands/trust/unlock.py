@@ -1,4 +1,4 @@
-"""`hamkor unlock`: open your key for a shift: no other command asks for its passphrase."""
+"""`hamkor unlock`: unlock your key for a shift, so that no other command asks for its passphrase."""
 
 import json
 import re
@@ -27,7 +27,7 @@ _SPAN: Final = re.compile(r"([0-9]{1,4})([hm])")
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `unlock`."""
+    """Declare the arguments of `unlock`."""
     runs(parser, unlock, "hamkor unlock --for 8h")
     parser.add_argument("--for", dest="duration", metavar="TIME", help=_("such as 90m; at most 24h (default: 8h)"))
     parser.add_argument("--key", metavar="FILE", type=Path, help=_("your key file (default: HAMKOR_KEY)"))
@@ -35,7 +35,7 @@ def declare(parser: Parser) -> None:
 
 
 def unlock(session: Session, *, duration: str | None) -> int:
-    """`unlock`: ask for the passphrase, and have a process of this account keep the key until the time is over."""
+    """Ask for the passphrase, and start a process of this account that keeps the key until the time is over."""
     for_s = _seconds(duration)
     path = (session.own_key() or session.key[0]).resolve()
     owner = read_owner(path)
@@ -46,28 +46,28 @@ def unlock(session: Session, *, duration: str | None) -> int:
             rank=told(owner.rank),
             name=owner.name,
         )
-    _refuse_shared(session, path, owner)
+    _refuse_shared_account(session, path, owner)
     close_to_others()  # this process has the key for a moment
     signer, _owner = session.open_key(path, f"{owner.name} ({path})")
-    before = opened()
-    if before is not None:
-        before.forget()
-    about = {"path": str(path), "name": owner.name, "agency": owner.agency, "unit": owner.unit, "for_s": for_s}
-    reader = None if is_swapped() else python("node.client.sealed_cache")[0]
-    _start(signer.seed + json.dumps(about | {"reader": reader}).encode())
+    earlier_key = opened()
+    if earlier_key is not None:
+        earlier_key.forget()
+    settings = {"path": str(path), "name": owner.name, "agency": owner.agency, "unit": owner.unit, "for_s": for_s}
+    cache_command = None if is_swapped() else python("node.client.sealed_cache")[0]
+    _start_keeper(signer.seed + json.dumps(settings | {"reader": cache_command}).encode())
     view = opened_view(opened())
     if session.json:
         print_json({"unlocked": view})
     else:
         for label, text in opened_rows(view):
             say(f"{label}: {text}")
-        if reader is None:
+        if cache_command is None:
             note(_("this machine's swap is not encrypted, so each search opens what is sealed for you anew"))
     return 0
 
 
 def opened_view(found: OpenedKey | None) -> dict[str, Any]:
-    """Whose key is open for this account, and until when, as `status` and `unlock` print it; {}: none."""
+    """Describe whose key is unlocked for this account and until when, for `status` and `unlock`; {} if none is."""
     if found is None:
         return {}
     owner = found.owner
@@ -83,26 +83,30 @@ def opened_view(found: OpenedKey | None) -> dict[str, Any]:
 
 
 def opened_rows(view: Mapping[str, Any]) -> list[tuple[str, str]]:
-    """The unlocked key as (label, text) rows."""
-    return [(_("open key"), _says(view)), *((_("WARNING"), _(why)) for why in view["warnings"])] if view else []
+    """Return (label, text) rows for an `opened_view`."""
+    return (
+        [(_("open key"), _describe_unlocked_key(view)), *((_("WARNING"), _(warning)) for warning in view["warnings"])]
+        if view
+        else []
+    )
 
 
-def _says(view: Mapping[str, Any]) -> str:
-    words = _("{name} ({agency}), until {time}; to close it: hamkor lock")
-    return words.format(name=view["name"], agency=view["agency"], time=when(view["until_ms"]))
+def _describe_unlocked_key(view: Mapping[str, Any]) -> str:
+    message = _("{name} ({agency}), until {time}; to close it: hamkor lock")
+    return message.format(name=view["name"], agency=view["agency"], time=when(view["until_ms"]))
 
 
-def _seconds(words: str | None) -> int:
-    """A span such as 8h or 90m."""
-    found = _SPAN.fullmatch(words) if words is not None else None
-    seconds = SHIFT_S if found is None else int(found[1]) * (3600 if found[2] == "h" else 60)
-    if (words is not None and found is None) or not 0 < seconds <= _FOR_S_MAX:
+def _seconds(duration: str | None) -> int:
+    """Parse a duration such as "8h" or "90m" into seconds; None means one shift. Raises UsageError beyond 24 hours."""
+    match = _SPAN.fullmatch(duration) if duration is not None else None
+    seconds = SHIFT_S if match is None else int(match[1]) * (3600 if match[2] == "h" else 60)
+    if (duration is not None and match is None) or not 0 < seconds <= _FOR_S_MAX:
         raise UsageError("a key is open for up to 24 hours: --for 8h, --for 90m")
     return seconds
 
 
-def _refuse_shared(session: Session, path: Path, owner: KeyOwner) -> None:
-    """Raise KeyFileError where another officer uses this account: they would write and read in this one's name."""
+def _refuse_shared_account(session: Session, path: Path, owner: KeyOwner) -> None:
+    """Raise KeyFileError if another officer uses this account, because they could write and read in this one's name."""
     if (other := other_officer(session, path, owner)) is not None:
         raise KeyFileError(
             "the key of {other} is on this account, too ({file}). While one of you had a key open, the other "
@@ -112,8 +116,8 @@ def _refuse_shared(session: Session, path: Path, owner: KeyOwner) -> None:
         )
 
 
-def _start(secret: bytes) -> None:
-    """Start the process that keeps the key; it has it when this returns. Raises KeyFileError."""
+def _start_keeper(secret: bytes) -> None:
+    """Start the process that keeps the key, and return once it has the key. Raises KeyFileError if it fails."""
     command, environment = python("keys.keeper")
     with subprocess.Popen(
         command,
@@ -124,8 +128,8 @@ def _start(secret: bytes) -> None:
         stderr=subprocess.DEVNULL,
         start_new_session=True,
     ) as process:
-        said, _errors = process.communicate(secret)
-    answer = json.loads(said or b"{}")
+        output, _errors = process.communicate(secret)
+    answer = json.loads(output or b"{}")
     if "public" not in answer:
         raise KeyFileError(
             "the key cannot be kept open: {why}", why=str(answer.get("error") or told("its process ended at once"))
