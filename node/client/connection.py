@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from time import sleep
-from typing import TYPE_CHECKING, Final, Protocol
+from typing import TYPE_CHECKING, Final, Protocol, cast
 
 from keys.errors import BusyError, HomeInUseError
 from keys.signing import PublicKey, Signature
@@ -17,6 +17,7 @@ from keys.translatable import told
 from node.api.errors import not_understood, raised
 from node.api.framing import REQUEST_BYTES_MAX, MessageReader, framed
 from node.api.incomplete import Coverage
+from node.api.request import as_value, send
 from node.home import Home, open_home
 from node.home.layout import CONNECT_WAIT_S, is_alive, is_closed, socket_address
 from node.system.clock import mono_ns
@@ -24,6 +25,7 @@ from protocol.codec import Value
 from protocol.ids import EntryId
 
 if TYPE_CHECKING:
+    from node.api.calls.readings import ConsultRequest
     from node.requests.audit_log.journal import Noted
     from protocol.frame import Run
 
@@ -160,25 +162,23 @@ class _ReadingsAt:
     def add(self, notes: "Sequence[Noted]") -> None:
         """Durable when this returns. The node says when it is, and who asks."""
         with open_node(open_home(self._path)) as node:
-            node.ask("consult", **_consult_arguments(notes))
+            send(node, _consult_request(notes))
 
     def to_sign(self, notes: "Sequence[Noted]", officer: PublicKey) -> dict[str, Value]:
         """Ask that node for the statement that the officer must sign."""
         node = self._asked.enter_context(open_node(open_home(self._path)))
-        answer = node.ask("consult", **_consult_arguments(notes), officer=officer, sign=True)
-        given = answer.get("to_sign") if isinstance(answer, dict) else None
-        if not isinstance(given, dict):
+        answer = send(node, _consult_request(notes, officer))
+        if not isinstance(answer, dict) or "to_sign" not in answer:
             raise not_understood()
         self._node = node
-        return given
+        return cast("dict[str, Value]", answer["to_sign"])
 
     def signed(self, time_ms: int, signature: Signature) -> Value:
         """Send the signature, so that the node logs the reading. Returns the reading as it was signed."""
+        from node.api.calls.readings import SignedRequest  # imported late: only `as-of` needs it
+
         with self._asked:
-            answer = self._node.ask("signed", time_ms=time_ms, signature=signature)
-        if not isinstance(answer, dict):
-            raise not_understood()
-        return answer["read"]
+            return as_value(send(self._node, SignedRequest(time_ms=time_ms, signature=signature))["read"])
 
     def close(self) -> None:
         """Nobody signs any more."""
@@ -194,19 +194,25 @@ class _ReadingsAt:
 
     def marks(self, records: Collection[EntryId]) -> Mapping[EntryId, str]:
         """The current marks of those that are marked, so that asking for the past cannot bypass a later mark."""
+        from node.api.calls.records import MarksRequest  # imported late: only `as-of` needs it
+
         ids = sorted(records)
-        asked: list[Value] = list(ids)
         with open_node(open_home(self._path)) as node:
-            marks = node.ask("marks", records=asked) if ids else []
-        if not isinstance(marks, list) or len(marks) != len(ids):
+            marks = send(node, MarksRequest(records=ids)) if ids else []
+        if len(marks) != len(ids):
             raise not_understood()
         return {known: str(mark) for known, mark in zip(ids, marks, strict=True) if mark}
 
 
-def _consult_arguments(notes: "Sequence[Noted]") -> dict[str, Value]:
-    """The arguments of the request "consult" for one command's readings."""
-    records: list[Value] = [record for note in notes for record in note.read.records]
-    return {"records": records, "searched": not records, "why": notes[0].read.why, "command": notes[0].read.command}
+def _consult_request(notes: "Sequence[Noted]", signer: PublicKey | None = None) -> "ConsultRequest":
+    """Return the request that logs one command's readings. With `signer`, the node first asks for their signature."""
+    from node.api.calls.readings import ConsultRequest  # imported late: only `as-of` needs it
+
+    records = [record for note in notes for record in note.read.records]
+    why, command = notes[0].read.why, notes[0].read.command
+    return ConsultRequest(
+        records=records, searched=not records, why=why, command=command, officer=signer, sign=signer is not None
+    )
 
 
 @contextmanager

@@ -30,8 +30,11 @@ from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Arrived
 from ledger.entries.rows import Kept
 from node.api.arguments import Request
+from node.api.calls.members import TeamsRequest
+from node.api.calls.sealed import ActsRequest, LogPosition, SealedRequest
 from node.api.errors import not_understood
 from node.api.masking import content_rows, entry_id_of
+from node.api.request import send
 from node.client.connection import Node
 from node.home import Home
 from node.requests.handlers.router import Desk
@@ -225,7 +228,7 @@ def fetch_people(charter: Charter, node: Node) -> People:
 def team_words(sealed: Sealed, node: Node, key: PublicKey) -> dict[str, list[TeamEntry]]:
     """The definitions of joint teams by this key's agency, by unit, with their signatures verified."""
     who = sealed.held.people
-    match node.ask("teams"):
+    match send(node, TeamsRequest()):
         case {"signed": rows}:
             counting = counting_entries(sealed, rows)
         case _:
@@ -233,13 +236,13 @@ def team_words(sealed: Sealed, node: Node, key: PublicKey) -> dict[str, list[Tea
     return {unit: said for (agency, unit), said in words(who, counting).items() if agency == who.agency(key)}
 
 
-def counting_entries(sealed: Sealed, rows: Value) -> list[Entry]:
+def counting_entries(sealed: Sealed, rows: object) -> list[Entry]:
     """Those of a node's rows of header, signature and body that their authors signed, and that count."""
     if not isinstance(rows, list):
         raise not_understood()
     return [
         entry
-        for entry in (_entry(row) for row in rows if isinstance(row, list))
+        for entry in _parse_entries(rows)
         if _is_signed(entry, sealed.charter.network_id)
         and (standing := sealed.held.people.authority.of(entry.key)) is not None
         and standing.counts(entry.seq)
@@ -249,11 +252,11 @@ def counting_entries(sealed: Sealed, rows: Value) -> list[Entry]:
 def _acts(node: Node) -> tuple[list[Entry], dict[PublicKey, int]]:
     """The node's acts, and the logs that it says are forked. A false fork can only remove readers."""
     found: list[Entry] = []
-    after: Value = None
+    after: LogPosition | None = None
     while True:
-        match node.ask("acts", after=after):
+        match send(node, ActsRequest(after=after)):
             case {"rows": list() as rows, "after": after, "forks": list() as forks}:
-                found += [_entry(row) for row in rows if isinstance(row, list)]
+                found += _parse_entries(rows)
                 if after is None:
                     pairs = cast("list[tuple[bytes, int]]", forks)
                     return [act for act in found if act.kind == "act"], {PublicKey(key): seq for key, seq in pairs}
@@ -270,15 +273,15 @@ def _rows(
     but: compartments whose `sealed` entries need not be sent; the caller may add to it on the way.
     """
     wanted = sorted(only or ())
-    cursor: Value = start
-    while isinstance(cursor, int):
+    cursor: int | None = start
+    while cursor is not None:
         rest = wanted[bisect_left(wanted, cursor) :]
         until = rest[ITEMS_MAX - 1] if len(rest) > ITEMS_MAX else SEQ_MAX  # the others fit into no one request
-        asked: dict[str, Value] = {} if only is None else {"only": [*rest[:ITEMS_MAX]]}
-        match node.ask("sealed", cursor=cursor, but=[*but], **asked):
-            case {"rows": list() as rows, "cursor": None | int() as cursor, **more}:
-                if isinstance(places := more.get("places"), list):
-                    named += [_entry(row) for row in places if isinstance(row, list)]
+        page = send(node, SealedRequest(cursor=cursor, but=but, only=None if only is None else rest[:ITEMS_MAX]))
+        match page:
+            case {"rows": list() as rows, "cursor": None | int() as cursor}:
+                if isinstance(places := page.get("places"), list):
+                    named += _parse_entries(places)
                 for row in rows:
                     match row:
                         case [int() as arrival, bool() as disputed, *entry]:
@@ -292,7 +295,11 @@ def _rows(
             cursor = until + 1
 
 
-def _entry(row: list[Value]) -> Entry:
+def _parse_entries(rows: Iterable[object]) -> list[Entry]:
+    return [_entry(row) for row in rows if isinstance(row, list)]
+
+
+def _entry(row: Sequence[object]) -> Entry:
     match row:
         case [bytes() as header, bytes() as signature, None | bytes() as body]:
             return open_header(header, Signature(signature), body)

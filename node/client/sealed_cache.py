@@ -28,9 +28,11 @@ from keys.errors import HamkorError, LocalError
 from keys.locked_memory import close_to_others
 from keys.signing import SigningKey
 from keys.unlocked_key import opened
+from node.api.calls.sealed import SealedStateRequest, UnreadForRequest
 from node.api.errors import not_understood
 from node.api.framing import framed, read_message
-from node.api.masking import content_rows, entry_id_of, record_id_of, take_counted
+from node.api.masking import entry_id_of, record_id_of, take_counted
+from node.api.request import send
 from node.client.connection import Node, running_node
 from node.client.sealed_access import Mine, fetch, fetch_more
 from node.home import Home, open_home
@@ -56,30 +58,26 @@ class KeptEntries:
 
     def __init__(self, home: Home, node: Node, key: SigningKey) -> None:
         self._home, self._node, self._key = home, node, key
-        self._basis = _state(node)[0]
-        self._progress: Value = None
+        self._basis = send(node, SealedStateRequest())["basis"]
+        self._progress: list[int] | None = None
         self._arrivals = frozenset[int]()
         self._mine: Mine | None = None
         self._for_key = frozenset[EntryId]()
         self._owes_keys = False
 
-    def check(self) -> Value:
+    def check(self) -> list[int]:
         """How far the node has come with its sealed entries. Raises OutdatedError if it has begun anew."""
-        basis, progress = _state(self._node)
-        if basis != self._basis:
+        state = send(self._node, SealedStateRequest())
+        if state["basis"] != self._basis:
             raise OutdatedError("what is kept is out of date")
-        return progress
+        return state["progress"]
 
     def follow(self) -> None:
         """Open what has come since. Cost: one request where nothing has; else that, and 1 us for each that is kept."""
         progress = self.check()
         if progress == self._progress:
             return
-        match self._node.ask("unread_for", key=self._key.public):
-            case {"arrivals": list() as listed}:
-                arrivals = frozenset(cast("list[int]", listed))
-            case _:
-                raise not_understood()
+        arrivals = frozenset(send(self._node, UnreadForRequest(key=self._key.public))["arrivals"])
         if self._mine is None or not arrivals >= self._arrivals:  # the node has got keys, and answers for some itself
             mine = fetch(self._home, self._node, sorted(arrivals)).open(self._key)
         else:
@@ -101,18 +99,10 @@ class KeptEntries:
         both = mine.joined(request, plain, asked, partial(_in_plain, caller))
         if take_counted(both):
             return {}
-        own = [row for row in content_rows(str(request["op"]), both) if mine.opened.ledger.opened(entry_id_of(row))]
+        own = mine.own_rows(request, both)
         marked = {record_id_of(row) for row in own if row["marked"]}
         arrivals = [item.arrival for item in mine.sealed.entries if item.entry.id in marked] if marked else []
         return {"answer": both, "own": [entry_id_of(row) for row in own], "marked": [*arrivals]}
-
-
-def _state(node: Node) -> tuple[Value, Value]:
-    match node.ask("sealed_state"):
-        case {"basis": basis, "progress": progress}:
-            return basis, progress
-        case _:
-            raise not_understood()
 
 
 def _in_plain(caller: BufferedRWPair, records: Collection[bytes], _marked: object) -> InPlain:

@@ -9,14 +9,15 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
-from typing import cast
 
 from keys.entropy import system_entropy
 from keys.errors import BusyError, KeyFileError, MarkError
 from keys.mark import Mark, mark_path
 from keys.signing import PublicKey, SigningKey
 from keys.translatable import told
+from node.api.calls.writing import PrepareRequest
 from node.api.errors import not_understood
+from node.api.request import as_value, send
 from node.api.submit import BATCH_MAX, batch_size, naming, pending_runs, refuse_other_network, remember, salted
 from node.client.connection import Node
 from node.system.clock import wall_ms
@@ -152,8 +153,8 @@ class _Prepared:
 
 def _prepare(node: Node, key: PublicKey, kind: str, can: Sequence[str] = ()) -> _Prepared:
     now_ms = wall_ms()
-    prepared = node.ask("prepare", key=key, kind=kind, now_ms=now_ms, can=list(can))
-    match prepared:
+    prepared = send(node, PrepareRequest(key=key, kind=kind, now_ms=now_ms, can=can))
+    match prepared:  # nothing is signed for a position that is not well formed
         case {
             "seq": int() as seq,
             "prev": None | bytes() as prev,
@@ -161,12 +162,11 @@ def _prepare(node: Node, key: PublicKey, kind: str, can: Sequence[str] = ()) -> 
             "time_ms_min": int() as time_ms,
             "acts": list() as acts,
             "whole": bool() as whole,
-            **more,
         }:
             place = Place(key, seq, EntryId(prev) if prev is not None else None)
             named = tuple(EntryId(act) for act in acts if isinstance(act, bytes))
-            against = cast("Value", more.get("clock"))
-            awaited = str(more.get("awaited") or "")
+            against = as_value(prepared.get("clock"))
+            awaited = prepared.get("awaited") or ""
             return _Prepared(place, NetworkId(network_id), time_ms, named, whole, now_ms, against, awaited)
         case _:
             raise not_understood()

@@ -12,6 +12,7 @@ from typing import Final, cast
 from keys.unlocked_key import OpenedKey
 from node.api.framing import framed, read_message
 from node.api.masking import content_rows, entry_id_of, hide_or_collect
+from node.api.request import as_value
 from node.app.core.session import Session
 from node.app.reading.purpose import same_in_plain
 from node.client import Node
@@ -48,7 +49,7 @@ def _ask_keeper(
             stream.sendall(asked)
             while "same" in (said := read_message(told.read)):
                 rows = same_in_plain(session, node, request, cast("list[bytes]", said["same"]))
-                stream.sendall(framed({"rows": [*rows]}))
+                stream.sendall(framed({"rows": as_value(rows)}))
             return said
     return {}
 

@@ -9,7 +9,7 @@ refuses.
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from keys.errors import UsageError
 from keys.keyfile import read_owner
@@ -17,6 +17,7 @@ from keys.signing import SigningKey
 from keys.translatable import told
 from node.api.errors import not_understood
 from node.api.masking import content_rows, record_id_of
+from node.api.request import Answer, NodeRequest, Purpose, as_value, send
 from node.api.table import REQUESTS, RUNNING
 from node.app.core.interaction import ask_text, can_ask, current_prompter, notify
 from node.app.core.session import Session
@@ -25,6 +26,9 @@ from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.codec import Value
 from protocol.ids import EntryId
+
+if TYPE_CHECKING:
+    from node.api.calls.seizures import SameSeizureRow
 
 _ASK_AT_ONCE: Final = 4000  # records in one request
 
@@ -35,6 +39,11 @@ def ask(session: Session, node: Node, op: str, fields: Mapping[str, Value]) -> V
     if signer is None:
         return node.ask(op, **fields)
     return _sign_for_answer(node, signer, op, fields, node.ask(op, **fields, officer=signer.public, sign=True))
+
+
+def send_signed(session: Session, node: Node, request: NodeRequest[Answer]) -> Answer:
+    """Send a typed request as `ask` does: the officer signs the reading of any marked records in the answer."""
+    return request.answer_from(ask(session, node, request.op, request.fields()))
 
 
 def follow(session: Session, node: Node, op: str, fields: Mapping[str, Value]) -> Iterator[Value]:
@@ -58,20 +67,21 @@ def _sign_for_answer(node: Node, signer: SigningKey, op: str, fields: Mapping[st
     given = answer.get("to_sign") if isinstance(answer, dict) else None
     if given is None or not isinstance(answer, dict):
         return answer
+    from node.api.calls.readings import SignedRequest
     from node.api.signed_reading import check_read, sign_reading  # not above: few answers have marked records
 
-    found = node.ask("signed", **sign_reading(signer, given, str(fields["command"]), str(fields["why"])))
-    match found:
+    found = sign_reading(signer, given, str(fields["command"]), str(fields["why"]))
+    match send(node, SignedRequest.parse(found)):
         case {"answer": released, "read": read}:
             rows = content_rows(op, released)
             shown = {record_id_of(row) for row in rows if row["marked"] and not row.get("masked")}
             named = fields.get("records")  # of "consult"
             shown |= {EntryId(one) for one in named if isinstance(one, bytes)} if isinstance(named, list) else set()
-            check_read(given, read, None if op == "stats" else shown)
+            check_read(given, as_value(read), None if op == "stats" else shown)
         case _:
             raise not_understood()
     beside = {name: value for name, value in answer.items() if name not in ("to_sign", "cursor")}
-    return {**released, **beside} if isinstance(released, dict) else released
+    return {**released, **beside} if isinstance(released, dict) else as_value(released)
 
 
 def read_one(session: Session, node: Node, op: str, **fields: Value) -> Value:
@@ -87,15 +97,15 @@ def read_one(session: Session, node: Node, op: str, **fields: Value) -> Value:
 
 def same_in_plain(
     session: Session, node: Node, request: Mapping[str, Value], records: Collection[bytes]
-) -> list[dict[str, Value]]:
+) -> "list[SameSeizureRow]":
     """The node's plain reports of the same events as these sealed ones, using the request's purpose."""
-    said = {name: request[name] for name in ("why", "command") if name in request}
+    from node.api.calls.seizures import SameRequest  # imported late: only statistics need it
+
+    purpose: Purpose = {name: request[name] for name in ("why", "command") if name in request}
     try:
-        found = ask(session, node, "same", {"records": [*sorted(records)], **said})
-    except UsageError:  # a node that was not started again since the upgrade
+        return send_signed(session, node, SameRequest(records=sorted(records), **purpose))["rows"]
+    except UsageError:  # the node has not been restarted since the upgrade that added this request
         return []
-    rows = found.get("rows") if isinstance(found, dict) else None
-    return [row for row in rows if isinstance(row, dict)] if isinstance(rows, list) else []
 
 
 def consult(session: Session, records: Iterable[bytes], mark: str = "") -> bool:
@@ -103,12 +113,14 @@ def consult(session: Session, records: Iterable[bytes], mark: str = "") -> bool:
 
     False, with nothing written, where no purpose was given; with `mark` it is asked for then. Durable when it returns.
     """
+    from node.api.calls.readings import ConsultRequest  # imported late: few commands need it
+
     purpose = session.purpose(asked(mark) if mark and not session.purpose() else None)
     ids = sorted(set(records))
     if purpose and ids:
         with session.node() as node:
             for start in range(0, len(ids), _ASK_AT_ONCE):
-                ask(session, node, "consult", {"records": [*ids[start : start + _ASK_AT_ONCE]], **purpose})
+                send_signed(session, node, ConsultRequest(records=ids[start : start + _ASK_AT_ONCE], **purpose))
     return bool(purpose)
 
 
@@ -141,7 +153,7 @@ def asked(mark: str) -> str:
     )
 
 
-def to_write(session: Session) -> dict[str, Value]:
+def to_write(session: Session) -> Purpose:
     """The purpose for reading a record in order to write a step: the user's own, or else a default."""
     return session.purpose() or session.purpose(_("to write the next step on it"))
 

@@ -5,7 +5,9 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any
 
 from keys.errors import UsageError
+from node.api.calls.sealed import UnreadForAnswer, UnreadForRequest
 from node.api.errors import not_understood
+from node.api.request import send
 from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
 from node.app.reading.cache_client import kept_answer
@@ -67,7 +69,7 @@ class ReadingNode:
         if session.own_key() is None:
             return answer, None
         if (officer := officer_of(session)) is not None and not session.memory.opened:
-            if not officer_facts(session, node).get("arrivals"):
+            if not officer_facts(session, node)["arrivals"]:
                 return answer, None
             if (kept := kept_answer(session, node, officer[0], request, answer)) is not None:
                 return kept
@@ -79,7 +81,7 @@ class ReadingNode:
         """Whether a key that is at hand may open sealed comments on the plain record in an answer."""
         if op not in ("show", "history") or answer.get("masked") or answer.get("sealed"):
             return False
-        return bool(officer_facts(self._session, self._node).get("arrivals")) and reader(self._session) is not None
+        return bool(officer_facts(self._session, self._node)["arrivals"]) and reader(self._session) is not None
 
     def submit(self, run: "Run") -> Value:
         """See `Node.submit`."""
@@ -110,8 +112,10 @@ def open_reading(session: Session) -> Iterator[ReadingNode]:
 
 def agency_titles(node: Node) -> dict[str, str]:
     """The title of each agency, by its code; none from a node that still runs the program before an upgrade."""
+    from node.api.calls.members import AgenciesRequest  # imported late: few commands need it
+
     try:
-        return {code: str(title) for code, title in answer_map(node.ask("agencies")).items()}
+        return send(node, AgenciesRequest())
     except UsageError:
         return {}
 
@@ -121,10 +125,12 @@ def fit_text(hit: Mapping[str, Any]) -> str:
     return _("matches «{words}»").format(words=" ".join(hit["fits"]))
 
 
-def officer_facts(session: Session, node: Node) -> dict[str, Any]:
+def officer_facts(session: Session, node: Node) -> UnreadForAnswer:
     """What the node knows without the officer's key: an entry for them, the keys they await, changes of their lists."""
     officer = officer_of(session)
-    return {} if officer is None else answer_map(node.ask("unread_for", key=officer[1].public, brief=True))
+    if officer is None:
+        return {"arrivals": []}
+    return send(node, UnreadForRequest(key=officer[1].public, brief=True))
 
 
 def add_awaited(session: Session, node: Node, answer: dict[str, Any]) -> None:

@@ -15,7 +15,9 @@ from ledger.compartments.encryption import NoWriterError, prepare, prepare_any
 from ledger.compartments.key_repair import Draft as SpacedDraft
 from ledger.compartments.lists import members_of
 from ledger.compartments.ring import Ring
+from node.api.calls.sealed import UnreadForRequest
 from node.api.masking import entry_id_of, hide_or_collect, take_counted
+from node.api.request import send
 from node.api.signed_reading import check_purpose
 from node.app.core.input_errors import misuse
 from node.app.core.interaction import can_ask, current_prompter, notify
@@ -163,11 +165,10 @@ def _open_own(session: Session, node: Node, only: EntryId | None) -> Mine | None
     if path is None or not (path.exists() or session.key_option is not None):
         return None
     owner = read_owner(path)
-    found = node.ask("unread_for", key=owner.public) if owner.rank == "officer" else None
-    arrivals = found.get("arrivals") if isinstance(found, dict) else None
-    if not isinstance(arrivals, list) or not arrivals:
+    arrivals = send(node, UnreadForRequest(key=owner.public))["arrivals"] if owner.rank == "officer" else []
+    if not arrivals:
         return None
-    mine = open_mine(session, fetch(session.home, node, cast("list[int]", arrivals)), only)
+    mine = open_mine(session, fetch(session.home, node, arrivals), only)
     if mine is not None:
         if only is not None and only not in mine.opened.records.items and mine.reads(only):
             text = _("you may read this, but its key has not arrived. It comes when another reader's program is online")

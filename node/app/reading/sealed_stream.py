@@ -4,11 +4,13 @@ The key must be unlocked (`hamkor unlock`) or its passphrase given: a stream nev
 """
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
-from typing import Any, cast
+from typing import cast
 
 from keys.signing import SigningKey
 from ledger.compartments.ring import Ring
 from node.api.arguments import LIMIT_MAX
+from node.api.calls.sealed import UnreadForRequest
+from node.api.request import send
 from node.app.core.session import Session
 from node.app.reading.sealed import note_or_hide
 from node.client import Node
@@ -50,7 +52,7 @@ class _Own:
             self._take(self._unread() - set(arrivals))
         before = self._take(arrivals)
         answer = self._answer({**self._asked, "op": "find", "after": before - 1, "limit": LIMIT_MAX, "why": "own"})
-        rows = [{**hit, "sealed": True} for hit in reversed(cast("list[dict[str, Any]]", answer["hits"]))]
+        rows = [{**hit, "sealed": True} for hit in reversed(cast("list[dict[str, Value]]", answer["hits"]))]
         yield from self._disclose(rows)
 
     def entry(self, row: dict[str, Value], arrival: int) -> Value:
@@ -59,8 +61,8 @@ class _Own:
             return row
         self._take([arrival])
         found = self._answer({"op": "entries", "ids": [row["id"]]})
-        both = joined({"op": "log"}, {"entries": [row]}, {"answer": found})
-        return next(self._disclose(cast("dict[str, Any]", both)["entries"]))
+        log_page = joined({"op": "log"}, {"entries": [row]}, {"answer": found})
+        return next(self._disclose(cast("dict[str, list[dict[str, Value]]]", log_page)["entries"]))
 
     def _disclose(self, rows: list[dict[str, Value]]) -> Iterator[Value]:
         if self._mine is not None:
@@ -75,9 +77,7 @@ class _Own:
 
     def _unread(self) -> set[int]:
         """The arrivals of entries that the node cannot read, and this key may."""
-        answer = self._node.ask("unread_for", key=self._signer.public)
-        arrivals = answer.get("arrivals") if isinstance(answer, dict) else None
-        return {one for one in arrivals if isinstance(one, int)} if isinstance(arrivals, list) else set()
+        return set(send(self._node, UnreadForRequest(key=self._signer.public))["arrivals"])
 
     def _take(self, arrivals: Collection[int]) -> int:
         """Open these, too; returns how many were open before."""

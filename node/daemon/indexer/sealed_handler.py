@@ -5,17 +5,20 @@ The two use a private socket pair, over which the daemon first sends the node's 
 """
 
 import socket
+from collections.abc import Iterable, Mapping
 from select import select
 from typing import Final
 
 from keys.entropy import system_entropy
 from keys.errors import HamkorError
 from keys.signing import PublicKey, SigningKey
+from ledger.compartments.key_repair import Draft
 from ledger.entries.eraser import ErasedText
 from ledger.entries.follower import Follower
 from ledger.search.index import Index
 from node.api.errors import error_value, not_understood
 from node.api.framing import framed, read_message
+from node.api.request import as_value
 from node.requests.sealed.hit_desk import HitDesk
 from node.requests.sealed.reader import SealedReader
 from node.system.clock import now
@@ -54,11 +57,11 @@ class Answering:
             number, question = asked.get("number"), asked.get("question")
             try:
                 answer = self._answer(question if isinstance(question, dict) else {})
-                self._stream.sendall(framed({"number": number, "answer": answer}))
+                self._stream.sendall(framed({"number": number, "answer": as_value(answer)}))
             except HamkorError as error:
                 self._stream.sendall(framed({"number": number, "error": error_value(error)}))
 
-    def _answer(self, question: dict[str, Value]) -> dict[str, Value]:
+    def _answer(self, question: dict[str, Value]) -> Mapping[str, object]:
         until_ns = now().mono_ns + _FOLLOW_NS
         while self.follow() and now().mono_ns < until_ns:
             continue
@@ -78,10 +81,10 @@ class Answering:
                 return self._reader.status()
             case {"op": "help"}:
                 drafts, again_ms = self._reader.help(now().mono_ns // 1_000_000, system_entropy)
-                return {"drafts": [[one.kind, one.space, one.body] for one in drafts], "again_ms": again_ms}
+                return {"drafts": _draft_rows(drafts), "again_ms": again_ms}
             case {"op": "desk"}:
                 drafts, again_ms = self._hits.work(now().wall_ms, now().mono_ns // 1_000_000, system_entropy)
-                return {"drafts": [[one.kind, one.space, one.body] for one in drafts], "again_ms": again_ms}
+                return {"drafts": _draft_rows(drafts), "again_ms": again_ms}
             case {"op": "hits", "request": dict() as request}:
                 return self._hits.answer(request, now().wall_ms)
             case {
@@ -93,8 +96,12 @@ class Answering:
             }:
                 named = [EntryId(one) for one in refs if isinstance(one, bytes)]
                 entries = self._reader.seal(Space(space), kind, body, system_entropy, named)
-                return {"drafts": [[one.kind, one.space, one.body] for one in entries]}
+                return {"drafts": _draft_rows(entries)}
             case {"op": "read", "question": dict() | None as asked}:
                 return self._reader.answer(asked)
             case _:
                 raise not_understood()
+
+
+def _draft_rows(drafts: Iterable[Draft]) -> list[Value]:
+    return [[draft.kind, draft.space, draft.body] for draft in drafts]

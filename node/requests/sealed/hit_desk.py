@@ -7,6 +7,7 @@
 All of it is in memory, and is made again from the entries after a start, an erasure or a change of people.
 """
 
+from collections.abc import Mapping
 from itertools import groupby, islice
 from typing import NamedTuple
 
@@ -26,7 +27,6 @@ from node.api.arguments import Request
 from node.requests.sealed.hit_rows import hits_view
 from node.requests.sealed.reader import Reach, SealedReader
 from node.requests.views.reader_names import spaces_for
-from protocol.codec import Value
 from protocol.compartment import hit_definition, is_for_hits
 from protocol.hit import HIT_KINDS, encode_hit, kind_of
 from protocol.sealed_body import contents
@@ -68,7 +68,7 @@ class HitDesk:
             return DeskWork([], wait_ms or clerk.next_ms(now_ms) - now_ms)
         return DeskWork(_sealed(reach, letters, entropy), 0)
 
-    def answer(self, request: Request, now_ms: int) -> dict[str, Value]:
+    def answer(self, request: Request, now_ms: int) -> Mapping[str, object]:
         """The answer to "hits": see `hits_view`; {} where the agency has no desk.
 
         If the officer's "key" opens more than this node does, it has only "arrivals": of all that this key must open.
@@ -81,7 +81,7 @@ class HitDesk:
         if desk is None:
             return {}
         if officer is not None and (arrivals := self._for_own_key(reach, desk, officer)):
-            return {"arrivals": [*arrivals]}
+            return {"arrivals": arrivals}
         clerk = self._follow(reach)
         if clerk is None or clerk.papers.desk != desk:
             return {"arrivals": []}

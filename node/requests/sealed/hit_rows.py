@@ -3,7 +3,7 @@
 from collections import defaultdict
 from collections.abc import Iterable
 from contextlib import suppress
-from typing import Final
+from typing import Final, cast
 
 from keys.errors import UsageError
 from keys.signing import PublicKey
@@ -11,8 +11,9 @@ from ledger.hits.clerk import Clerk
 from ledger.hits.forms import read_selector
 from ledger.hits.papers import OwnTarget, Papers
 from ledger.hits.standing import TargetStanding, standing_of, standings
-from ledger.records.view import author_view
 from node.api.arguments import Request, ids_in
+from node.api.calls.hits import HitAgencyRow, HitApprovalRow, HitAskerRow, HitsAnswer, HitTargetRow
+from node.requests.views.rows import author_row
 from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.hit import Selector
@@ -46,15 +47,16 @@ def hits_view(clerk: Clerk, key: PublicKey, request: Request, now_ms: int) -> di
     found.sort(key=_last_ms)
     limit = request.get("limit")
     shown = found[max(0, len(found) - (limit if type(limit) is int else _LIMIT)) :]
-    return {
+    answer: HitsAnswer = {
         "rows": [_row(papers, one) for one in shown],
         "total": len(found),
         "at_desk": at_desk,
         "now_ms": now_ms,
         "more": sum(more for readers, (_, more) in papers.overflow.items() if not mine.isdisjoint(readers)),
         "waiting": _waiting(clerk, key, now_ms) if at_desk else [],
-        "no_desk": [*sorted(papers.who.authority.council.members.keys() - papers.desks.keys())],
+        "no_desk": sorted(papers.who.authority.council.members.keys() - papers.desks.keys()),
     }
+    return cast("dict[str, Value]", answer)
 
 
 def _last_ms(one: TargetStanding) -> int:
@@ -76,9 +78,9 @@ def _with_words(found: Iterable[TargetStanding], words: str) -> list[TargetStand
     ]
 
 
-def _row(papers: Papers, one: TargetStanding) -> Value:
+def _row(papers: Papers, one: TargetStanding) -> HitTargetRow:
     target, body = one.target, one.target.body
-    answers: list[Value] = [
+    answers: list[HitAgencyRow] = [
         {
             "agency": agency,
             "own": agency == papers.agency,
@@ -93,20 +95,23 @@ def _row(papers: Papers, one: TargetStanding) -> Value:
         }
         for agency, progress in one.progress.items()
     ]
-    askers: list[Value] = [
-        asker.caller._asdict()
-        | {
+    askers: list[HitAskerRow] = [
+        {
+            "name": asker.caller.name,
+            "unit": asker.caller.unit,
+            "phone": asker.caller.phone,
+            "why": asker.caller.why,
+            "words": to_words(asker.caller.words),
             "agency": asker.agency,
             "time_ms": asker.time_ms,
             "selectors": [*asker.selectors],
             "keeps": asker.keeps,
-            "words": to_words(asker.caller.words),
         }
         for asker in one.askers
     ]
     return {
         "id": target.id.hex(),
-        "author": author_view(papers.who.authority, target.author),
+        "author": author_row(papers.who.authority, target.author),
         "time_ms": target.from_ms,
         "until_ms": one.until_ms,
         "mode": MODES[body.mode],
@@ -114,7 +119,7 @@ def _row(papers: Papers, one: TargetStanding) -> Value:
         "answers": answers,
         "askers": askers,
         "selectors": [_shown(selector) for selector in body.selectors],
-        "record": body.record and body.record.hex(),
+        "record": None if body.record is None else body.record.hex(),
         "readers": [[reader.agency, reader.unit, reader.name] for reader in target.readers],
     }
 
@@ -127,9 +132,9 @@ def _shown(selector: Selector) -> str:
     return f"{selector.text} [{'; '.join(selector.forms)}]"
 
 
-def _waiting(clerk: Clerk, key: PublicKey, now_ms: int) -> list[Value]:
+def _waiting(clerk: Clerk, key: PublicKey, now_ms: int) -> list[HitApprovalRow]:
     """What waits for a second person: each silent target, and what is beyond the measure by officer and by agency."""
-    papers, rows = clerk.papers, list[Value]()
+    papers, rows = clerk.papers, list[HitApprovalRow]()
     groups: dict[tuple[str, bytes], list[OwnTarget]] = defaultdict(list)
     for target in clerk.sort_targets(now_ms)[1]:
         groups[papers.name_of(target.author), target.id if target.is_silent else b""].append(target)
@@ -151,5 +156,6 @@ def _waiting(clerk: Clerk, key: PublicKey, now_ms: int) -> list[Value]:
     for agency in sorted({one.agency for one in standing}):
         theirs = [one for one in standing if one.agency == agency and not papers.agreed.get(one.id)]
         count = sum(len(one.body.items) for one in theirs)
-        rows += [{"agency": agency, "name": "", "ids": [one.id for one in theirs], "count": count}] if theirs else []
+        if theirs:
+            rows.append({"agency": agency, "name": "", "ids": [one.id for one in theirs], "count": count})
     return rows

@@ -7,81 +7,140 @@ A node joins the entries sealed for it; an officer's program joins those that on
 were sealed say "sealed": true; "sealed_unread" says how many sealed entries are here that nobody here can read.
 """
 
-from collections.abc import Callable, Mapping
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from decimal import Decimal
 from heapq import merge
-from typing import Any, Final, cast
+from typing import TYPE_CHECKING, Any, Final, TypedDict, TypeVar, cast
 
 from ledger.records.workflow import area
+from node.api.arguments import Request
+from node.api.calls.rows import EntryView, KeysAwaited, LinkRow, RecordRow, RelatedAlert, SealedAccess, SealedCoverage
 from node.api.masking import content_rows
+from node.api.request import as_value
 from node.requests.views.alert_chain import last_word_first
 from node.requests.views.boards import note_meeting
 from protocol.codec import Value
 from protocol.ids import EntryId
 
-_Row = dict[str, Any]
-_Map = Mapping[str, Any]
+if TYPE_CHECKING:  # a command loads only the request classes that it needs
+    from node.api.calls.erasures import ErasureAnswer, SealedStepRow
+    from node.api.calls.logs import LogAnswer, LogRow
+    from node.api.calls.news import NewsAnswer, NewsPage
+    from node.api.calls.records import BackLink, FileRow, HistoryAnswer, HistoryRow, ShowAnswer, UnopenedRecord
+    from node.api.calls.search import FindAnswer, SearchMatch
+    from node.api.calls.seizures import StatsAnswer, StatsRow
+    from node.api.calls.teamwork import OperationRow, OperationsAnswer
+    from node.api.calls.upkeep import ConflictRow, ReviewAnswer
+
+_Question = dict[str, Value]
+_Answer = TypeVar("_Answer", bound=SealedCoverage)
+_Row = TypeVar("_Row", bound=Mapping[str, object])
+
+
+class SealedResult(TypedDict, total=False):
+    """What a reader of sealed entries returns for one question."""
+
+    answer: Any  # of the decrypted entries; its type depends on the question
+    unread: int  # how many sealed entries it cannot decrypt
+    missing: int  # how many it has not looked at yet
+    readers: SealedAccess | None  # for "show": who reads that entry
+    awaited: KeysAwaited | None  # for "find": the keys that the reader is waiting for
+
+
+class _SealedAdditions(TypedDict):
+    """The answer to the question "about": what sealed entries add to a plain record."""
+
+    steps: list[EntryView]
+    tags: list[str]
+    links: list[LinkRow]
+    files: list[FileRow]
+    linked_from: list[BackLink]
+
+
+class _RowsAnswer(SealedCoverage):
+    """Any answer that lists records under "rows", the newest first."""
+
+    rows: list[Mapping[str, object]]
 
 
 @dataclass(frozen=True, slots=True)
 class Join:
-    """How sealed records join one kind of answer. `_JOINS` at the end of this file has one for each request.
+    """How sealed records are merged into one kind of answer. `_JOINS` at the end of this file has one for each request.
 
-    merge: (request, plain answer, what the reader of sealed entries gave) -> the answer of both.
-    ask: (request, plain answer) -> the question for that reader, or None. By default the request itself.
+    `merge` takes the request, the plain answer and the sealed result, and returns the merged answer. `ask` takes the
+    first two, and returns the question for the decrypted entries or None. By default that is the request itself.
     """
 
-    merge: Callable[[_Map, Value, _Map], Value]
-    ask: Callable[[_Map, _Map], _Row | None] = lambda request, _: dict(request)
+    merge: Callable[[Request, Any, SealedResult], object]
+    ask: Callable[[Request, Any], _Question | None] = lambda request, _: dict(request)
 
 
 def question(request: Mapping[str, Value], plain: Value) -> dict[str, Value] | None:
-    """The question for the opened entries, given the plain answer; None if they add nothing to this request."""
-    join = _join_of(request)
-    asked = join.ask(request, _map(plain)) if join else None
-    alerts = {one: row["author"]["agency"] for row in _alerts(request, plain) for one in _chain(row)} if asked else {}
-    return {**asked, "alerts": alerts} if asked and alerts else asked
+    """Return the question for the decrypted entries, or None if they can add nothing to the plain answer."""
+    join = _join_for(request)
+    sealed_question = None if join is None or plain is None else join.ask(request, plain)
+    if not sealed_question:
+        return None
+    agencies: dict[str, Value] = {
+        alert_id: alert["author"]["agency"] for alert in _alerts_in(request, plain) for alert_id in _chain_ids(alert)
+    }
+    return {**sealed_question, "alerts": agencies} if agencies else sealed_question
 
 
 def sealed_subject(asked: Mapping[str, Value]) -> EntryId | None:
-    """The one sealed entry that a `question` is about; None if it may need any. A list may be narrowed by a prefix."""
+    """Return the one sealed entry that a `question` is about, or None if it may need any of them.
+
+    Only "show" and "history" count. In other requests, a prefix just narrows a list.
+    """
     return EntryId(bytes.fromhex(str(asked["prefix"]))) if asked["op"] in ("show", "history") else None
 
 
 def joined(request: Mapping[str, Value], plain: Value, read: Mapping[str, Value]) -> Value:
-    """The answer to a request, of both. read: what `SealedReader.answer` gave for `question`."""
-    join = _join_of(request)
-    followers = _map(_map(read.get("answer")).get("followers"))
-    for row in _alerts(request, plain) if followers else ():  # a sealed alert may cancel a plain one
-        if sealed := [later for one in _chain(row) for later in _flag_sealed(followers.get(one))]:
-            row["followed_by"] = last_word_first(cast("Any", [*row.get("followed_by", ()), *sealed]))
-    return join.merge(request, plain, read) if join else plain
+    """Return the plain answer merged with `read`, which is the `SealedResult` for its `question`."""
+    sealed = cast("SealedResult", read)
+    _add_sealed_followers(request, plain, sealed)
+    join = _join_for(request)
+    return plain if join is None or plain is None else as_value(join.merge(request, plain, sealed))
 
 
-def _alerts(request: _Map, answer: Value) -> list[_Row]:
+def _add_sealed_followers(request: Request, plain: Value, sealed: SealedResult) -> None:
+    """Add to each alert in the plain answer the sealed alerts that cancel or update it."""
+    followers: dict[str, list[RelatedAlert]] = _as_map(sealed.get("answer")).get("followers", {})
+    if not followers:
+        return
+    for alert in _alerts_in(request, plain):
+        later_alerts = [later for alert_id in _chain_ids(alert) for later in _flag_sealed(followers.get(alert_id))]
+        if later_alerts:
+            alert["followed_by"] = last_word_first([*alert.get("followed_by", ()), *later_alerts])
+
+
+def _alerts_in(request: Request, answer: Value) -> list[RecordRow]:
     rows = content_rows(str(request.get("op")), answer)
-    return [row for row in rows if row.get("type") == "alert" and "author" in row]
+    return [cast("RecordRow", row) for row in rows if row.get("type") == "alert" and "author" in row]
 
 
-def _chain(alert: _Row) -> list[str]:
-    """The ids of an alert and of its updates."""
-    later = [one["id"] for one in alert.get("followed_by", ()) if one["binding"]]
-    return [alert["id"], *later]
+def _chain_ids(alert: RecordRow) -> list[str]:
+    """Return the ids of an alert and of the later alerts by which its own agency updates or cancels it."""
+    return [alert["id"], *(later["id"] for later in alert.get("followed_by", ()) if later["binding"])]
 
 
-def _join_of(request: _Map) -> Join | None:
-    return None if request.get("plain") is True else _JOINS.get(str(request.get("op")))  # plain: no sealed records
+def _join_for(request: Request) -> Join | None:
+    """Return how sealed records are merged into the answer; None if they are not, or the request says "plain"."""
+    return None if request.get("plain") is True else _JOINS.get(str(request.get("op")))
 
 
 def joined_status(status: Mapping[str, Value], read: Mapping[str, Value]) -> dict[str, Value]:
-    """A node's status, joined with that of its `SealedReader`."""
-    types, more = _map(status["types"]), _map(read["types"])
-    types |= {name: types.get(name, 0) + count for name, count in more.items()}
+    """Return a node's status merged with `read`, the status of its `SealedReader`."""
+    counts = _as_map(status["types"]).copy()
+    for record_type, count in _as_map(read["types"]).items():
+        counts[record_type] = counts.get(record_type, 0) + count
     return {
         **status,
-        "types": types,
-        "records": sum(types.values()),
+        "types": counts,
+        "records": sum(counts.values()),
         "sealed_unread": read["unread"],
         "lacking_keys": read["lacking"],
         **{name: read.get(name, []) for name in ("sole_readers", "crossed_lists")},
@@ -91,223 +150,252 @@ def joined_status(status: Mapping[str, Value], read: Mapping[str, Value]) -> dic
 # -- one record ---------------------------------------------------------------------------------------
 
 
-def _ask_show(request: _Map, plain: _Map) -> _Row | None:
+def _ask_show(request: Request, plain: ShowAnswer) -> _Question | None:
     if plain.get("kind") == "sealed":
         return {"op": "show", "prefix": plain["id"], "history": request.get("history")}
     return {"op": "about", "record": plain["id"]} if plain.get("kind") == "record" else None
 
 
-def _merge_show(request: _Map, plain: Value, read: _Map) -> Value:
-    """A sealed record opened, or a plain one with the sealed steps on it."""
-    answer, opened = _map(plain), _map(read.get("answer"))
-    if answer.get("kind") == "sealed" or "sealed" in answer:
-        return {**answer, **opened, "short": answer["short"], "sealed": read.get("readers") or answer.get("sealed")}
-    if not opened:
+def _merge_show(_request: Request, plain: ShowAnswer, sealed: SealedResult) -> ShowAnswer:
+    """Return a sealed record decrypted, or a plain record with the sealed steps on it."""
+    if plain["kind"] == "sealed" or "sealed" in plain:
+        decrypted: ShowAnswer = sealed.get("answer") or plain
+        return {**plain, **decrypted, "short": plain["short"], "sealed": sealed.get("readers") or plain.get("sealed")}
+    additions: _SealedAdditions | None = sealed.get("answer")
+    if not additions:
         return plain
-    answer["tags"] = sorted({*answer.get("tags", ()), *opened["tags"]})
-    for name in ("steps", "links", "files", "linked_from"):
-        answer[name] = [*_rows(answer.get(name)), *_flag_sealed(opened[name])]
-    return _merge_history(request, answer, read) if "history" in answer else answer
-
-
-def _ask_history(_: _Map, plain: _Map) -> _Row | None:
-    if "sealed" in plain:
-        return {"op": "history", "prefix": plain["sealed"]}
-    return {"op": "about", "record": plain["record"]} if "record" in plain else None
-
-
-def _merge_history(_: _Map, plain: Value, read: _Map) -> Value:
-    answer, opened = _map(plain), _map(read.get("answer"))
-    if not opened:
-        return plain
-    if "sealed" in answer:
-        return {**opened, "sealed": True}
-    rows = [
-        {**step, "step": step["type"], "changes": [], "state": "" if step["status"] == "ok" else step["status"]}
-        for step in _flag_sealed(opened["steps"])
-    ]
-    answer["history"] = list(merge(_rows(answer["history"]), rows, key=lambda row: int(row["time_ms"])))
+    answer = plain.copy()
+    answer["tags"] = sorted({*plain.get("tags", ()), *additions["tags"]})
+    answer["steps"] = [*plain.get("steps", ()), *_flag_sealed(additions["steps"])]
+    answer["links"] = [*plain.get("links", ()), *_flag_sealed(additions["links"])]
+    answer["files"] = [*plain.get("files", ()), *_flag_sealed(additions["files"])]
+    answer["linked_from"] = [*plain.get("linked_from", ()), *_flag_sealed(additions["linked_from"])]
+    if "history" in plain:
+        answer["history"] = _with_sealed_steps(plain["history"], additions)
     return answer
 
 
-def _ask_erasure(_: _Map, plain: _Map) -> _Row | None:
+def _ask_history(_request: Request, plain: HistoryAnswer | UnopenedRecord) -> _Question:
+    if "sealed" in plain:
+        return {"op": "history", "prefix": plain["sealed"]}
+    return {"op": "about", "record": plain["record"]}
+
+
+def _merge_history(
+    _request: Request, plain: HistoryAnswer | UnopenedRecord, sealed: SealedResult
+) -> HistoryAnswer | UnopenedRecord:
+    """Return the history of a sealed record, or that of a plain record with the sealed steps on it."""
+    if not sealed.get("answer"):
+        return plain
+    if "sealed" in plain:
+        decrypted: HistoryAnswer = sealed["answer"]
+        return {**decrypted, "sealed": True}
+    return {**plain, "history": _with_sealed_steps(plain["history"], sealed["answer"])}
+
+
+def _with_sealed_steps(history: list[HistoryRow], additions: _SealedAdditions) -> list[HistoryRow]:
+    """Return a plain record's history with the sealed steps sorted in by time. They change no field."""
+    sealed_rows = [
+        {**step, "step": step["type"], "changes": [], "state": "" if step["status"] == "ok" else step["status"]}
+        for step in _flag_sealed(additions["steps"])
+    ]
+    return list(merge(history, cast("list[HistoryRow]", sealed_rows), key=lambda row: row["time_ms"]))
+
+
+def _ask_erasure(_request: Request, plain: ErasureAnswer) -> _Question | None:
     return {"op": "steps", "record": plain["id"]} if plain.get("kind") in ("record", "sealed") else None
 
 
-def _merge_erasure(_: _Map, plain: Value, read: _Map) -> Value:
-    steps = {row["id"]: row for row in (*_rows(_map(plain).get("sealed_steps")), *_rows(read.get("answer")))}
-    return {**_map(plain), "sealed_steps": [*steps.values()]}
+def _merge_erasure(_request: Request, plain: ErasureAnswer, sealed: SealedResult) -> ErasureAnswer:
+    """Add the decrypted entries that are erased together with the record, each only once."""
+    decrypted: list[SealedStepRow] = sealed.get("answer") or []
+    steps_by_id = {step["id"]: step for step in (*plain.get("sealed_steps", ()), *decrypted)}
+    return {**plain, "sealed_steps": [*steps_by_id.values()]}
 
 
 # -- many records -------------------------------------------------------------------------------------
 
 
-def _both(plain: Value, read: _Map) -> tuple[_Row, _Row]:
-    """The plain answer with the counts of sealed entries, and the answer about opened ones."""
-    answer, opened = _map(plain), _map(read.get("answer"))
-    answer["sealed_unread"] = read.get("unread", 0)
-    if read.get("awaited"):
-        answer["keys_awaited"] = read["awaited"]
-    if "searched" in answer:
-        answer["searched_sealed"] = opened.get("searched", 0)
-    return answer | _sums(answer, opened, "total"), opened
+def _with_counts(plain: _Answer, sealed: SealedResult, *summed_keys: str) -> _Answer:
+    """Return a copy of the plain answer that says how many sealed entries were searched, and how many could not be.
+
+    "total" and the `summed_keys` are numbers or lists. Each is added up if both answers have it.
+    """
+    decrypted = _as_map(sealed.get("answer"))
+    plain_fields = _as_map(plain)
+    sums = {
+        key: plain_fields[key] + decrypted[key]
+        for key in ("total", *summed_keys)
+        if key in plain_fields and key in decrypted
+    }
+    if "searched" in plain:
+        sums["searched_sealed"] = decrypted.get("searched", 0)  # the disclosure logs and removes both keys
+    answer = cast("_Answer", plain_fields | sums)
+    answer["sealed_unread"] = sealed.get("unread", 0)
+    if awaited := sealed.get("awaited"):
+        answer["keys_awaited"] = awaited
+    return answer
 
 
-def _ask_log(_: _Map, plain: _Map) -> _Row | None:
-    ids = [row["id"] for row in _rows(plain.get("entries")) if row["kind"] == "sealed"]
+def _ask_log(_request: Request, plain: LogAnswer) -> _Question | None:
+    ids: list[Value] = [row["id"] for row in plain.get("entries", ()) if row["kind"] == "sealed"]
     return {"op": "entries", "ids": ids} if ids else None
 
 
-def _merge_log(_: _Map, plain: Value, read: _Map) -> _Row:
-    answer, opened = _both(plain, read)
+def _merge_log(_request: Request, plain: LogAnswer, sealed: SealedResult) -> LogAnswer:
+    answer = _with_counts(plain, sealed)
+    views: dict[str, EntryView] = sealed.get("answer") or {}
     answer["entries"] = [
-        {
-            **row,
-            "told": None,
-            "note": "",
-            **opened[row["id"]],
-            "short": row["short"],
-            "arrival": row["arrival"],
-            "sealed": True,
-        }
-        if row["id"] in opened
-        else row
-        for row in _rows(answer["entries"])
+        _decrypt_log_row(row, views[row["id"]]) if row["id"] in views else row for row in plain["entries"]
     ]
     return answer
 
 
-def _ask_hits(request: _Map, _: _Map) -> _Row:
-    return {**request, "after": request.get("sealed_after")}  # opened entries have numbers of their own
+def _decrypt_log_row(row: LogRow, view: EntryView) -> LogRow:
+    """Return the row of a sealed entry with its decrypted content, and without the sentence that stood for it."""
+    cleared: LogRow = {**row, "told": None, "note": ""}
+    return {**cleared, **view, "short": row["short"], "arrival": row["arrival"], "sealed": True}
 
 
-def _merge_hits(request: _Map, plain: Value, read: _Map) -> _Row:
-    answer, opened = _both(plain, read)
-    answer["hits"] = _hits(_rows(answer["hits"]), _flag_sealed(opened.get("hits")))[: _limit(request)]
+def _ask_hits(request: Request, _plain: FindAnswer) -> _Question:
+    return {**request, "after": request.get("sealed_after")}  # decrypted entries have arrival numbers of their own
+
+
+def _merge_hits(request: Request, plain: FindAnswer, sealed: SealedResult) -> FindAnswer:
+    from node.api.calls.search import FindRequest  # imported late: see the top of this file
+
+    answer = _with_counts(plain, sealed, "unreadable", "marked_left_out", "closed")
+    decrypted: FindAnswer | None = sealed.get("answer")
+    limit = request.get("limit")
+    matches = _merge_matches(plain["hits"], _flag_sealed(decrypted["hits"]) if decrypted else [])
+    answer["hits"] = matches[: limit if isinstance(limit, int) else FindRequest.limit]
     answer["sealed"] = answer["sealed_unread"] > 0
-    if "sealed_after" in request and opened:
-        answer["sealed_cursor"] = opened["cursor"]
-    return answer | _sums(answer, opened, "unreadable", "marked_left_out", "closed")
-
-
-def _merge_totals(request: _Map, plain: Value, read: _Map) -> _Row:
-    answer, opened = _both(plain, read)
-    return answer | _totals(request, answer, opened)
-
-
-def _merge_list(_: _Map, plain: Value, read: _Map) -> Value:
-    return [*_by_time(_rows(plain), _flag_sealed(read.get("answer")))]
-
-
-def _merge_rows(request: _Map, plain: Value, read: _Map) -> _Row:
-    answer, opened = _both(plain, read)
-    answer["rows"] = _by_time(_rows(answer["rows"]), _flag_sealed(opened.get("rows")))
-    if request.get("due") is True:
-        answer["rows"].sort(key=lambda row: int(row["due_ms"]))
+    if "sealed_after" in request and decrypted:
+        answer["sealed_cursor"] = decrypted["cursor"]
     return answer
 
 
-def _ask_news(request: _Map, plain: _Map) -> _Row:
-    return {"op": "news", "after": plain.get("start", -1), "by": request.get("by")}
-
-
-def _merge_news(_: _Map, plain: Value, read: _Map) -> _Row:
-    answer, opened = _both(plain, read)
-    rows = sorted([*_rows(answer["rows"]), *_flag_sealed(opened.get("rows"))], key=lambda row: -int(row["arrival"]))
-    return answer | {"rows": rows, "more": bool(answer["more"] or opened.get("more"))}
-
-
-def _merge_reviews(request: _Map, plain: Value, read: _Map) -> _Row:
-    answer = _merge_rows({**request, "due": True}, plain, read)
-    return answer | _sums(answer, _map(read.get("answer")), "count")
-
-
-def _merge_operations(_: _Map, plain: Value, read: _Map) -> _Row:
-    answer, opened = _both(plain, read)
-    rows, more = _rows(answer["rows"]), _flag_sealed(opened.get("rows"))
-    _meet(rows, more)
-    if any(row["meets"] for row in (*rows, *more)):
-        answer["answer"] = "conflict"
-    elif rows and more and answer.get("total", 0) > len(rows) + len(more):
-        answer["answer"] = "unknown"  # not every sealed one was compared with every plain one
-    return answer | {"rows": _by_time(rows, more)}
-
-
-def _hits(plain: list[_Row], opened: list[_Row]) -> list[_Row]:
-    """Merge both lists of hits, newest first. A sealed step joins its plain record's hit, if there is one."""
-    known = {row["id"]: row for row in plain}
-    rest = []
-    for row in opened:
-        on = known.get(row.get("record"))
-        if on is None or "fits" in on:
-            rest.append(row)
+def _merge_matches(plain: list[SearchMatch], decrypted: list[SearchMatch]) -> list[SearchMatch]:
+    """Merge two lists of matches in order of rank. A sealed step joins the full match of its plain record, if any."""
+    plain_by_id: dict[str | None, SearchMatch] = {match["id"]: match for match in plain}
+    separate_matches = []
+    for match in decrypted:
+        record_match = plain_by_id.get(match.get("record"))
+        if record_match is None or "fits" in record_match:
+            separate_matches.append(match)
         else:
-            on["matched"] = [*on["matched"], row["id"]]
-    return list(merge(plain, rest, key=_best_first))
+            record_match["matched"] = [*record_match["matched"], match["id"]]
+    return list(merge(plain, separate_matches, key=_match_rank))
 
 
-def _best_first(hit: _Row) -> tuple[object, ...]:
-    return "fits" in hit, bool(hit.get("weak")), -(hit.get("fit") or 0), -int(hit["arrival"])
+def _match_rank(match: SearchMatch) -> tuple[bool, bool, int, int]:
+    """Return a sort key that puts full matches first, then the better partial matches, and the newest among equals."""
+    return "fits" in match, bool(match.get("weak")), -(match.get("fit") or 0), -match["arrival"]
 
 
-def _by_time(plain: list[_Row], opened: list[_Row]) -> list[_Row]:
-    """Both in the order that each has, the newest first."""
-    return list(merge(plain, opened, key=lambda row: -int(row.get("time_ms", 0))))
-
-
-def _meet(plain: list[_Row], opened: list[_Row]) -> None:
-    """Note the overlaps between plain and sealed operations. Those within each list are already noted."""
-    places = [(row, area(row)) for row in opened]
-    for row in plain:
-        place = area(row)
-        for other, where in places:
-            if place and where and other["lead_unit"] != row["lead_unit"] and place.meets(where):
-                note_meeting(cast("Any", row), cast("Any", other))
-
-
-def _totals(request: Mapping[str, Value], plain: _Map, opened: _Map) -> _Row:
-    """Statistics of both. Of a sealed and a plain report of one event the plain one counts, where a node knows it."""
-    rows = {row["key"]: row for row in _rows(plain["rows"])}
-    for more in _rows(opened.get("rows")):
-        one = rows.get(more["key"], {"count": 0, "mass_g": "0", "other": {}})
-        units = sorted({**one["other"], **more["other"]})
-        rows[more["key"]] = {
-            "key": more["key"],
-            "count": one["count"] + more["count"],
-            "mass_g": _sum(one["mass_g"], more["mass_g"]),
-            "other": {unit: _sum(one["other"].get(unit, 0), more["other"].get(unit, 0)) for unit in units},
-        }
-    order: Callable[[_Row], Any] = lambda row: (-Decimal(row["mass_g"]), -row["count"], row["key"])  # noqa: E731
+def _merge_totals(request: Request, plain: StatsAnswer, sealed: SealedResult) -> StatsAnswer:
+    """Add up the statistics. Of a sealed and a plain report of one event, the index has counted only the plain one."""
+    summed_keys = ("same", "possibly", "alike", "repeated", "compared", "counted", "marked_left_out")
+    answer = _with_counts(plain, sealed, *summed_keys, "uncounted", "uncompared")
+    decrypted: StatsAnswer | None = sealed.get("answer")
+    rows = {row["key"]: row for row in plain["rows"]}
+    for row in decrypted["rows"] if decrypted else ():
+        empty: StatsRow = {"key": row["key"], "count": 0, "mass_g": "0", "other": {}}
+        rows[row["key"]] = _add_totals(rows.get(row["key"], empty), row)
     if request.get("by") == "month":
-        order = lambda row: row["key"]  # noqa: E731
-    counted = _sums(plain, opened, "same", "possibly", "alike", "repeated", "compared", "counted", "marked_left_out")
-    return counted | _sums(plain, opened, "uncounted", "uncompared") | {"rows": sorted(rows.values(), key=order)}
+        answer["rows"] = sorted(rows.values(), key=lambda row: row["key"])
+    else:
+        answer["rows"] = sorted(rows.values(), key=lambda row: (-Decimal(row["mass_g"]), -row["count"], row["key"]))
+    return answer
 
 
-def _sums(plain: _Map, opened: _Map, *names: str) -> _Row:
-    """Numbers and lists that both answers may have."""
-    return {name: plain[name] + opened[name] for name in names if name in plain and name in opened}
+def _add_totals(first: StatsRow, second: StatsRow) -> StatsRow:
+    units = sorted({*first["other"], *second["other"]})
+    return {
+        "key": first["key"],
+        "count": first["count"] + second["count"],
+        "mass_g": _add_decimals(first["mass_g"], second["mass_g"]),
+        "other": {unit: _add_decimals(first["other"].get(unit, "0"), second["other"].get(unit, "0")) for unit in units},
+    }
 
 
-def _sum(*amounts: str | int) -> str:
+def _add_decimals(*amounts: str) -> str:
     return f"{sum(map(Decimal, amounts), Decimal(0)).normalize():f}"
 
 
-def _limit(request: Mapping[str, Value]) -> int:
-    limit = request.get("limit")
-    return limit if isinstance(limit, int) else 50
+def _merge_list(_request: Request, plain: list[ConflictRow], sealed: SealedResult) -> list[ConflictRow]:
+    return _merge_by_time(plain, _flag_sealed(sealed.get("answer")))
 
 
-def _map(value: Value) -> _Row:
-    return {**value} if isinstance(value, dict) else {}
+def _merge_rows(request: Request, plain: _RowsAnswer, sealed: SealedResult) -> _RowsAnswer:
+    """Merge the rows, the newest first; or, if the request says "due", the one that is due first."""
+    answer = _with_counts(plain, sealed)
+    decrypted: _RowsAnswer | None = sealed.get("answer")
+    answer["rows"] = _merge_by_time(plain["rows"], _flag_sealed(decrypted["rows"]) if decrypted else [])
+    if request.get("due") is True:
+        answer["rows"].sort(key=lambda row: cast("int", row["due_ms"]))
+    return answer
 
 
-def _rows(value: Value) -> list[_Row]:
-    return [row for row in value if isinstance(row, dict)] if isinstance(value, list) else []
+def _merge_reviews(_request: Request, plain: ReviewAnswer, sealed: SealedResult) -> ReviewAnswer:
+    answer = _with_counts(plain, sealed, "count")
+    decrypted: ReviewAnswer | None = sealed.get("answer")
+    rows = _merge_by_time(plain["rows"], _flag_sealed(decrypted["rows"]) if decrypted else [])
+    answer["rows"] = sorted(rows, key=lambda row: row["due_ms"])
+    return answer
 
 
-def _flag_sealed(value: Value) -> list[_Row]:
-    return [{**row, "sealed": True} for row in _rows(value)]
+def _ask_news(request: Request, plain: NewsAnswer) -> _Question:
+    return {"op": "news", "after": plain.get("start", -1), "by": request.get("by")}
+
+
+def _merge_news(_request: Request, plain: NewsAnswer, sealed: SealedResult) -> NewsAnswer:
+    answer = _with_counts(plain, sealed)
+    decrypted: NewsPage | None = sealed.get("answer")
+    sealed_rows = _flag_sealed(decrypted["rows"]) if decrypted else []
+    answer["rows"] = sorted([*plain["rows"], *sealed_rows], key=lambda row: -row["arrival"])
+    answer["more"] = bool(plain["more"] or (decrypted and decrypted["more"]))
+    return answer
+
+
+def _merge_operations(_request: Request, plain: OperationsAnswer, sealed: SealedResult) -> OperationsAnswer:
+    """Merge the operations, and check the sealed ones against the plain ones for overlaps."""
+    answer = _with_counts(plain, sealed)
+    decrypted: OperationsAnswer | None = sealed.get("answer")
+    plain_rows, sealed_rows = plain["rows"], _flag_sealed(decrypted["rows"]) if decrypted else []
+    _note_overlaps(plain_rows, sealed_rows)
+    answer["rows"] = _merge_by_time(plain_rows, sealed_rows)
+    if any(row["meets"] for row in answer["rows"]):
+        answer["answer"] = "conflict"
+    elif plain_rows and sealed_rows and answer.get("total", 0) > len(answer["rows"]):
+        answer["answer"] = "unknown"  # not every sealed operation was compared with every plain one
+    return answer
+
+
+def _note_overlaps(plain_rows: list[OperationRow], sealed_rows: list[OperationRow]) -> None:
+    """Note the overlaps between plain and sealed operations. Those within each list are already noted."""
+    sealed_areas = [(row, area(_as_map(row))) for row in sealed_rows]
+    for plain_row in plain_rows:
+        plain_area = area(_as_map(plain_row))
+        for sealed_row, sealed_area in sealed_areas:
+            is_other_unit = sealed_row["lead_unit"] != plain_row["lead_unit"]
+            if plain_area and sealed_area and is_other_unit and plain_area.meets(sealed_area):
+                note_meeting(plain_row, sealed_row)
+
+
+def _merge_by_time(plain_rows: list[_Row], sealed_rows: list[_Row]) -> list[_Row]:
+    """Interleave two lists, the newest first, keeping the order within each."""
+    return list(merge(plain_rows, sealed_rows, key=lambda row: -cast("int", row.get("time_ms", 0))))
+
+
+def _flag_sealed(rows: Iterable[_Row] | None) -> list[_Row]:
+    """Return copies of the rows that say "sealed": true."""
+    return [cast("_Row", {**row, "sealed": True}) for row in rows or ()]
+
+
+def _as_map(answer: object) -> dict[str, Any]:
+    """Return an answer or row for access by a key that is not a constant; {} if it is not a map."""
+    return answer if isinstance(answer, dict) else {}
 
 
 _ROWS: Final = Join(_merge_rows)  # the answer has a list of records in "rows", the newest first

@@ -31,9 +31,9 @@ from ledger.entries.eraser import ErasedText, file_of
 from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Arrived, Ledger
 from ledger.entries.rows import Kept
-from ledger.records.view import author_view
 from ledger.search.index import Index
 from ledger.search.sqlite.index_rows import SEALING
+from node.api.calls.sealed import UnreadForAnswer
 from node.api.request import as_value
 from node.requests.sealed.index import Opened
 from node.requests.sealed.key_reports import (
@@ -45,6 +45,7 @@ from node.requests.sealed.key_reports import (
 )
 from node.requests.sealed.key_sharing import Courier, Debt
 from node.requests.views.reader_names import DefiningEntry, access_view, handed_to, spaces_for
+from node.requests.views.rows import author_row
 from node.requests.views.sealed_rows import first_forks, stretches
 from protocol.codec import Value
 from protocol.compartment import Definition, Space, is_for_hits, parse_readers
@@ -235,7 +236,7 @@ class SealedReader:
         if question.get("op") == "show" and self._held is not None:
             result["readers"] = self._access(EntryId(bytes.fromhex(str(question["prefix"]))))
         if question.get("op") == "find" and self._held is not None:
-            result["awaited"] = awaited_view(self._holders, self._shut_to(self._me), self._me)
+            result["awaited"] = as_value(awaited_view(self._holders, self._shut_to(self._me), self._me))
         return result | {"answer": self._opened.answer(question)}
 
     def reach(self) -> Reach:
@@ -301,20 +302,21 @@ class SealedReader:
         """For a program that keeps opened entries: "basis" changes when they have to go, "progress" when more came."""
         return {"basis": self._basis_name, "progress": [self._cursor, sum(map(len, self._closed.values()))]}
 
-    def for_officer(self, key: PublicKey, *, brief: bool = False) -> dict[str, Value]:
+    def for_officer(self, key: PublicKey, *, brief: bool = False) -> Mapping[str, object]:
         """The answer to the request `unread_for`: those arrivals, whose keys have not come, and how lists changed.
 
         brief: one of the arrivals is enough.
         """
         closed, held = self._shut_to(key), self._courier.held
         arrivals = islice(self._unread_for(key), 1) if brief else self.unread_for(key)
-        return {
+        answer: UnreadForAnswer = {
             "arrivals": [*arrivals],
             "awaited": awaited_view(self._holders, closed, key),
             "lists": list_news_view(held, key),
             "crossed_lists": crossings_view(held, held.people.agency(key)),
-            "keyless": [*sorted(self._keyless(closed, key))],
+            "keyless": sorted(self._keyless(closed, key)),
         }
+        return answer
 
     def _keyless(self, closed: Mapping[Envelope, int], key: PublicKey) -> set[int]:
         """The arrivals of the entries for an officer or this node that neither can open yet, and of their grants."""
@@ -404,8 +406,8 @@ class SealedReader:
         records = (item for item in self._closed.items() if not self._is_for_hits(item[0][0]))
         closed = (Envelope(known, *key) for key, arrivals in records for known in arrivals)
         return {
-            "sole_readers": sole_readers_view(holders, closed, agency),
-            "crossed_lists": crossings_view(holders.held, agency),
+            "sole_readers": as_value(sole_readers_view(holders, closed, agency)),
+            "crossed_lists": as_value(crossings_view(holders.held, agency)),
         }
 
     def lacking(self) -> list[Value]:
@@ -415,9 +417,10 @@ class SealedReader:
         authority = self._held.people.authority
         rows = {row["key"]: row for row in lacking_view(self._holders, self._held.people.agency(self._me))}
         for key, helpers in wanting(self._held, self._ring):
-            nodes: list[Value] = [author_view(authority, node)["name"] for node in helpers]
-            rows[key.hex()] = rows.get(key.hex(), author_view(authority, key)) | {"helpers": nodes}
-        return [*rows.values()]
+            nodes = [author_row(authority, node)["name"] for node in helpers]
+            row = rows.setdefault(key.hex(), {**author_row(authority, key), "helpers": []})
+            row["helpers"] = nodes
+        return [as_value(row) for row in rows.values()]
 
 
 def _are_same(who: People, before: People) -> bool:
