@@ -1,7 +1,7 @@
-"""Messages between the processes of one machine: a command, the daemon, its indexer.
+"""The format of messages between the processes of one machine: a command, the daemon and its indexer.
 
-A message is a u32 length (big-endian) and a canonical map. The bounds on what peers send do not fit here: an answer
-may list any number of entries, and wraps records that are already nested as deeply as the protocol allows.
+A message is a u32 length (big-endian) and a canonical map. The limits on what peers send would be too tight here: an
+answer may list any number of entries, and it wraps records that are already nested as deeply as the protocol allows.
 """
 
 from collections.abc import Awaitable, Callable, Mapping
@@ -12,14 +12,14 @@ from node.api.errors import not_understood
 from protocol.codec import Value, decode, encode
 from protocol.limits import DEPTH_MAX
 
-REQUEST_BYTES_MAX: Final = 4 * 1024 * 1024  # 120,000 ids; each of 64 commands may make the daemon hold so much
-ANSWER_BYTES_MAX: Final = 1024 * 1024 * 1024  # a page of 1,000 records of the largest size, and room
+REQUEST_BYTES_MAX: Final = 4 * 1024 * 1024  # 120,000 ids; each of 64 clients may make the daemon buffer this much
+ANSWER_BYTES_MAX: Final = 1024 * 1024 * 1024  # a page of 1,000 records of the largest size, with some to spare
 _DEPTH_MAX: Final = 2 * DEPTH_MAX
 _PREFIX_BYTES: Final = 4
 
 
 def framed(value: Mapping[str, Value], size_max: int = ANSWER_BYTES_MAX) -> bytes:
-    """A message as it is sent. Raises UsageError if the receiver would refuse its size."""
+    """Encode a map as a message, with its length. Raises UsageError if the receiver would refuse its size."""
     raw = encode(dict(value), _DEPTH_MAX)
     if len(raw) > size_max:
         raise UsageError(
@@ -92,8 +92,8 @@ def read_message(read_bytes: Callable[[int], bytes]) -> dict[str, Value]:
 
 
 def message(raw: bytes) -> dict[str, Value]:
-    """The map in a message without its length. Raises FormatError."""
-    value = decode(raw, size_max=ANSWER_BYTES_MAX, items_max=None, depth_max=_DEPTH_MAX)
-    if not isinstance(value, dict):
+    """Decode the body of a message, without its length. Raises FormatError unless it is a map."""
+    decoded = decode(raw, size_max=ANSWER_BYTES_MAX, items_max=None, depth_max=_DEPTH_MAX)
+    if not isinstance(decoded, dict):
         raise not_understood()
-    return value
+    return decoded

@@ -1,8 +1,8 @@
-"""Masks marked records for a caller without a purpose: it sees that they exist, and no content.
+"""Masks marked records for a caller without a purpose, who then sees that they exist but not their content.
 
-Rows of answers say in "marked" what a record's handling names, empty where nothing does. A row that is hidden says
-"masked": true. Which rows there are may not depend on what is hidden: searches and statistics leave marked records out,
-and say how many there are (`node/requests/audit_log/marked_search.py`). Every request is in `table.py`.
+In a row of an answer, "marked" is the record's handling mark, or "" if it has none. A masked row also has "masked":
+true. Which rows an answer has must not depend on hidden content, so searches and statistics leave marked records out
+and say how many there are (`node/requests/audit_log/marked_search.py`). `table.py` says where each answer has its rows.
 """
 
 from collections.abc import Iterable, Mapping
@@ -12,42 +12,46 @@ from node.api.table import row_of
 from protocol.codec import Value
 from protocol.ids import EntryId
 
-_KEPT: Final = frozenset({  # what a row may say of a record whose content is hidden
+_PUBLIC_KEYS: Final = frozenset({  # what a row may say of a record whose content is hidden
     "id", "short", "kind", "type", "seq", "time_ms", "header_ms", "author", "agency", "status", "marked", "arrival",
     "record", "to", "for_us", "urgency", "units", "open", "due_ms", "late", "lead_unit", "meets", "acknowledged",
     "missing", "named", "sealed", "new", "mine", "ours", "review_ms", "due", "closed", "followed_by",
 })  # fmt: skip
-_KEPT_OF_FOLLOWER: Final = _KEPT | {"relation", "binding", "order_ms"}  # nobody may act on an alert that has ended
-_LINKS: Final = ("linked_from", "followed_by", "follows")  # lists in a row that hold rows of other records
+_PUBLIC_KEYS_OF_FOLLOWER: Final = _PUBLIC_KEYS | {
+    "relation",
+    "binding",
+    "order_ms",
+}  # nobody may act on an alert that has ended
+_LINK_KEYS: Final = ("linked_from", "followed_by", "follows")  # lists in a row that hold rows of other records
 
 
 def content_rows(op: str, answer: Value) -> list[dict[str, Value]]:
-    """The rows of an answer that say in "marked" whether they may be shown."""
-    where = row_of(op).content
-    if where is None:
+    """Return the rows of an answer that have a "marked" key, including the rows of linked records inside them."""
+    rows_key = row_of(op).content
+    if rows_key is None:
         return []
-    found = answer.get(where) if where and isinstance(answer, dict) else answer
-    rows = found if isinstance(found, list) else [found]
-    rows = [*rows, *(link for row in rows for name in _LINKS for link in _links(row, name))]
+    content = answer.get(rows_key) if rows_key and isinstance(answer, dict) else answer
+    rows = content if isinstance(content, list) else [content]
+    rows = [*rows, *(link for row in rows for name in _LINK_KEYS for link in _get_links(row, name))]
     return [row for row in rows if isinstance(row, dict) and "marked" in row]
 
 
 def record_id_of(row: Mapping[str, Value]) -> EntryId:
-    """The record that a row is of, or is a step on."""
+    """Return the id of the record that a row shows, or that its step is on."""
     record = row.get("record") or row.get("id") or row["from"]
     return EntryId(record if isinstance(record, bytes) else bytes.fromhex(str(record)))
 
 
 def entry_id_of(row: Mapping[str, Value]) -> bytes:
-    """The entry that a row shows, or from which it is a link."""
-    known = row.get("id") or row.get("record") or row["from"]
-    return known if isinstance(known, bytes) else bytes.fromhex(str(known))
+    """Return the id of the entry that a row shows. For a link, that is the record from which it comes."""
+    entry_id = row.get("id") or row.get("record") or row["from"]
+    return entry_id if isinstance(entry_id, bytes) else bytes.fromhex(str(entry_id))
 
 
 def take_counted(answer: Value) -> set[EntryId]:
-    """Remove from an answer the list of the marked records that its figures count, and return it."""
+    """Remove "counted" from an answer and return it: the ids of the marked records that its statistics include."""
     counted = answer.pop("counted", None) if isinstance(answer, dict) else None
-    return {EntryId(one) for one in counted if isinstance(one, bytes)} if isinstance(counted, list) else set()
+    return {EntryId(record) for record in counted if isinstance(record, bytes)} if isinstance(counted, list) else set()
 
 
 def hide_or_collect(request: Mapping[str, Value], rows: Iterable[dict[str, Value]]) -> set[EntryId]:
@@ -64,41 +68,47 @@ def hide_or_collect(request: Mapping[str, Value], rows: Iterable[dict[str, Value
 
 
 def hide(row: dict[str, Value]) -> None:
-    """Blank a row's content. Its keys stay, so that programs still find them."""
-    for name in ("follows", "remarks", "remarks_more", "ended_ms"):  # that they are there would tell something
+    """Blank a row's content in place. Its keys stay, so that programs still find them."""
+    for name in ("follows", "remarks", "remarks_more", "ended_ms"):  # even their presence would reveal something
         row.pop(name, None)
     row["retracted"] = None
     live = row.get("live")  # by slot; the slots' names reveal content
     if isinstance(live, dict):
-        from ledger.records.document import RETRACTED, REVIEWED  # not above: every command that reads loads this file
+        from ledger.records.document import RETRACTED, REVIEWED  # imported late: most commands never need it
 
         row["live"] = {slot: ops for slot, ops in live.items() if slot in (RETRACTED, REVIEWED)}
-    kept = _KEPT_OF_FOLLOWER if "binding" in row else _KEPT
-    for name, value in row.items():
+    public_keys = _PUBLIC_KEYS_OF_FOLLOWER if "binding" in row else _PUBLIC_KEYS
+    for name, field in row.items():
         if name == "live":
             continue
-        if name not in kept or (name == "kind" and value not in ("record", "step")):  # else it is a field's
-            row[name] = _nothing(value)
+        if name not in public_keys or (
+            name == "kind" and field not in ("record", "step")
+        ):  # any other "kind" is content
+            row[name] = _blank(field)
     row["masked"] = True
 
 
 def drop_links(answer: Value) -> None:
-    """Remove the links from masked records to the shown one: they are content, unless they end an alert."""
+    """Remove from a row the links that come from masked records, because a link is content too.
+
+    The links in "followed_by" stay: everybody must know that an alert has ended.
+    """
     for name in ("linked_from", "follows"):
-        if isinstance(answer, dict) and _links(answer, name):
-            answer[name] = [link for link in _links(answer, name) if not link.get("masked")]
-            if not answer[name] and name != "linked_from":  # which is always there
+        if isinstance(answer, dict) and _get_links(answer, name):
+            answer[name] = [link for link in _get_links(answer, name) if not link.get("masked")]
+            if not answer[name] and name != "linked_from":  # that key is always present
                 del answer[name]
 
 
-def _links(row: Value, name: str) -> list[dict[str, Value]]:
+def _get_links(row: Value, name: str) -> list[dict[str, Value]]:
     links = row.get(name) if isinstance(row, dict) else None
     return [link for link in links if isinstance(link, dict)] if isinstance(links, list) else []
 
 
-def _nothing(value: Value) -> Value:
-    if isinstance(value, str):
+def _blank(field: Value) -> Value:
+    """Return the empty value of the same type, or None for a type that has none."""
+    if isinstance(field, str):
         return ""
-    if isinstance(value, list):
+    if isinstance(field, list):
         return []
-    return {} if isinstance(value, dict) else None
+    return {} if isinstance(field, dict) else None

@@ -1,4 +1,4 @@
-"""Brings a bundle within reach of a node that runs under another account, or sees no files but its own."""
+"""Makes a bundle readable for a node that runs under another account, or that can see only its own files."""
 
 import fcntl
 import os
@@ -16,24 +16,26 @@ from node.system.accounts import is_machine_home
 
 @contextmanager
 def within_reach(home: Home, bundle: Path) -> Iterator[Path]:
-    """The bundle, or for the time of the block a copy of it in the home. Raises LocalError.
+    """Yield a path from which the node can read the bundle: its own, or that of a temporary copy in the home.
 
-    Commands take turns, so each may remove what one that was killed has left; so does the node when it starts.
+    Commands take turns, so each may remove a copy that a killed command left behind. The node does so too when it
+    starts. Raises LocalError.
     """
     shares_files = home.path.stat().st_uid == os.geteuid() and not is_machine_home(home.path)
-    if shares_files or is_closed(home) or not bundle.is_file():  # the node says what is wrong with the last two
+    if shares_files or is_closed(home) or not bundle.is_file():  # in the last two cases, the node reports it
         yield bundle
         return
-    turn = os.open(home.path, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
+    lock = os.open(home.path, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     try:
-        fcntl.flock(turn, fcntl.LOCK_EX)
-        yield _copied(bundle, home.incoming_path.absolute())
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield _copy_into(bundle, home.incoming_path.absolute())
     finally:
         rmtree(home.incoming_path, ignore_errors=True)
-        os.close(turn)
+        os.close(lock)
 
 
-def _copied(bundle: Path, folder: Path) -> Path:
+def _copy_into(bundle: Path, folder: Path) -> Path:
+    """Copy the bundle into `folder`, which is emptied first, and return the path of the copy."""
     try:
         rmtree(folder, ignore_errors=True)
         owned_folder(folder)

@@ -1,7 +1,7 @@
 """The client through which every command reaches the node of its home.
 
-With a daemon running, requests go over its control socket; without one, the store is opened directly. The answers are
-the same. `writing.py` signs entries and hands them in.
+If a daemon is running, requests go over its control socket. Otherwise the store is opened directly. The answers are the
+same. `writing.py` signs entries and submits them.
 """
 
 import socket
@@ -29,9 +29,9 @@ if TYPE_CHECKING:
     from node.requests.audit_log.journal import Noted
     from protocol.frame import Run
 
-_ANSWER_WAIT_S: Final = 300.0  # a large bundle takes its time
-_ANSWER_S_MIN: Final = 0.5  # left to a node that began to listen at the last moment
-_IN_USE_NS: Final = 10 * 10**9  # a node listens so long after it has taken the store, at most
+_ANSWER_WAIT_S: Final = 300.0  # importing a large bundle takes long
+_ANSWER_S_MIN: Final = 0.5  # the time that a node gets even if it began to listen at the last moment
+_IN_USE_WAIT_NS: Final = 10 * 10**9  # the longest time between a node's locking the store and its listening
 
 
 class Node(Protocol):
@@ -41,20 +41,20 @@ class Node(Protocol):
     coverage: Coverage  # what its answers so far did not cover
 
     def ask(self, op: str, **fields: Value) -> Value:
-        """The answer to a request. Raises HamkorError as the node raised it."""
+        """Return the answer to a request. Raises the HamkorError that the node raised."""
 
     def submit(self, run: "Run") -> Value:
-        """Hand in signed entries; returns once they are durable."""
+        """Submit signed entries, and return once they are durable."""
 
     def follow(self, op: str, **fields: Value) -> Iterator[Value]:
-        """Items as they come. Raises BusyError when the node stops."""
+        """Yield the items of a stream as they come. Raises BusyError when the node stops."""
 
 
 def request(
     path: Path, fields: Mapping[str, Value], wait_s: float = _ANSWER_WAIT_S, coverage: Coverage | None = None
 ) -> Value:
-    """One request to the daemon behind the socket at `path`. Raises BusyError if that is silent for `wait_s`."""
-    for answer in _answers(path, fields, wait_s=wait_s):
+    """Send one request to the daemon's socket at `path` and return the answer. Raises BusyError after `wait_s`."""
+    for answer in _exchange(path, fields, wait_s=wait_s):
         if "ok" in answer:
             (coverage or Coverage()).add(answer.get("behind"), answer.get("coming"))
             return answer["ok"]
@@ -62,7 +62,7 @@ def request(
 
 
 class _Daemon:
-    """A running daemon."""
+    """A `Node` that sends each request to the running daemon, over a connection of its own."""
 
     running = True
 
@@ -74,17 +74,19 @@ class _Daemon:
 
     def ask(self, op: str, **fields: Value) -> Value:
         if op == "import" and isinstance(bundle := fields.get("path"), str):
-            from node.client.bundle_upload import within_reach  # not above: few commands import
+            from node.client.bundle_upload import within_reach  # imported late: only imports need it
 
-            with within_reach(self._home, Path(bundle)) as reached:
-                return request(self._path, {"op": op, **fields, "path": str(reached)}, self._wait_s, self.coverage)
+            with within_reach(self._home, Path(bundle)) as readable_path:
+                return request(
+                    self._path, {"op": op, **fields, "path": str(readable_path)}, self._wait_s, self.coverage
+                )
         return request(self._path, {"op": op, **fields}, self._wait_s, self.coverage)
 
     def submit(self, run: "Run") -> Value:
         return request(self._path, _run_request(run))
 
     def follow(self, op: str, **fields: Value) -> Iterator[Value]:
-        for answer in _answers(self._path, {"op": op, "follow": True, **fields}, wait_s=None):
+        for answer in _exchange(self._path, {"op": op, "follow": True, **fields}, wait_s=None):
             if "item" in answer:
                 yield answer["item"]
             else:
@@ -92,10 +94,10 @@ class _Daemon:
         raise BusyError("the node has stopped", hint=told("to see later entries, run: hamkor log"))
 
 
-def _answers(
+def _exchange(
     path: Path, fields: Mapping[str, Value], *, wait_s: float | None = _ANSWER_WAIT_S
 ) -> Iterator[dict[str, Value]]:
-    """The answers to one request, errors raised."""
+    """Send a request and yield the daemon's messages up to the final "ok". An error message is raised instead."""
     raw = framed(fields, REQUEST_BYTES_MAX)
     reader = MessageReader()
     try:
@@ -127,13 +129,13 @@ def _answers(
 
 
 class _Direct:
-    """The store itself, for as long as no daemon runs."""
+    """A `Node` that opens the store itself, because no daemon is running."""
 
     def __init__(self, home: Home, coverage: Coverage) -> None:
         from node.client.offline import open_direct  # LMDB and SQLite are loaded only where they are needed
 
-        self.running = home.past is not None  # nothing is stopped about the past
-        self._readings = _ReadingsAt(home.past.of) if home.past is not None else None
+        self.running = home.past is not None  # a view of the past must not be reported as a stopped node
+        self._readings = _RemoteReadings(home.past.of) if home.past is not None else None
         self._direct = open_direct(home, self._readings)
         self.coverage = coverage
 
@@ -152,21 +154,24 @@ class _Direct:
         self._direct.close()
 
 
-class _ReadingsAt:
-    """Notes at the node of another home who is shown marked records, and asks it which are marked by now."""
+class _RemoteReadings:
+    """The reading log for a view of the past: it logs readings at the node of the real home.
+
+    It also asks that node which records are marked by now.
+    """
 
     def __init__(self, path: Path) -> None:
         self._path = path
-        self._asked = ExitStack()  # the node, while a reading waits there to be signed
+        self._open_nodes = ExitStack()  # keeps the node open while a reading waits there to be signed
 
     def add(self, notes: "Sequence[Noted]") -> None:
-        """Durable when this returns. The node says when it is, and who asks."""
+        """Log the readings durably. That node sets their time and account."""
         with open_node(open_home(self._path)) as node:
             send(node, _consult_request(notes))
 
     def to_sign(self, notes: "Sequence[Noted]", officer: PublicKey) -> dict[str, Value]:
-        """Ask that node for the statement that the officer must sign."""
-        node = self._asked.enter_context(open_node(open_home(self._path)))
+        """Return the statement that the officer must sign. The node stays open until `signed` or `close`."""
+        node = self._open_nodes.enter_context(open_node(open_home(self._path)))
         answer = send(node, _consult_request(notes, officer))
         if not isinstance(answer, dict) or "to_sign" not in answer:
             raise not_understood()
@@ -174,26 +179,26 @@ class _ReadingsAt:
         return cast("dict[str, Value]", answer["to_sign"])
 
     def signed(self, time_ms: int, signature: Signature) -> Value:
-        """Send the signature, so that the node logs the reading. Returns the reading as it was signed."""
+        """Send the signature, so that the node logs the reading. Return the reading as it was signed."""
         from node.api.calls.readings import SignedRequest  # imported late: only `as-of` needs it
 
-        with self._asked:
+        with self._open_nodes:
             return as_value(send(self._node, SignedRequest(time_ms=time_ms, signature=signature))["read"])
 
     def close(self) -> None:
-        """Nobody signs any more."""
-        self._asked.close()
+        """Close the connection that waited for a signature."""
+        self._open_nodes.close()
 
     def parts(self, records: Collection[EntryId]) -> "Sequence[tuple[EntryId, ...]]":
-        """All records as one part: that node splits them itself."""
+        """Return all records as one part, because that node splits them itself."""
         return [tuple(sorted(records))] if records else []
 
     def pending(self) -> "Sequence[Noted]":
-        """Nothing: it waits at that node."""
+        """Return nothing, because pending readings wait at that node."""
         return ()
 
     def marks(self, records: Collection[EntryId]) -> Mapping[EntryId, str]:
-        """The current marks of those that are marked, so that asking for the past cannot bypass a later mark."""
+        """Return the current marks of the marked ones, so that a view of the past cannot bypass a later mark."""
         from node.api.calls.records import MarksRequest  # imported late: only `as-of` needs it
 
         ids = sorted(records)
@@ -201,7 +206,7 @@ class _ReadingsAt:
             marks = send(node, MarksRequest(records=ids)) if ids else []
         if len(marks) != len(ids):
             raise not_understood()
-        return {known: str(mark) for known, mark in zip(ids, marks, strict=True) if mark}
+        return {record: str(mark) for record, mark in zip(ids, marks, strict=True) if mark}
 
 
 def _consult_request(notes: "Sequence[Noted]", signer: PublicKey | None = None) -> "ConsultRequest":
@@ -217,12 +222,12 @@ def _consult_request(notes: "Sequence[Noted]", signer: PublicKey | None = None) 
 
 @contextmanager
 def open_node(home: Home, wait_s: float = _ANSWER_WAIT_S, *, coverage: Coverage | None = None) -> Iterator[Node]:
-    """The node of this home: its daemon if one is alive, else its store. Raises HomeError when there is neither.
+    """Open the node of a home: its daemon if one is running, or else its store. Raises HomeError if there is neither.
 
-    wait_s: for the daemon to be reached and to answer a question.
-    coverage: collects what the answers do not cover, if that is to outlast this connection.
+    `wait_s` limits the time to reach the daemon and get an answer. Pass `coverage` to keep the record of what the
+    answers did not cover beyond this block.
     """
-    node = _reach(home, coverage or Coverage(), wait_s)
+    node = _connect(home, coverage or Coverage(), wait_s)
     try:
         yield node
     finally:
@@ -231,19 +236,19 @@ def open_node(home: Home, wait_s: float = _ANSWER_WAIT_S, *, coverage: Coverage 
 
 
 def running_node(home: Home) -> Node:
-    """The home's daemon, for a program that must not hold the store. While none runs, requests raise BusyError."""
+    """Return the home's daemon, for a program that must not open the store. Without one, requests raise BusyError."""
     return _Daemon(home, Coverage())
 
 
-def _reach(home: Home, coverage: Coverage, wait_s: float) -> "_Daemon | _Direct":
-    """Reach the node, waiting while the store is held by a starting daemon or another command."""
+def _connect(home: Home, coverage: Coverage, wait_s: float) -> "_Daemon | _Direct":
+    """Connect to the daemon or open the store, waiting while a starting daemon or another command holds it."""
     start_ns = mono_ns()
-    give_up_ns = start_ns + min(_IN_USE_NS, int(wait_s * 10**9))
+    give_up_ns = start_ns + min(_IN_USE_WAIT_NS, int(wait_s * 10**9))
     while True:
         if is_alive(home):
             return _Daemon(home, coverage, max(_ANSWER_S_MIN, wait_s - (mono_ns() - start_ns) / 10**9))
         if is_closed(home):
-            from node.system.accounts import account_name  # not above: only to refuse
+            from node.system.accounts import account_name  # imported late: only these errors need them
             from node.system.systemd import is_service_home, systemctl_line
 
             if is_service_home(home.path):
@@ -264,6 +269,6 @@ def _reach(home: Home, coverage: Coverage, wait_s: float) -> "_Daemon | _Direct"
 
 
 def _run_request(run: "Run") -> Mapping[str, Value]:
-    from node.api.submit import run_request  # not above: most commands only read
+    from node.api.submit import run_request  # imported late: most commands only read
 
     return run_request(run)

@@ -1,10 +1,10 @@
-"""Visits on the wire: the guest's side, and a host that is no node yet. Neither needs libp2p (SPEC.md 19.3).
+"""The network side of a visit, for the guest and for a host that is not a node yet (SPEC.md 19.3).
 
-The guest chooses the protocol as any libp2p peer does, and sends its question at once:
+Neither needs libp2p. The guest chooses the protocol as any libp2p peer does, and sends its question at once:
 
-    line("/multistream/1.0.0") ‖ line("/hamkor/visit/1") ‖ u32 length ‖ question     and hears the same with the answer
+    line("/multistream/1.0.0") ‖ line("/hamkor/visit/1") ‖ u32 length ‖ question
 
-A guest who does not know the secret gets a length of 0.
+The answer has the same form. A guest who does not know the secret gets a length of 0.
 """
 
 import socket
@@ -20,20 +20,20 @@ from protocol.visit import ANSWER_BYTES_MAX, PROTOCOL, QUESTION_BYTES_MAX
 
 _CONNECT_S: Final = 10.0
 _ANSWER_S: Final = 60.0
-_STRANGER_S: Final = 5.0
-_AT_ONCE: Final = 16  # visitors that are heard at the same time
-_LOOK_S: Final = 0.2  # between looks at whether the host still wants visitors
+_QUESTION_WAIT_S: Final = 5.0
+_VISITORS_MAX: Final = 16  # served at the same time
+_STOP_CHECK_S: Final = 0.2  # between checks whether the host still wants visitors
 
 
-def _line(text: str) -> bytes:
+def _multistream_line(text: str) -> bytes:
     return bytes([len(text) + 1]) + text.encode() + b"\n"
 
 
-OPENING: Final = _line("/multistream/1.0.0") + _line(PROTOCOL)
+OPENING: Final = _multistream_line("/multistream/1.0.0") + _multistream_line(PROTOCOL)
 
 
 def split_address(text: str) -> tuple[str, int]:
-    """Host and port of "192.0.2.7", "192.0.2.7:4091", "[2001:db8::7]:4091" or a name. Raises UsageError."""
+    """Return the host and port of "192.0.2.7", "192.0.2.7:4091", "[2001:db8::7]:4091" or a name. Raises UsageError."""
     host, colon, port = text.rpartition(":")
     if not colon or (":" in host and not host.endswith("]")):
         host, port = text, str(PORT)
@@ -44,7 +44,7 @@ def split_address(text: str) -> tuple[str, int]:
 
 
 class Visited:
-    """An answer, and this machine's own address as the host saw it."""
+    """The host's answer, and the address of this machine's end of the connection."""
 
     __slots__ = ("answer", "own_host")
 
@@ -54,7 +54,10 @@ class Visited:
 
 
 def visit(host: str, port: int, question: bytes) -> Visited:
-    """Ask; the answer is empty where the host does not know the secret. Raises BusyError, LocalError."""
+    """Send a question to a host and return its answer, which is empty if the host does not know the secret.
+
+    Raises BusyError if the host expects nobody or breaks off, and LocalError if it cannot be reached.
+    """
     try:
         with socket.create_connection((host, port), timeout=_CONNECT_S) as stream:
             stream.sendall(OPENING + len(question).to_bytes(4, "big") + question)
@@ -77,31 +80,35 @@ def visit(host: str, port: int, question: bytes) -> Visited:
 
 @contextmanager
 def hosting(port: int, answer: Callable[[bytes, str], bytes], hosts: Sequence[str] = ("",)) -> Iterator[int]:
-    """Answer visitors while the block runs; yields the port. answer: called with a question and its sender's address.
+    """Answer visitors while the block runs, and yield the port. `answer` gets each question and its sender's address.
 
-    hosts: the addresses to listen on; by default every IPv4 interface. Raises BusyError where one cannot be had.
+    `hosts` are the addresses to listen on; by default every IPv4 interface. Raises BusyError if one is not available.
     """
-    over = Event()
+    stopping = Event()
 
     def serve(listener: socket.socket) -> None:
-        listener.settimeout(_LOOK_S)
-        while not over.is_set():
+        listener.settimeout(_STOP_CHECK_S)
+        while not stopping.is_set():
             with suppress(TimeoutError, ConnectionError):
-                stream, come_from = listener.accept()
-                visitors.submit(_serve, stream, str(come_from[0]), answer)
+                stream, peer_address = listener.accept()
+                visitors.submit(_serve_visitor, stream, str(peer_address[0]), answer)
 
-    with ExitStack() as opened, ThreadPoolExecutor(_AT_ONCE) as visitors, ThreadPoolExecutor(len(hosts)) as doors:
+    with (
+        ExitStack() as sockets,
+        ThreadPoolExecutor(_VISITORS_MAX) as visitors,
+        ThreadPoolExecutor(len(hosts)) as acceptors,
+    ):
         listeners = []
         for host in hosts:
-            listeners.append(opened.enter_context(_listen(host, port)))
+            listeners.append(sockets.enter_context(_listen(host, port)))
             port = int(listeners[0].getsockname()[1])
-        served = [doors.submit(serve, listener) for listener in listeners]
+        accept_loops = [acceptors.submit(serve, listener) for listener in listeners]
         try:
             yield port
         finally:
-            over.set()
-            for door in served:
-                door.result()
+            stopping.set()
+            for accept_loop in accept_loops:
+                accept_loop.result()
 
 
 def _listen(host: str, port: int) -> socket.socket:
@@ -113,16 +120,16 @@ def _listen(host: str, port: int) -> socket.socket:
         ) from None
 
 
-def _serve(stream: socket.socket, come_from: str, answer: Callable[[bytes, str], bytes]) -> None:
-    """One visitor. Whatever they do wrong ends their visit and nothing else."""
+def _serve_visitor(stream: socket.socket, peer_address: str, answer: Callable[[bytes, str], bytes]) -> None:
+    """Answer one visitor. A mistake of theirs ends their own visit and nothing else."""
     with suppress(OSError), stream:
-        stream.settimeout(_STRANGER_S)
+        stream.settimeout(_QUESTION_WAIT_S)
         with stream.makefile("rb") as file:
             if file.read(len(OPENING)) != OPENING:
                 return
             size = int.from_bytes(file.read(4), "big")
             if size > QUESTION_BYTES_MAX:
                 return
-            answered = answer(file.read(size), come_from)
+            reply = answer(file.read(size), peer_address)
         stream.settimeout(_ANSWER_S)
-        stream.sendall(OPENING + len(answered).to_bytes(4, "big") + answered)
+        stream.sendall(OPENING + len(reply).to_bytes(4, "big") + reply)

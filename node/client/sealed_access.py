@@ -1,7 +1,7 @@
-"""Fetches a node's sealed entries, and opens them in this process with an officer's own key (SPEC.md 13).
+"""Fetches a node's sealed entries, and decrypts them in this process with an officer's own key (SPEC.md 13).
 
-    sealed = fetch(home, node)                 # what is held, who reads what, by signatures checked here
-    mine = sealed.open(officer_key)            # in memory; the node and its disk learn nothing
+    sealed = fetch(home, node)       # the entries and their readers, with the signatures checked here
+    mine = sealed.open(officer_key)  # in memory; the node and its disk learn nothing
     mine.desk.look_up({"op": "find", "words": "geroin"})
 
 The node sends rows as they were signed. This process derives the readers from the home's charter and the acts, because
@@ -64,23 +64,28 @@ class Sealed:
     @cached_property
     def entries(self) -> list[Arrived]:
         """The entries of kind `sealed`."""
-        return [item for item in self.rows if item.entry.kind == "sealed"]
+        return [arrived for arrived in self.rows if arrived.entry.kind == "sealed"]
 
     def for_key(self, key: PublicKey) -> list[Arrived]:
-        """The entries that a key may be able to open: it reads there now, or a box is for it or its circle."""
-        mine = spaces_for(self.held, key, {item.entry.space for item in self.entries})
-        handed = handed_to(self.held, key)
-        return [item for item in self.entries if item.entry.space in mine or item.entry.id in handed]
+        """Return the entries that a key may be able to decrypt.
+
+        Either it is a reader of their compartment now, or their key was encrypted for it or for its circle.
+        """
+        own_spaces = spaces_for(self.held, key, {arrived.entry.space for arrived in self.entries})
+        shared_ids = handed_to(self.held, key)
+        return [
+            arrived for arrived in self.entries if arrived.entry.space in own_spaces or arrived.entry.id in shared_ids
+        ]
 
     def stated(self, definition: Definition) -> Entry | None:
-        """The first entry that counts and defines this compartment."""
-        for item in self.rows:
-            if item.entry.kind == "readers" and not item.disputed and _says(item.entry, definition):
-                return item.entry
+        """Return the first valid entry that defines this compartment, or None."""
+        for arrived in self.rows:
+            if arrived.entry.kind == "readers" and not arrived.disputed and _defines(arrived.entry, definition):
+                return arrived.entry
         return None
 
     def open(self, key: SigningKey) -> "Mine":
-        """Open the entries with a key. Cost: 25 us an entry, plus indexing as in a node."""
+        """Return the entries as `key` reads them. They are decrypted on first use, at 25 us each plus indexing."""
         return Mine(self, Ring(key))
 
     def decrypt(self, ring: Ring, index: Opened | None = None) -> Opened:
@@ -96,7 +101,7 @@ class Sealed:
 
 @dataclass(frozen=True)
 class Mine:
-    """The sealed entries as one key can read them. ready: the same, opened already."""
+    """The sealed entries as one key decrypts them. `ready` is their index, if that has been built already."""
 
     sealed: Sealed
     ring: Ring
@@ -104,140 +109,159 @@ class Mine:
 
     @cached_property
     def opened(self) -> Opened:
-        """The opened entries. Nobody else is told who reads them."""
+        """The index of the decrypted entries. It logs no readings: that is left to the caller."""
         return self.sealed.decrypt(self.ring) if self.ready is None else self.ready
 
     def with_more(self, sealed: Sealed) -> "Mine":
-        """The same key with what `fetch_more` gave; this one is spent. Opens all anew if an old entry opens now."""
+        """Return a view of the result of `fetch_more` that reuses this index. Do not use this view afterwards.
+
+        If an older entry can be decrypted only now, the index is built again to keep the order of arrival.
+        """
         index = sealed.decrypt(self.ring, self.opened)
         decrypted = index.records.items
         ids_by_arrival = [arrived.entry.id for arrived in sealed.entries if arrived.entry.id in decrypted]
         return Mine(sealed, self.ring, index if list(decrypted) == ids_by_arrival else None)
 
-    def joined(self, request: Request, answer: Value, asked: Request, in_plain: Events) -> Value:
-        """The node's answer with these entries. asked: by `join.question`; in_plain: see `Opened`.
+    def joined(self, request: Request, answer: Value, sealed_question: Request, in_plain: Events) -> Value:
+        """Return the node's answer merged with these entries. `sealed_question` comes from `merge.question`.
 
-        Marked rows are in it, for the caller to log or hide. A sum cannot be hidden, so marked records are counted
-        only for a purpose; `take_counted` then names them.
+        Marked rows are included, and the caller must log or hide them. A sum cannot be hidden, so marked records are
+        counted only if there is a purpose; `take_counted` then names them. For `in_plain`, see `Opened`.
         """
         unread = answer.get("sealed_unread") if isinstance(answer, dict) else None
-        left = unread - len(self.opened.records.items) if isinstance(unread, int) else 0
+        still_unread = unread - len(self.opened.records.items) if isinstance(unread, int) else 0
         self.opened.in_plain = in_plain
         try:
-            own = self.opened.answer(asked if asked.get("op") == "stats" else {**asked, "why": "own"})
+            own_answer = self.opened.answer(
+                sealed_question if sealed_question.get("op") == "stats" else {**sealed_question, "why": "own"}
+            )
         finally:
-            self.opened.in_plain = None  # it holds the asker's connections
-        both = joined(request, answer, {"answer": own, "unread": max(0, left)})
-        if isinstance(both, dict) and isinstance(own, dict) and own.get("counted"):
-            both["counted"] = own["counted"]
-        return both
+            self.opened.in_plain = None  # it refers to the caller's connections
+        joined_answer = joined(request, answer, {"answer": own_answer, "unread": max(0, still_unread)})
+        if isinstance(joined_answer, dict) and isinstance(own_answer, dict) and own_answer.get("counted"):
+            joined_answer["counted"] = own_answer["counted"]
+        return joined_answer
 
     def own_rows(self, request: Request, answer: Value) -> list[dict[str, Value]]:
         """Return the rows of a joined answer that this key decrypted. The node has disclosed the others itself."""
         return [row for row in content_rows(str(request["op"]), answer) if self.opened.ledger.opened(entry_id_of(row))]
 
     def help_others(self, entropy: Entropy) -> list[Draft]:
-        """The entries to be signed so that other readers get the keys that they lack."""
-        held, ring = self.sealed.held, self.ring
-        return [*help_out(held, ring, lacks_now(held, ring), entropy), *self.courier.pay(self.courier.debts(), entropy)]
+        """Return the entries to sign so that other readers get the keys that they lack."""
+        catalogue, ring = self.sealed.held, self.ring
+        return [
+            *help_out(catalogue, ring, lacks_now(catalogue, ring), entropy),
+            *self.courier.pay(self.courier.debts(), entropy),
+        ]
 
     @cached_property
     def courier(self) -> Courier:
-        """Hands them on."""
-        entries = {item.entry.id: item.entry for item in self.sealed.entries}
+        """The helper that shares these entries' keys with other readers."""
+        entries = {arrived.entry.id: arrived.entry for arrived in self.sealed.entries}
         return Courier(self.sealed.held, self.ring, self.opened, entries.get)
 
     def reads(self, known: EntryId) -> bool:
-        """Whether this key is now a reader of an entry's compartment, even if it cannot open the entry yet."""
-        spaces = {Space(item.entry.space or b"") for item in self.sealed.entries if item.entry.id == known}
-        found = [self.sealed.held.definitions[space] for space in spaces & self.sealed.held.definitions.keys()]
-        return any(self.ring.public in compartment(self.sealed.held, one).people for one in found)
+        """Return whether this key is a reader of the entry `known` now, even if it cannot decrypt it yet."""
+        spaces = {Space(arrived.entry.space or b"") for arrived in self.sealed.entries if arrived.entry.id == known}
+        definitions = [self.sealed.held.definitions[space] for space in spaces & self.sealed.held.definitions.keys()]
+        return any(self.ring.public in compartment(self.sealed.held, definition).people for definition in definitions)
 
     @property
     def desk(self) -> Desk:
-        """Answers requests about them, by `look_up`."""
+        """The router whose `look_up` answers requests about the decrypted entries."""
         return self.opened.desk
 
 
 def fetch(home: Home, node: Node, only: Sequence[int] | None = None, *, with_hits: bool = False) -> Sealed:
-    """Fetch sealed entries, readers and keys. Cost: 100 us an entry or act, mostly for signatures.
+    """Fetch sealed entries, readers and keys. Cost: 100 us for each entry or act, mostly to verify signatures.
 
-    only: the arrival numbers of the `sealed` entries to fetch; None: all.
-    with_hits: also those about hits, of which desks write hundreds a day.
+    `only` has the arrivals of the `sealed` entries to fetch; by default all are. Those about hits, of which desks write
+    hundreds a day, are then left out unless `with_hits` is set.
     """
     charter_file, charter = home.charter_file(), home.charter()
-    named: list[Entry] = []
-    given, but = [], list[Space]()
-    for row in _rows(node, only, named, but=but):
+    named_entries: list[Entry] = []
+    rows, hit_spaces = [], list[Space]()
+    for row in _fetch_rows(node, only, named_entries, but=hit_spaces):
         if row[2].kind == "readers" and only is None and not with_hits:
-            but += _hit_spaces(row[2], charter.network_id)
-        given += [row] if row[2].kind != "sealed" or row[2].space not in but else []
-    who = fetch_people(charter, node)  # after the rows, so that every act before a named place is among them
-    return _with_rows(Sealed(charter_file, charter, hold(charter.network_id, who), ()), given, named)
+            hit_spaces += _defined_hit_spaces(row[2], charter.network_id)
+        rows += [row] if row[2].kind != "sealed" or row[2].space not in hit_spaces else []
+    members = fetch_people(charter, node)  # after the rows, so that every act before a named place is among them
+    return _add_verified_rows(Sealed(charter_file, charter, hold(charter.network_id, members), ()), rows, named_entries)
 
 
 def fetch_more(sealed: Sealed, node: Node, only: Sequence[int]) -> Sealed:
-    """The same with the `sealed` entries of these arrivals, and the readers and keys that have come since.
+    """Return `sealed` extended by the entries with the arrivals `only`, and by any new readers and keys.
 
-    The caller must know that no act has come, and that no entry has changed (`SealedReader.state`).
+    The caller must know that no act has arrived and that no entry has changed (`SealedReader.state`).
     """
-    named: list[Entry] = []
-    have = {item.arrival for item in sealed.rows}
-    given = [row for row in _rows(node, only, named, min([max(have, default=-1) + 1, *only])) if row[0] not in have]
-    return _with_rows(sealed, given, named)
+    named_entries: list[Entry] = []
+    fetched_arrivals = {arrived.arrival for arrived in sealed.rows}
+    rows = [
+        row
+        for row in _fetch_rows(node, only, named_entries, min([max(fetched_arrivals, default=-1) + 1, *only]))
+        if row[0] not in fetched_arrivals
+    ]
+    return _add_verified_rows(sealed, rows, named_entries)
 
 
-def _with_rows(sealed: Sealed, given: Iterable[tuple[int, bool, Entry]], named: Iterable[Entry]) -> Sealed:
-    charter, more = sealed.charter, []
-    for arrival, disputed, entry in given:
+def _add_verified_rows(
+    sealed: Sealed, raw_rows: Iterable[tuple[int, bool, Entry]], named_entries: Iterable[Entry]
+) -> Sealed:
+    """Return `sealed` extended by those rows whose signatures are valid. See `_fetch_rows` for both arguments."""
+    charter, verified = sealed.charter, []
+    for arrival, disputed, entry in raw_rows:
         if not _is_signed(entry, charter.network_id):
             continue
         standing = sealed.held.people.authority.of(entry.key)
         counts = not disputed and standing is not None and standing.counts(entry.seq)
-        more.append(Arrived(arrival, entry, disputed=not counts))
-    held = sealed.held.with_rows(map(_as_row, more))
-    rows = sorted([*sealed.rows, *more], key=lambda item: item.arrival)
-    ids_given = {item.entry.id for item in rows if item.entry.body is not None and not item.disputed}
+        verified.append(Arrived(arrival, entry, disputed=not counts))
+    catalogue = sealed.held.with_rows(map(_to_catalogue_row, verified))
+    rows = sorted([*sealed.rows, *verified], key=lambda arrived: arrived.arrival)
+    usable_ids = {arrived.entry.id for arrived in rows if arrived.entry.body is not None and not arrived.disputed}
     places = [
         Known(entry.key, entry.seq)
-        for entry in named
-        if entry.kind not in ("act", "readers") or entry.id in ids_given  # else the node withholds what it says
+        for entry in named_entries
+        if entry.kind not in ("act", "readers") or entry.id in usable_ids  # otherwise its body is withheld
         if _is_signed(entry, charter.network_id)
     ]
-    return replace(sealed, held=held.with_places(places), rows=rows)
+    return replace(sealed, held=catalogue.with_places(places), rows=rows)
 
 
 def fetch_people(charter: Charter, node: Node) -> People:
-    """Who is who, by the signed acts that a node holds."""
-    acts, forks = _acts(node)
+    """Work out who belongs to which agency and unit, from the node's acts after verifying their signatures."""
+    acts, forks = _fetch_acts(node)
     acts = [act for act in acts if _is_signed(act, charter.network_id)]
     ids = {(act.key, act.seq): act.id for act in acts}
 
-    def holds(cutoff: Cutoff) -> bool:
+    def is_stored(cutoff: Cutoff) -> bool:
         return cutoff.id is not None and ids.get((cutoff.key, cutoff.seq)) == cutoff.id
 
     entries = [
         ActEntry(act.id, act.key, act.seq, act.refs, act.plain, beyond=act.key in forks and act.seq >= forks[act.key])
         for act in acts
     ]
-    authority = evaluate_held(charter, entries, forks, holds)
+    authority = evaluate_held(charter, entries, forks, is_stored)
     counting = [act for act in entries if not act.beyond or act.key in authority.endorsed]
     return people(authority, counting, forks)
 
 
 def team_words(sealed: Sealed, node: Node, key: PublicKey) -> dict[str, list[TeamEntry]]:
-    """The definitions of joint teams by this key's agency, by unit, with their signatures verified."""
-    who = sealed.held.people
+    """Return the definitions of joint teams by this key's agency, by unit, with their signatures verified."""
+    members = sealed.held.people
     match send(node, TeamsRequest()):
         case {"signed": rows}:
             counting = counting_entries(sealed, rows)
         case _:
             raise not_understood()
-    return {unit: said for (agency, unit), said in words(who, counting).items() if agency == who.agency(key)}
+    return {
+        unit: definitions
+        for (agency, unit), definitions in words(members, counting).items()
+        if agency == members.agency(key)
+    }
 
 
 def counting_entries(sealed: Sealed, rows: object) -> list[Entry]:
-    """Those of a node's rows of header, signature and body that their authors signed, and that count."""
+    """Parse rows of header, signature and body, and return the entries that are properly signed and that count."""
     if not isinstance(rows, list):
         raise not_understood()
     return [
@@ -249,57 +273,59 @@ def counting_entries(sealed: Sealed, rows: object) -> list[Entry]:
     ]
 
 
-def _acts(node: Node) -> tuple[list[Entry], dict[PublicKey, int]]:
-    """The node's acts, and the logs that it says are forked. A false fork can only remove readers."""
-    found: list[Entry] = []
+def _fetch_acts(node: Node) -> tuple[list[Entry], dict[PublicKey, int]]:
+    """Return the node's acts, and where it says that logs fork. A false fork can only remove readers."""
+    entries: list[Entry] = []
     after: LogPosition | None = None
     while True:
         match send(node, ActsRequest(after=after)):
             case {"rows": list() as rows, "after": after, "forks": list() as forks}:
-                found += _parse_entries(rows)
+                entries += _parse_entries(rows)
                 if after is None:
                     pairs = cast("list[tuple[bytes, int]]", forks)
-                    return [act for act in found if act.kind == "act"], {PublicKey(key): seq for key, seq in pairs}
+                    return [act for act in entries if act.kind == "act"], {PublicKey(key): seq for key, seq in pairs}
             case _:
                 raise not_understood()
 
 
-def _rows(
-    node: Node, only: Sequence[int] | None, named: list[Entry], start: int = 0, but: Sequence[Space] = ()
+def _fetch_rows(
+    node: Node, only: Sequence[int] | None, named_entries: list[Entry], start: int = 0, but: Sequence[Space] = ()
 ) -> Iterator[tuple[int, bool, Entry]]:
     """Yield (arrival, whether the node disputes it, entry) for every entry about compartments from `start` on.
 
-    named: receives the entries at the places that makers of keys name. A released node sends none.
-    but: compartments whose `sealed` entries need not be sent; the caller may add to it on the way.
+    The entries at the log positions that `keys` entries name are appended to `named_entries`; an older node sends none.
+    `but` has the compartments whose `sealed` entries are not needed, and the caller may add to it while iterating.
     """
     wanted = sorted(only or ())
     cursor: int | None = start
     while cursor is not None:
-        rest = wanted[bisect_left(wanted, cursor) :]
-        until = rest[ITEMS_MAX - 1] if len(rest) > ITEMS_MAX else SEQ_MAX  # the others fit into no one request
-        page = send(node, SealedRequest(cursor=cursor, but=but, only=None if only is None else rest[:ITEMS_MAX]))
+        remaining = wanted[bisect_left(wanted, cursor) :]
+        last_arrival = (
+            remaining[ITEMS_MAX - 1] if len(remaining) > ITEMS_MAX else SEQ_MAX
+        )  # later ones need another request
+        page = send(node, SealedRequest(cursor=cursor, but=but, only=None if only is None else remaining[:ITEMS_MAX]))
         match page:
             case {"rows": list() as rows, "cursor": None | int() as cursor}:
                 if isinstance(places := page.get("places"), list):
-                    named += _parse_entries(places)
+                    named_entries += _parse_entries(places)
                 for row in rows:
                     match row:
                         case [int() as arrival, bool() as disputed, *entry]:
-                            if arrival <= until:
-                                yield arrival, disputed, _entry(entry)
+                            if arrival <= last_arrival:
+                                yield arrival, disputed, _parse_entry(entry)
                         case _:
                             raise not_understood()
             case _:
                 raise not_understood()
-        if until < SEQ_MAX and (cursor is None or cursor > until):
-            cursor = until + 1
+        if last_arrival < SEQ_MAX and (cursor is None or cursor > last_arrival):
+            cursor = last_arrival + 1
 
 
 def _parse_entries(rows: Iterable[object]) -> list[Entry]:
-    return [_entry(row) for row in rows if isinstance(row, list)]
+    return [_parse_entry(row) for row in rows if isinstance(row, list)]
 
 
-def _entry(row: Sequence[object]) -> Entry:
+def _parse_entry(row: Sequence[object]) -> Entry:
     match row:
         case [bytes() as header, bytes() as signature, None | bytes() as body]:
             return open_header(header, Signature(signature), body)
@@ -307,10 +333,10 @@ def _entry(row: Sequence[object]) -> Entry:
             raise not_understood()
 
 
-def _as_row(item: Arrived) -> Kept:
-    entry = item.entry
+def _to_catalogue_row(arrived: Arrived) -> Kept:
+    entry = arrived.entry
     return Kept(
-        item.arrival,
+        arrived.arrival,
         EntryId(entry.id),
         entry.key,
         entry.seq,
@@ -319,26 +345,27 @@ def _as_row(item: Arrived) -> Kept:
         entry.refs,
         entry.space,
         entry.body,
-        item.disputed,
+        arrived.disputed,
         forked=False,
     )
 
 
 def _is_signed(entry: Entry, network_id: NetworkId) -> bool:
-    """Whether its author signed this very entry. One that only later entries of its log vouch for says nothing here."""
+    """Return whether the entry's own signature is valid. Here it is not enough that a later entry vouches for it."""
     return verify(entry.key, signed_bytes(network_id, entry.header), entry.signature)
 
 
-def _hit_spaces(entry: Entry, network_id: NetworkId) -> list[Space]:
-    """The compartment for hits that a `readers` entry defines, if it does."""
+def _defined_hit_spaces(entry: Entry, network_id: NetworkId) -> list[Space]:
+    """Return the compartment for hits that a `readers` entry defines, as a list that is empty if there is none."""
     try:
-        said = parse_readers(entry.plain or b"")
+        statement = parse_readers(entry.plain or b"")
     except FormatError:
         return []
-    return [said.space(network_id)] if isinstance(said, Definition) and is_for_hits(said) else []
+    return [statement.space(network_id)] if isinstance(statement, Definition) and is_for_hits(statement) else []
 
 
-def _says(entry: Entry, definition: Definition) -> bool:
+def _defines(entry: Entry, definition: Definition) -> bool:
+    """Return whether a `readers` entry states exactly this definition."""
     try:
         return entry.plain is not None and parse_readers(entry.plain) == definition
     except FormatError:

@@ -1,16 +1,17 @@
-"""Keeps what an unlocked key has opened for the shift, in memory and in no file, and answers from it (SPEC.md A.6).
+"""A process that caches what an unlocked key has decrypted, in memory only, for the whole shift (SPEC.md A.6).
 
-The keeper runs it (`keys/reader_process.py`). A command sends a request with the node's answer, and gets that answer
-joined with the officer's own records (`node/app/reading/cache_client.py`). Messages are those of `node/api/framing.py`.
+The keeper of the key runs it (`keys/reader_process.py`). A command sends a request with the node's answer, and gets
+that answer merged with the officer's own records (`node/app/reading/cache_client.py`). Messages are framed by
+`node/api/framing.py`.
 
-| command                        | this process                                                                       |
-|--------------------------------|------------------------------------------------------------------------------------|
-| `home`, `request`, `answer`    | `answer`; `own`: the ids of rows that the key opened; `marked`: their arrivals     |
-|                                | or nothing in the map: the command opens the entries itself                        |
-| the node's answer, in `rows`   | before that, any number of `same`: records whose plain reports are needed          |
+1. The command sends `home`, `request` and `answer`.
+2. Any number of times, this process sends `same`, the records whose plain reports it needs. The command replies with
+   the node's `rows`.
+3. This process sends `answer`, with `own` (the ids of the rows that the key decrypted) and `marked` (the arrivals of
+   the marked records among them). Or it sends an empty map, and the command decrypts the entries itself.
 
-It asks each node for its `sealed_state` before every answer and once a second. It ends when that says that anything
-happened but the arrival of more entries, when a node does not answer, and when the keeper has gone.
+It asks each node for its `sealed_state` before every answer and once a second. It exits if anything has happened other
+than the arrival of more entries, if a node does not answer, or if the keeper has gone.
 """
 
 import gc
@@ -43,99 +44,111 @@ from node.system.clock import mono_ns
 from protocol.codec import Value
 from protocol.entry import EntryId
 
-_LOOK_NS: Final = 10**9  # between two looks at the nodes: so long an erased text may stay here
-_CALLER_WAIT_S: Final = 5.0  # for a command that was stopped, while others wait
+_CHECK_INTERVAL_NS: Final = 10**9  # an erased text may stay in the cache for this long
+_CALLER_WAIT_S: Final = 5.0  # a suspended command keeps the others waiting for this long
 _HOMES_MAX: Final = 4
 _GC_OBJECTS: Final = 200_000  # as in the indexer
 
 
 class OutdatedError(LocalError):
-    """What is kept may hold a text that has to go."""
+    """The cache may hold a text that was erased or must no longer be shown, so the process has to exit."""
 
 
 class KeptEntries:
-    """What one key has opened at one node. Raises HamkorError where the node does not answer, or OutdatedError."""
+    """What one key has decrypted at one node. Raises HamkorError if the node does not answer, or OutdatedError."""
 
     def __init__(self, home: Home, node: Node, key: SigningKey) -> None:
         self._home, self._node, self._key = home, node, key
         self._basis = send(node, SealedStateRequest())["basis"]
         self._progress: list[int] | None = None
         self._arrivals = frozenset[int]()
-        self._mine: Mine | None = None
-        self._for_key = frozenset[EntryId]()
+        self._decrypted: Mine | None = None
+        self._candidate_ids = frozenset[EntryId]()
         self._owes_keys = False
 
     def check(self) -> list[int]:
-        """How far the node has come with its sealed entries. Raises OutdatedError if it has begun anew."""
+        """Return the node's progress with its sealed entries. Raises OutdatedError if it has started over."""
         state = send(self._node, SealedStateRequest())
         if state["basis"] != self._basis:
             raise OutdatedError("what is kept is out of date")
         return state["progress"]
 
     def follow(self) -> None:
-        """Open what has come since. Cost: one request where nothing has; else that, and 1 us for each that is kept."""
+        """Decrypt the entries that have arrived since the last call.
+
+        Cost: one request if there are none. Otherwise their decryption, and 1 us for each cached entry.
+        """
         progress = self.check()
         if progress == self._progress:
             return
         arrivals = frozenset(send(self._node, UnreadForRequest(key=self._key.public))["arrivals"])
-        if self._mine is None or not arrivals >= self._arrivals:  # the node has got keys, and answers for some itself
-            mine = fetch(self._home, self._node, sorted(arrivals)).open(self._key)
+        if self._decrypted is None or not arrivals >= self._arrivals:  # the node now decrypts some of them
+            decrypted = fetch(self._home, self._node, sorted(arrivals)).open(self._key)
         else:
-            mine = self._mine.with_more(fetch_more(self._mine.sealed, self._node, sorted(arrivals - self._arrivals)))
-        self._for_key = frozenset(item.entry.id for item in mine.sealed.for_key(self._key.public))
-        self._owes_keys = bool(mine.help_others(system_entropy))
-        self._mine, self._arrivals, self._progress = mine, arrivals, progress
+            decrypted = self._decrypted.with_more(
+                fetch_more(self._decrypted.sealed, self._node, sorted(arrivals - self._arrivals))
+            )
+        self._candidate_ids = frozenset(arrived.entry.id for arrived in decrypted.sealed.for_key(self._key.public))
+        self._owes_keys = bool(decrypted.help_others(system_entropy))
+        self._decrypted, self._arrivals, self._progress = decrypted, arrivals, progress
         self.check()
 
     def answer(self, request: Mapping[str, Value], plain: Value, caller: BufferedRWPair) -> dict[str, Value]:
-        """The last message for a command. What needs a signature or a word to the person is left to the command."""
-        mine, asked = self._mine, question(request, plain)
-        assert mine is not None, "it follows before it answers"
-        one = sealed_subject(asked) if asked else None
-        if asked is None or not self._for_key or (one is not None and one not in self._for_key):
+        """Return the final message for a command, or {} if something must be signed or the person must be told."""
+        decrypted, sealed_question = self._decrypted, question(request, plain)
+        assert decrypted is not None, "it follows before it answers"
+        subject = sealed_subject(sealed_question) if sealed_question else None
+        if (
+            sealed_question is None
+            or not self._candidate_ids
+            or (subject is not None and subject not in self._candidate_ids)
+        ):
             return {"answer": plain}
-        if self._owes_keys or (one is not None and one not in mine.opened.records.items):
+        if self._owes_keys or (subject is not None and subject not in decrypted.opened.records.items):
             return {}
-        both = mine.joined(request, plain, asked, partial(_in_plain, caller))
-        if take_counted(both):
+        joined_answer = decrypted.joined(request, plain, sealed_question, partial(_ask_same_events, caller))
+        if take_counted(joined_answer):
             return {}
-        own = mine.own_rows(request, both)
-        marked = {record_id_of(row) for row in own if row["marked"]}
-        arrivals = [item.arrival for item in mine.sealed.entries if item.entry.id in marked] if marked else []
-        return {"answer": both, "own": [entry_id_of(row) for row in own], "marked": [*arrivals]}
+        own_rows = decrypted.own_rows(request, joined_answer)
+        marked = {record_id_of(row) for row in own_rows if row["marked"]}
+        arrivals = (
+            [arrived.arrival for arrived in decrypted.sealed.entries if arrived.entry.id in marked] if marked else []
+        )
+        return {"answer": joined_answer, "own": [entry_id_of(row) for row in own_rows], "marked": [*arrivals]}
 
 
-def _in_plain(caller: BufferedRWPair, records: Collection[bytes], _marked: object) -> InPlain:
-    """The command asks the node, since it has the purpose and signs the reading."""
+def _ask_same_events(caller: BufferedRWPair, records: Collection[bytes], _marked: object) -> InPlain:
+    """Get the plain reports of the same seizures through the command, which has the purpose and signs the reading."""
     _send(caller, {"same": [*sorted(records)]})
     return read_same(cast("list[dict[str, Value]]", read_message(caller.read)["rows"]))
 
 
-def _send(caller: BufferedRWPair, value: Mapping[str, Value]) -> None:
-    caller.write(framed(value))
+def _send(caller: BufferedRWPair, reply: Mapping[str, Value]) -> None:
+    caller.write(framed(reply))
     caller.flush()
 
 
-def _serve(caller: BufferedRWPair, key: SigningKey, kept: dict[Path, KeptEntries]) -> None:
-    """Answer one command. Raises HamkorError where this process has to end; EOFError, OSError: the command has."""
+def _serve(caller: BufferedRWPair, key: SigningKey, caches: dict[Path, KeptEntries]) -> None:
+    """Answer one command. Raises HamkorError if this process must exit, and EOFError or OSError if the command has."""
     match read_message(caller.read):
         case {"home": bytes() as folder, "request": dict() as request, "answer": plain}:
             home = open_home(Path(os.fsdecode(folder)))  # each time: it also sets the clock of an exercise
         case _:
             raise not_understood()
-    if home.path not in kept:
-        if len(kept) == _HOMES_MAX:
+    if home.path not in caches:
+        if len(caches) == _HOMES_MAX:
             raise OutdatedError("what is kept is out of date")
-        kept[home.path] = KeptEntries(home, running_node(home), key)
-    kept[home.path].follow()
-    _send(caller, kept[home.path].answer(request, plain, caller))
+        caches[home.path] = KeptEntries(home, running_node(home), key)
+    caches[home.path].follow()
+    _send(caller, caches[home.path].answer(request, plain, caller))
 
 
 def _serve_all(keeper: socket.socket, key: SigningKey) -> None:
-    kept: dict[Path, KeptEntries] = {}
-    look_ns = mono_ns() + _LOOK_NS
+    """Serve each connection that the keeper passes over its socket, and check the caches in between."""
+    caches: dict[Path, KeptEntries] = {}
+    next_check_ns = mono_ns() + _CHECK_INTERVAL_NS
     while True:
-        if select([keeper], [], [], max(0, look_ns - mono_ns()) / 1e9)[0]:
+        if select([keeper], [], [], max(0, next_check_ns - mono_ns()) / 1e9)[0]:
             _, descriptors, _, _ = socket.recv_fds(keeper, 1, 1)
             if not descriptors:
                 return
@@ -143,7 +156,7 @@ def _serve_all(keeper: socket.socket, key: SigningKey) -> None:
             stream.settimeout(_CALLER_WAIT_S)
             try:
                 with stream.makefile("rwb") as caller:
-                    _serve(caller, key, kept)
+                    _serve(caller, key, caches)
             except (EOFError, OSError):
                 pass  # the command was interrupted; others are served
             except HamkorError:
@@ -151,14 +164,14 @@ def _serve_all(keeper: socket.socket, key: SigningKey) -> None:
                 return
             finally:
                 stream.close()
-        if mono_ns() >= look_ns:
-            for one in kept.values():
-                one.check()
-            look_ns = mono_ns() + _LOOK_NS
+        if mono_ns() >= next_check_ns:
+            for cache in caches.values():
+                cache.check()
+            next_check_ns = mono_ns() + _CHECK_INTERVAL_NS
 
 
 def main() -> None:
-    """Serve until what is kept has to go."""
+    """Serve commands until the cache is out of date or the keeper has gone."""
     close_to_others()
     gc.set_threshold(_GC_OBJECTS)
     load_all_handlers()
@@ -166,7 +179,7 @@ def main() -> None:
         if (key := opened()) is not None:
             _serve_all(socket.socket(fileno=0), key)
     finally:
-        os._exit(0)  # at once: nothing is to be saved, and a command that is left alone reads by itself
+        os._exit(0)  # at once: there is nothing to save, and a waiting command decrypts by itself
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Signs entries with an officer's key and hands them to a node.
+"""Signs entries with an officer's key and submits them to a node.
 
 The key is used here and never reaches the daemon: the client asks where the log ends, and submits signed rows.
 """
@@ -39,74 +39,83 @@ def write(
     clock_is_right: bool = False,
     spaces: Sequence[bytes | None] = (),
 ) -> list[EntryId]:
-    """Sign `drafts` and submit them in batches; returns their ids once all are durable.
+    """Sign `drafts` and submit them in batches. Return their ids once all are durable.
 
-    Rows that an earlier run signed and could not submit go first. Two commands with one key take turns: signing at
-    the same place would fork the log. progress: called with the count done.
-    While a batch is made durable, here and at the node, the next one is signed: it leaves this process only once the
-    one before it is in the log, and is forgotten where that one is refused.
-    clock_is_right: sign by this machine's clock whatever the ledger knows. spaces: as for `sign_run`.
-    Raises MarkError when the home was restored from an older copy, AdmissionError when the node refuses, and ClockError
-    when the clock contradicts what the node knows.
+    Rows that an earlier run signed and could not submit go first. Two commands with the same key take turns, because
+    signing at the same position would fork the log. While one batch is being made durable, here and at the node, the
+    next is signed. It leaves this process only once the one before it is in the log, and is discarded if that is
+    refused.
+
+    `progress` is called with the number of entries done. With `clock_is_right`, this machine's clock is trusted even if
+    the ledger contradicts it. `spaces` is passed to `sign_run`.
+
+    Raises:
+        MarkError: the home was restored from an older copy.
+        AdmissionError: the node refuses the entries.
+        ClockError: the clock contradicts what the node knows.
     """
     if not drafts:
         return []
     with alone_with(key_path):
         mark = Mark.open(mark_path(key_path), signer.public)
-        words = {word for of, body, _ in drafts if of == "act" and (word := word_for(body)) is not None}
-        prepared = _flush_pending(node, mark, kind, sorted(words))
+        capabilities = {
+            capability
+            for draft_kind, body, _ in drafts
+            if draft_kind == "act" and (capability := word_for(body)) is not None
+        }
+        prepared = _flush_pending(node, mark, kind, sorted(capabilities))
         hold(prepared.doubt, prepared.now_ms, insisted=clock_is_right)
         batches = _sign_batches(prepared, signer, drafts, spaces)
         run, ids = next(batches)
         if len(ids) == len(drafts):
-            _hand_in(node, mark, run, ids)
+            _submit_run(node, mark, run, ids)
             if progress is not None:
                 progress(len(ids))
             return ids
-        from concurrent.futures import ThreadPoolExecutor  # not above: few commands write more than one batch
+        from concurrent.futures import ThreadPoolExecutor  # imported late: few commands write more than one batch
 
-        with ThreadPoolExecutor(1) as beside:
-            handed_in = beside.submit(_hand_in, node, mark, run, ids)
-            for run, more in batches:
-                handed_in.result()
-                handed_in = beside.submit(_hand_in, node, mark, run, more)
+        with ThreadPoolExecutor(1) as submitter:
+            submission = submitter.submit(_submit_run, node, mark, run, ids)
+            for run, batch_ids in batches:
+                submission.result()
+                submission = submitter.submit(_submit_run, node, mark, run, batch_ids)
                 if progress is not None:
                     progress(len(ids))
-                ids += more
-            handed_in.result()
+                ids += batch_ids
+            submission.result()
             if progress is not None:
                 progress(len(ids))
     return ids
 
 
 def _sign_batches(
-    prepared: "_Prepared", signer: SigningKey, drafts: Sequence[Draft], spaces: Sequence[bytes | None]
+    prepared: "_NextPosition", signer: SigningKey, drafts: Sequence[Draft], spaces: Sequence[bytes | None]
 ) -> Iterator[tuple[Run, list[EntryId]]]:
-    """Batches of `drafts` signed one after another from the prepared place on; the first names its acts."""
+    """Yield consecutive signed batches with their ids, from the prepared position on. The first refers to its acts."""
     place, time_ms, acts, done = prepared.place, prepared.time_ms, prepared.acts, 0
     while done < len(drafts):
         stop = done + batch_size(drafts[done : done + BATCH_MAX])
         now_ms = wall_ms()
         time_ms, batch = max(now_ms, time_ms), dated(drafts[done:stop], now_ms, time_ms)
-        named = salted(naming(batch, acts), system_entropy)
-        run, ids = sign_run(signer, prepared.network_id, place, named, time_ms, spaces[done:stop])
+        ready_drafts = salted(naming(batch, acts), system_entropy)
+        run, ids = sign_run(signer, prepared.network_id, place, ready_drafts, time_ms, spaces[done:stop])
         place, acts, done = Place(place.key, run.end, ids[-1]), (), stop
         yield run, ids
 
 
-def _hand_in(node: Node, mark: Mark, run: Run, ids: Sequence[EntryId]) -> None:
-    """Make the mark of a signed run durable, and then let it out; the run is in the log when this returns."""
+def _submit_run(node: Node, mark: Mark, run: Run, ids: Sequence[EntryId]) -> None:
+    """Record a signed run durably in the key's mark, and only then submit it. It is in the log when this returns."""
     remember(mark, run, ids)
     node.submit(run)
 
 
-def _flush_pending(node: Node, mark: Mark, kind: str, can: Sequence[str] = ()) -> "_Prepared":
-    """Resubmit any pending rows, then return where the log ends. can: see `next_entry.prepare`."""
-    prepared = _prepare(node, mark.public, kind, can)
+def _flush_pending(node: Node, mark: Mark, kind: str, capabilities: Sequence[str] = ()) -> "_NextPosition":
+    """Resubmit any pending rows, then return where the log ends. `capabilities` is `PrepareRequest.can`."""
+    prepared = _fetch_next_position(node, mark.public, kind, capabilities)
     if _check_mark(mark, prepared) == "resubmit":
         for run in pending_runs(mark):
             node.submit(run)
-        prepared = _prepare(node, mark.public, kind)
+        prepared = _fetch_next_position(node, mark.public, kind)
         if _check_mark(mark, prepared) == "resubmit":
             raise BusyError("the node accepted the last signed entries, but its log did not grow; restart the node")
     return prepared
@@ -123,7 +132,7 @@ def resubmit(node: Node, public: PublicKey, key_path: Path, kind: str) -> None:
 
 @contextmanager
 def alone_with(key_path: Path) -> Iterator[None]:
-    """Only one process at a time signs with a key: others wait for it. The system drops the lock of a dead one."""
+    """Lock a key file for signing, waiting for any other process that has it. A process that dies loses its lock."""
     try:
         descriptor = os.open(key_path, os.O_RDWR)  # never written; some file systems lock only what could be
     except OSError as error:
@@ -138,8 +147,8 @@ def alone_with(key_path: Path) -> Iterator[None]:
 
 
 @dataclass(frozen=True, slots=True)
-class _Prepared:
-    """Where a log ends at the node, and the acts to name in its next entry."""
+class _NextPosition:
+    """Where a log ends at the node, and the acts that its next entry must refer to."""
 
     place: Place
     network_id: NetworkId
@@ -147,13 +156,14 @@ class _Prepared:
     acts: tuple[EntryId, ...]
     whole: bool  # the node has caught up with another node, or there is no other
     now_ms: int  # by this machine's clock
-    doubt: Value  # what speaks against that clock: see `node.text.clock_warnings.hold`
-    awaited: str = ""  # why the node does not know yet how far logs went
+    doubt: Value  # a reason to distrust that clock, or None: see `node.text.clock_warnings.hold`
+    awaited: str = ""  # why the node is still getting a lost store back, if it is
 
 
-def _prepare(node: Node, key: PublicKey, kind: str, can: Sequence[str] = ()) -> _Prepared:
+def _fetch_next_position(node: Node, key: PublicKey, kind: str, capabilities: Sequence[str] = ()) -> _NextPosition:
+    """Ask the node where the key's next entry goes. Raises AdmissionError if the key may not write this kind."""
     now_ms = wall_ms()
-    prepared = send(node, PrepareRequest(key=key, kind=kind, now_ms=now_ms, can=can))
+    prepared = send(node, PrepareRequest(key=key, kind=kind, now_ms=now_ms, can=capabilities))
     match prepared:  # nothing is signed for a position that is not well formed
         case {
             "seq": int() as seq,
@@ -161,26 +171,31 @@ def _prepare(node: Node, key: PublicKey, kind: str, can: Sequence[str] = ()) -> 
             "network_id": bytes() as network_id,
             "time_ms_min": int() as time_ms,
             "acts": list() as acts,
-            "whole": bool() as whole,
+            "whole": bool() as is_caught_up,
         }:
             place = Place(key, seq, EntryId(prev) if prev is not None else None)
-            named = tuple(EntryId(act) for act in acts if isinstance(act, bytes))
-            against = as_value(prepared.get("clock"))
+            act_ids = tuple(EntryId(act) for act in acts if isinstance(act, bytes))
+            clock_doubt = as_value(prepared.get("clock"))
             awaited = prepared.get("awaited") or ""
-            return _Prepared(place, NetworkId(network_id), time_ms, named, whole, now_ms, against, awaited)
+            return _NextPosition(
+                place, NetworkId(network_id), time_ms, act_ids, is_caught_up, now_ms, clock_doubt, awaited
+            )
         case _:
             raise not_understood()
 
 
-def _check_mark(mark: Mark, prepared: _Prepared) -> str:
-    """Whether the key may sign: "ok" or "resubmit". A lost mark is recreated if the log is complete."""
+def _check_mark(mark: Mark, prepared: _NextPosition) -> str:
+    """Compare the key's mark with the node's log, and return "ok" or "resubmit". Raises if the key must not sign.
+
+    A lost mark is recreated if the node has the complete log.
+    """
     place = prepared.place
     if place.prev != mark.id:
         refuse_other_network(mark, prepared.network_id, place.seq)
     try:
         state = mark.check(place.seq, place.prev)
     except MarkError:
-        if prepared.awaited:  # what the key has signed comes back with the rest
+        if prepared.awaited:  # the key's entries will come back with the rest of the store
             raise BusyError(prepared.awaited) from None
         raise
     if state != "lost":

@@ -113,7 +113,7 @@ def erases(case: Case, holder: Holder) -> Case:
 def desk(_case: Case, holder: Holder) -> Case:
     work = HitDesk(holder.reader)
     naming = [*work.work(0, 0, Random(0).randbytes)[0], *work.work(0, 60_000, Random(0).randbytes)[0]][-1]
-    targets = work._follow(holder.reader.reach()).papers.targets
+    targets = work._update_clerk(holder.reader.reach()).papers.targets
     return {"targets": sorted(map(bytes.hex, targets)), "space": naming.space.hex()}
 
 

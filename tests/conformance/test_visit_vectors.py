@@ -20,7 +20,7 @@ from keys.keyfile import COSTS, KeyOwner, create_key_file
 from keys.signing import PublicKey, SigningKey
 from node.app.core.session import Session
 from node.cli.commands.enrol import found
-from node.client.enrolment import _serve
+from node.client.enrolment import _serve_visitor
 from node.daemon.links.enrolment import Visitors
 from node.daemon.links.enrolment_host import Meeting
 from protocol.card import encode_card_file
@@ -86,7 +86,7 @@ def course(case: Case) -> None:
 
 def wire(case: Case) -> None:
     guest, host = socket.socketpair()
-    serving = Thread(target=_serve, args=(host, "", lambda *_: b""))
+    serving = Thread(target=_serve_visitor, args=(host, "", lambda *_: b""))
     serving.start()
     with guest:
         try:

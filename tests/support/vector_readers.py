@@ -11,4 +11,4 @@ def at_node(ledger: Ledger, index: Projection) -> Catalogue:
     reader = SealedReader(signer("post"), index)
     while index.catch_up(ledger) or reader.follow(ledger):
         continue
-    return reader._held
+    return reader._catalogue

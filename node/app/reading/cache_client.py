@@ -1,6 +1,7 @@
-"""Asks the keeper of an unlocked key, which has the officer's own records open (`node/client/sealed_cache.py`).
+"""Gets the officer's own records from the cache that the keeper of an unlocked key runs.
 
-So a command loads nothing of what opens and searches them.
+That cache (`node/client/sealed_cache.py`) has them decrypted already, so the command need not load the code that
+decrypts and searches.
 """
 
 import os
@@ -18,8 +19,8 @@ from node.app.reading.purpose import same_in_plain
 from node.client import Node
 from protocol.codec import Value
 
-_TRIES: Final = 2  # the first may find out that what is kept has to go
-_WAIT_S: Final = 300.0  # a million entries are opened in that time
+_TRIES: Final = 2  # on the first try, the cache may find that it is out of date, and exit
+_WAIT_S: Final = 300.0  # enough to decrypt a million entries
 
 
 def kept_answer(
@@ -29,42 +30,45 @@ def kept_answer(
     key, _owner = session.open_signer(key_path) or (None, None)
     if not (isinstance(key, OpenedKey) and key.keeps and node.running and session.past is None):
         return None
-    kept = _ask_keeper(session, node, key, request, answer)
-    if "own" in kept:
-        return _disclosed(session, node, key, request, kept)
-    return (kept["answer"], None) if "answer" in kept else None
+    reply = _ask_cache(session, node, key, request, answer)
+    if "own" in reply:
+        return _disclose(session, node, key, request, reply)
+    return (reply["answer"], None) if "answer" in reply else None
 
 
-def _ask_keeper(
+def _ask_cache(
     session: Session, node: Node, key: OpenedKey, request: Mapping[str, Value], answer: Value
 ) -> dict[str, Value]:
-    """The last message of the keeper's reader; {} if it gives no answer."""
-    from keys.locked_memory import close_to_others  # not above: it loads libsodium
+    """Return the cache's final reply, or {} if it gives none.
 
-    close_to_others()  # from here on this process has plain text of sealed records
-    asked = framed({"home": os.fsencode(session.home_path.resolve()), "request": dict(request), "answer": answer})
+    Its questions about plain records are answered on the way.
+    """
+    from keys.locked_memory import close_to_others  # imported late: it loads libsodium
+
+    close_to_others()  # from here on, this process holds decrypted text
+    query = framed({"home": os.fsencode(session.home_path.resolve()), "request": dict(request), "answer": answer})
     for _ in range(_TRIES):
-        with suppress(EOFError, OSError), key.reader() as stream, stream.makefile("rb") as told:
+        with suppress(EOFError, OSError), key.reader() as stream, stream.makefile("rb") as replies:
             stream.settimeout(_WAIT_S)
-            stream.sendall(asked)
-            while "same" in (said := read_message(told.read)):
-                rows = same_in_plain(session, node, request, cast("list[bytes]", said["same"]))
+            stream.sendall(query)
+            while "same" in (reply := read_message(replies.read)):
+                rows = same_in_plain(session, node, request, cast("list[bytes]", reply["same"]))
                 stream.sendall(framed({"rows": as_value(rows)}))
-            return said
+            return reply
     return {}
 
 
-def _disclosed(
-    session: Session, node: Node, key: OpenedKey, request: Mapping[str, Value], kept: Mapping[str, Value]
+def _disclose(
+    session: Session, node: Node, key: OpenedKey, request: Mapping[str, Value], reply: Mapping[str, Value]
 ) -> tuple[Value, frozenset[bytes]]:
-    """The kept answer, once the reading of its marked rows is logged, or they are hidden."""
-    own = frozenset(cast("list[bytes]", kept["own"]))
-    rows = content_rows(str(request["op"]), kept["answer"])
-    own_rows = [row for row in rows if not row.get("masked") and entry_id_of(row) in own]
+    """Log the reading of the marked rows in the cache's reply, or hide them. Return its answer and own entries."""
+    own_entries = frozenset(cast("list[bytes]", reply["own"]))
+    rows = content_rows(str(request["op"]), reply["answer"])
+    own_rows = [row for row in rows if not row.get("masked") and entry_id_of(row) in own_entries]
     if records := hide_or_collect(request, own_rows):
         from node.app.reading.sealed import note_reading  # imported late: they are needed only to sign
         from node.client.sealed_access import fetch
 
-        mine = fetch(session.home, node, cast("list[int]", kept["marked"])).open(key)
-        note_reading(session, node, mine, records, str(request["command"]), str(request["why"]))
-    return kept["answer"], own
+        decrypted = fetch(session.home, node, cast("list[int]", reply["marked"])).open(key)
+        note_reading(session, node, decrypted, records, str(request["command"]), str(request["why"]))
+    return reply["answer"], own_entries

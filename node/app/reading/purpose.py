@@ -1,6 +1,6 @@
 """The purpose for reading marked records: from --why, HAMKOR_WHY or a prompt. The node logs it (SPEC.md 12).
 
-The reader signs the reading if their key is unlocked or its passphrase was given. Otherwise the node names only the
+The officer signs the reading if their key is unlocked or its passphrase was given. Otherwise the log names only the
 account.
 
 Without a purpose, lists show that marked records exist but hide their content, and a command about one marked record
@@ -30,11 +30,11 @@ from protocol.ids import EntryId
 if TYPE_CHECKING:
     from node.api.calls.seizures import SameSeizureRow
 
-_ASK_AT_ONCE: Final = 4000  # records in one request
+_RECORDS_PER_REQUEST_MAX: Final = 4000
 
 
 def ask(session: Session, node: Node, op: str, fields: Mapping[str, Value]) -> Value:
-    """The node's answer. With a purpose, who reads signs that marked records are read, where they can."""
+    """Return the node's answer. If `fields` state a purpose and the officer's key is available, sign the reading."""
     signer = reader(session) if fields.get("why") else None
     if signer is None:
         return node.ask(op, **fields)
@@ -47,58 +47,65 @@ def send_signed(session: Session, node: Node, request: NodeRequest[Answer]) -> A
 
 
 def follow(session: Session, node: Node, op: str, fields: Mapping[str, Value]) -> Iterator[Value]:
-    """Like `ask`, for a stream of answers."""
+    """Yield the items of a stream, signing the readings as `ask` does. One signature may release several rows."""
     signer = reader(session) if fields.get("why") else None
     if signer is None:
         yield from node.follow(op, **fields)
         return
-    asked = RUNNING.get(op) or op
-    for item in node.follow(op, **fields, officer=signer.public, sign=True):
-        answer = _sign_for_answer(node, signer, asked, fields, item)
-        if answer is item:
-            yield item
+    rows_op = RUNNING.get(op) or op
+    for streamed in node.follow(op, **fields, officer=signer.public, sign=True):
+        answer = _sign_for_answer(node, signer, rows_op, fields, streamed)
+        if answer is streamed:
+            yield streamed
         elif isinstance(answer, dict):
-            rows = answer[REQUESTS[asked].content or ""]
+            rows = answer[REQUESTS[rows_op].content or ""]
             yield from reversed(rows) if op == "watch" and isinstance(rows, list) else rows  # type: ignore[misc]
 
 
 def _sign_for_answer(node: Node, signer: SigningKey, op: str, fields: Mapping[str, Value], answer: Value) -> Value:
-    """The answer that the node keeps until the reading is signed; or the one that needs no signature."""
-    given = answer.get("to_sign") if isinstance(answer, dict) else None
-    if given is None or not isinstance(answer, dict):
+    """If `answer` asks for a signature, sign the reading and return the answer that the node held back for it.
+
+    Any other answer is returned as it is. Raises FormatError if the node had other records signed for than it shows.
+    """
+    statement = answer.get("to_sign") if isinstance(answer, dict) else None
+    if statement is None or not isinstance(answer, dict):
         return answer
     from node.api.calls.readings import SignedRequest
-    from node.api.signed_reading import check_read, sign_reading  # not above: few answers have marked records
+    from node.api.signed_reading import check_read, sign_reading  # imported late: few answers have marked records
 
-    found = sign_reading(signer, given, str(fields["command"]), str(fields["why"]))
-    match send(node, SignedRequest.parse(found)):
+    signature_fields = sign_reading(signer, statement, str(fields["command"]), str(fields["why"]))
+    match send(node, SignedRequest.parse(signature_fields)):
         case {"answer": released, "read": read}:
             rows = content_rows(op, released)
-            shown = {record_id_of(row) for row in rows if row["marked"] and not row.get("masked")}
-            named = fields.get("records")  # of "consult"
-            shown |= {EntryId(one) for one in named if isinstance(one, bytes)} if isinstance(named, list) else set()
-            check_read(given, as_value(read), None if op == "stats" else shown)
+            shown_records = {record_id_of(row) for row in rows if row["marked"] and not row.get("masked")}
+            consulted = fields.get("records")  # only "consult" has this argument
+            shown_records |= (
+                {EntryId(record) for record in consulted if isinstance(record, bytes)}
+                if isinstance(consulted, list)
+                else set()
+            )
+            check_read(statement, as_value(read), None if op == "stats" else shown_records)
         case _:
             raise not_understood()
-    beside = {name: value for name, value in answer.items() if name not in ("to_sign", "cursor")}
-    return {**released, **beside} if isinstance(released, dict) else as_value(released)
+    other_fields = {name: value for name, value in answer.items() if name not in ("to_sign", "cursor")}
+    return {**released, **other_fields} if isinstance(released, dict) else as_value(released)
 
 
 def read_one(session: Session, node: Node, op: str, **fields: Value) -> Value:
-    """The node's answer about one record. Where that is marked and no purpose was given, asks for it.
+    """Return the node's answer about one record. If that is marked and no purpose was given, ask for one.
 
-    Raises UsageError where there is nobody to ask.
+    Raises UsageError if nobody can be asked.
     """
-    found = node.ask(op, **fields, **session.purpose())
-    if isinstance(found, dict) and found.get("masked"):
-        found = node.ask(op, **fields, **session.purpose(asked(str(found["marked"]))))
-    return found
+    answer = node.ask(op, **fields, **session.purpose())
+    if isinstance(answer, dict) and answer.get("masked"):
+        answer = node.ask(op, **fields, **session.purpose(asked(str(answer["marked"]))))
+    return answer
 
 
 def same_in_plain(
     session: Session, node: Node, request: Mapping[str, Value], records: Collection[bytes]
 ) -> "list[SameSeizureRow]":
-    """The node's plain reports of the same events as these sealed ones, using the request's purpose."""
+    """Return the plain reports of the same seizures as these sealed records, read for the purpose in `request`."""
     from node.api.calls.seizures import SameRequest  # imported late: only statistics need it
 
     purpose: Purpose = {name: request[name] for name in ("why", "command") if name in request}
@@ -109,9 +116,9 @@ def same_in_plain(
 
 
 def consult(session: Session, records: Iterable[bytes], mark: str = "") -> bool:
-    """Have the node write down that these marked records are read; for commands that show them in their own way.
+    """Have the node log, durably, that these marked records are read. This is for commands that read the store.
 
-    False, with nothing written, where no purpose was given; with `mark` it is asked for then. Durable when it returns.
+    If no purpose was given, return False and log nothing; but with the records' `mark`, ask for a purpose first.
     """
     from node.api.calls.readings import ConsultRequest  # imported late: few commands need it
 
@@ -119,20 +126,22 @@ def consult(session: Session, records: Iterable[bytes], mark: str = "") -> bool:
     ids = sorted(set(records))
     if purpose and ids:
         with session.node() as node:
-            for start in range(0, len(ids), _ASK_AT_ONCE):
-                send_signed(session, node, ConsultRequest(records=ids[start : start + _ASK_AT_ONCE], **purpose))
+            for start in range(0, len(ids), _RECORDS_PER_REQUEST_MAX):
+                send_signed(
+                    session, node, ConsultRequest(records=ids[start : start + _RECORDS_PER_REQUEST_MAX], **purpose)
+                )
     return bool(purpose)
 
 
 def reader(session: Session) -> SigningKey | None:
-    """The reader's key, if it is available without a passphrase prompt."""
+    """Return the officer's key if it is available without a passphrase prompt, and otherwise None."""
     path = session.own_key()
     if path is None or not path.exists() or read_owner(path).rank != "officer":
         return None
     if session.passphrase_fd is not None:
         return session.signer(path)[0]
-    found = session.open_signer(path)
-    return found[0] if found is not None else None
+    unlocked = session.open_signer(path)
+    return unlocked[0] if unlocked is not None else None
 
 
 def asked(mark: str) -> str:
@@ -154,10 +163,13 @@ def asked(mark: str) -> str:
 
 
 def to_write(session: Session) -> Purpose:
-    """The purpose for reading a record in order to write a step: the user's own, or else a default."""
+    """Return the purpose for reading a record in order to write a step: the officer's own, or else a default."""
     return session.purpose() or session.purpose(_("to write the next step on it"))
 
 
 def ask_to_write(session: Session, node: Node, op: str, **fields: Value) -> Value:
-    """The node's answer about one record, with such content; signed by who writes, as every reading."""
+    """Return the node's answer about a record that a step is to be written on, including marked content.
+
+    The reading is logged and signed like any other.
+    """
     return ask(session, node, op, {**fields, **to_write(session)})

@@ -1,4 +1,4 @@
-"""A node's answers for reading commands, joined with the records that only the officer's key opens."""
+"""Opens a node for reading, so that its answers include the records that only the officer's key decrypts."""
 
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
@@ -21,14 +21,14 @@ if TYPE_CHECKING:
 
 
 def answer_map(value: Value) -> dict[str, Value]:
-    """An answer that is a map. Raises FormatError on anything else."""
+    """Return an answer as a map. Raises FormatError if it is anything else."""
     if not isinstance(value, dict):
         raise not_understood()
     return value
 
 
 def answer_rows(value: Value) -> list[dict[str, Any]]:
-    """An answer that is a list of maps, taken to have the fields that this version's nodes give."""
+    """Return an answer as a list of rows, whose keys are not checked. Raises FormatError if it is not a list."""
     if not isinstance(value, list):
         raise not_understood()
     return [row for row in value if isinstance(row, dict)]
@@ -49,69 +49,75 @@ class ReadingNode:
         self.own_entries: set[bytes] | None = None
 
     def ask(self, op: str, **fields: Value) -> Value:
-        """See `Node.ask`. It prompts for a passphrase only if the key would open something more."""
+        """Return the answer to a request. A passphrase is asked for only if the key could decrypt something more."""
         answer = ask(self._session, self._node, op, fields)
         if isinstance(answer, dict) and not (
-            answer.get("sealed_unread") or _is_closed(op, answer) or self._may_add(op, answer)
+            answer.get("sealed_unread") or _is_undecrypted(op, answer) or self._may_have_sealed_steps(op, answer)
         ):
             return answer
         if answer is None or (isinstance(answer, list) and op != "conflicts"):
             return answer
-        joined_answer, own_entries = self._with_own({"op": op, **fields}, answer)
+        joined_answer, own_entries = self._join_own_records({"op": op, **fields}, answer)
         if own_entries is not None:
             self.own_entries = {*(self.own_entries or ()), *own_entries}
             self._session.memory.note_own(own_entries)
         return joined_answer
 
-    def _with_own(self, request: Mapping[str, Value], answer: Value) -> tuple[Value, frozenset[bytes] | None]:
-        """The cheapest way first: nothing is for the key; its keeper has it open; this process opens it."""
+    def _join_own_records(self, request: Mapping[str, Value], answer: Value) -> tuple[Value, frozenset[bytes] | None]:
+        """Do what `sealed.join_own_records` does, but in a cheaper way if there is one.
+
+        Nothing needs doing if no entry is sealed for the key. Otherwise the keeper of an unlocked key may have them
+        cached.
+        """
         session, node = self._session, self._node
         if session.own_key() is None:
             return answer, None
         if (officer := officer_of(session)) is not None and not session.memory.opened:
             if not officer_facts(session, node)["arrivals"]:
                 return answer, None
-            if (kept := kept_answer(session, node, officer[0], request, answer)) is not None:
-                return kept
-        from node.app.reading.sealed import join_own_records  # not above: it loads all that opens and searches
+            if (cached := kept_answer(session, node, officer[0], request, answer)) is not None:
+                return cached
+        from node.app.reading.sealed import join_own_records  # imported late: it is slow to load
 
         return join_own_records(session, node, request, answer)
 
-    def _may_add(self, op: str, answer: Mapping[str, Value]) -> bool:
-        """Whether a key that is at hand may open sealed comments on the plain record in an answer."""
+    def _may_have_sealed_steps(self, op: str, answer: Mapping[str, Value]) -> bool:
+        """Return whether the plain record in an answer may have sealed steps that an unlocked key can decrypt."""
         if op not in ("show", "history") or answer.get("masked") or answer.get("sealed"):
             return False
         return bool(officer_facts(self._session, self._node)["arrivals"]) and reader(self._session) is not None
 
     def submit(self, run: "Run") -> Value:
-        """See `Node.submit`."""
         return self._node.submit(run)
 
     def follow(self, op: str, **fields: Value) -> Iterator[Value]:
-        """See `Node.follow`."""
+        """Yield the items of a stream.
+
+        It never prompts, so the officer's key is used only if it is already available.
+        """
         signer = reader(self._session)
         if signer is None:
             return follow(self._session, self._node, op, fields)
-        from node.app.reading.sealed_stream import following  # not above: it loads all that opens what is sealed
+        from node.app.reading.sealed_stream import following  # imported late: it is slow to load
 
-        told = follow(self._session, self._node, op, {**fields, "unread_for": signer.public})
-        return following(self._session, self._node, signer, {"op": op, **fields}, told)
+        stream = follow(self._session, self._node, op, {**fields, "unread_for": signer.public})
+        return following(self._session, self._node, signer, {"op": op, **fields}, stream)
 
 
-def _is_closed(op: str, answer: Mapping[str, Value]) -> bool:
-    """Whether the answer about one record says only that it is sealed."""
+def _is_undecrypted(op: str, answer: Mapping[str, Value]) -> bool:
+    """Return whether the answer about one record says only that it is sealed."""
     return (op == "show" and answer.get("kind") == "sealed") or (op == "history" and "history" not in answer)
 
 
 @contextmanager
 def open_reading(session: Session) -> Iterator[ReadingNode]:
-    """The home's node, for reading commands."""
+    """Open the home's node for reading."""
     with session.node() as node:
         yield ReadingNode(session, node)
 
 
 def agency_titles(node: Node) -> dict[str, str]:
-    """The title of each agency, by its code; none from a node that still runs the program before an upgrade."""
+    """Return the title of each agency by its code; {} if the running node is too old for that request."""
     from node.api.calls.members import AgenciesRequest  # imported late: few commands need it
 
     try:
@@ -121,12 +127,16 @@ def agency_titles(node: Node) -> dict[str, str]:
 
 
 def fit_text(hit: Mapping[str, Any]) -> str:
-    """Which words a record fits that does not fit the query as it was typed."""
+    """Return "matches «words»" for a record that matches only some words of the query."""
     return _("matches «{words}»").format(words=" ".join(hit["fits"]))
 
 
 def officer_facts(session: Session, node: Node) -> UnreadForAnswer:
-    """What the node knows without the officer's key: an entry for them, the keys they await, changes of their lists."""
+    """Return what the node knows about the officer's sealed entries without having their key.
+
+    That is whether there are any ("arrivals" has at most one), which keys the officer awaits, and how their lists of
+    readers changed.
+    """
     officer = officer_of(session)
     if officer is None:
         return {"arrivals": []}
@@ -134,6 +144,6 @@ def officer_facts(session: Session, node: Node) -> UnreadForAnswer:
 
 
 def add_awaited(session: Session, node: Node, answer: dict[str, Any]) -> None:
-    """Let "keys_awaited" in an answer speak of the officer rather than the node, where the officer awaits any."""
+    """If the officer is waiting for keys, put those in the answer's "keys_awaited" in place of the node's."""
     if answer.get("sealed_unread") and (awaited := officer_facts(session, node).get("awaited")):
         answer["keys_awaited"] = awaited

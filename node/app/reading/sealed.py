@@ -1,4 +1,4 @@
-"""Reading sealed entries with the officer's own key, in this process (`node/client/sealed_access.py`)."""
+"""Reads and writes sealed entries with the officer's own key, in this process (`node/client/sealed_access.py`)."""
 
 import os
 from collections.abc import Collection, Iterable, Mapping, Sequence
@@ -42,43 +42,47 @@ from protocol.sealed_body import contents
 
 
 def open_mine(session: Session, sealed: Sealed, only: EntryId | None = None) -> Mine | None:
-    """Open the entries with the officer's key. None, without a prompt, if there is no key or nothing is for it.
+    """Return the sealed entries as the officer's key decrypts them, asking for its passphrase if necessary.
 
-    only: the entry that is wanted.
+    Returns None if the key stays locked; and, without a prompt, if there is no key or nothing is sealed for it. `only`
+    is the one entry that is wanted, if any.
     """
     path = session.own_key()
     if path is None or (only is None and session.key_option is None and not path.exists()):
         return None
     owner = read_owner(path)
-    here = sealed.for_key(owner.public) if owner.rank == "officer" else []
-    if not here or (only is not None and all(item.entry.id != only for item in here)):
+    candidates = sealed.for_key(owner.public) if owner.rank == "officer" else []
+    if not candidates or (only is not None and all(arrived.entry.id != only for arrived in candidates)):
         return None
     if session.open_signer(path) is None:
         if not session.memory.asks_to_open:
             return None
         if session.passphrase_fd is None and not current_prompter().can_ask_passphrase():
-            text = _("sealed entries for {name}: {count}").format(name=owner.name, count=len(here))
+            text = _("sealed entries for {name}: {count}").format(name=owner.name, count=len(candidates))
             notify(Notice(text, _("to read them, give the passphrase with --passphrase-fd N")))
             return None
         if only is None and not unlock_if_wanted(session, path, owner.name):
             return None
-    close_to_others()  # from here on this process has plain text of it
+    close_to_others()  # from here on, this process holds decrypted text
     return sealed.open(session.signer(path)[0])
 
 
 def unlock_if_wanted(session: Session, path: Path, name: str) -> bool:
-    """Open the key for a list. Without it, also after wrong passphrases, the person still gets what is in plain."""
+    """Offer to unlock the officer's key for a list, and return whether it is unlocked now.
+
+    If the person declines or types wrong passphrases, they still get the plain records.
+    """
 
     def prompt() -> bytes:
-        words = ask_passphrase(_("Passphrase of {name} (Enter: go on without sealed records): ").format(name=name))
-        if not words:
+        passphrase = ask_passphrase(_("Passphrase of {name} (Enter: go on without sealed records): ").format(name=name))
+        if not passphrase:
             raise EOFError
-        return words
+        return passphrase
 
     if session.passphrase_fd is not None:
-        if words := session.passphrase(name):
-            session.memory.unlocked[path] = load_key_file(path, words)
-        return bool(words)
+        if passphrase := session.passphrase(name):
+            session.memory.unlocked[path] = load_key_file(path, passphrase)
+        return bool(passphrase)
     try:
         session.memory.unlocked[path] = try_passphrases(path, prompt)
     except (EOFError, PassphraseError):
@@ -101,17 +105,20 @@ def help_newcomers(session: Session, node: Node, mine: Mine | None) -> None:
 
 
 def hand_on_steps(session: Session, node: Node, ring: Ring) -> None:
-    """Give the keys of what was just written to all who were told its record. Other readers make up for a failure."""
+    """Give the keys of the entries just written to everybody with whom their record was shared.
+
+    If that fails, other readers do it later.
+    """
     help_newcomers(session, node, Mine(fetch(session.home, node), ring))
 
 
 def sign_drafts(session: Session, node: Node, drafts: Sequence[SpacedDraft]) -> list[EntryId]:
-    """Sign entries of compartments with the officer's key, in this order; returns their ids once they are durable."""
+    """Sign entries of compartments with the officer's key, in this order. Return their ids once they are durable."""
     path = session.own_key()
     assert path is not None, "whoever writes has named a key"
-    kind = "sealed" if any(one.kind == "sealed" for one in drafts) else "keys"
-    entries = [(one.kind, one.body, ()) for one in drafts]
-    return session.sign(node, session.signer(path)[0], path, kind, entries, spaces=[one.space for one in drafts])
+    kind = "sealed" if any(draft.kind == "sealed" for draft in drafts) else "keys"
+    entries = [(draft.kind, draft.body, ()) for draft in drafts]
+    return session.sign(node, session.signer(path)[0], path, kind, entries, spaces=[draft.space for draft in drafts])
 
 
 # -- answers ------------------------------------------------------------------------------------------
@@ -133,17 +140,17 @@ def join_own_records(
     sealed_question = question(request, answer)
     if sealed_question is None:
         return answer, None
-    mine = _open_own(session, node, sealed_subject(sealed_question))
-    if mine is None:
+    decrypted = _decrypt_own_entries(session, node, sealed_subject(sealed_question))
+    if decrypted is None:
         return answer, None
-    joined_answer = mine.joined(
+    joined_answer = decrypted.joined(
         request, answer, sealed_question, lambda ids, _: read_same(same_in_plain(session, node, request, ids))
     )
-    own_rows = mine.own_rows(request, joined_answer)
+    own_rows = decrypted.own_rows(request, joined_answer)
     own_entries = frozenset(map(entry_id_of, own_rows))
-    note_or_hide(session, node, mine, request, [row for row in own_rows if not row.get("masked")])
+    note_or_hide(session, node, decrypted, request, [row for row in own_rows if not row.get("masked")])
     if counted := take_counted(joined_answer):
-        note_reading(session, node, mine, counted, str(request["command"]), str(request["why"]))
+        note_reading(session, node, decrypted, counted, str(request["command"]), str(request["why"]))
     return joined_answer, own_entries
 
 
@@ -155,8 +162,11 @@ def note_or_hide(
         note_reading(session, node, mine, records, str(request["command"]), str(request["why"]))
 
 
-def _open_own(session: Session, node: Node, only: EntryId | None) -> Mine | None:
-    """The entries that only the officer's key opens, cached for the command; None if none, or it stays locked."""
+def _decrypt_own_entries(session: Session, node: Node, only: EntryId | None) -> Mine | None:
+    """Return the entries that only the officer's key decrypts; None if there are none, or the key stays locked.
+
+    The result is cached in the session. `only` is the one entry that is wanted, if any.
+    """
     cache = session.memory.opened
     if only in cache:
         return cache[only]
@@ -168,36 +178,40 @@ def _open_own(session: Session, node: Node, only: EntryId | None) -> Mine | None
     arrivals = send(node, UnreadForRequest(key=owner.public))["arrivals"] if owner.rank == "officer" else []
     if not arrivals:
         return None
-    mine = open_mine(session, fetch(session.home, node, arrivals), only)
-    if mine is not None:
-        if only is not None and only not in mine.opened.records.items and mine.reads(only):
+    decrypted = open_mine(session, fetch(session.home, node, arrivals), only)
+    if decrypted is not None:
+        if only is not None and only not in decrypted.opened.records.items and decrypted.reads(only):
             text = _("you may read this, but its key has not arrived. It comes when another reader's program is online")
             notify(Notice(text))
-        help_newcomers(session, node, mine)
-        cache[only] = mine
+        help_newcomers(session, node, decrypted)
+        cache[only] = decrypted
     return cache[only]
 
 
 def sealed_target(session: Session, node: Node, known: str) -> tuple[Value, Mine, Definition]:
-    """The answer to "record" for a sealed record, with its opened entries and its readers. Raises LocalError."""
+    """Decrypt the sealed record with the hexadecimal id `known`, in order to write a step on it.
+
+    Returns the answer to the request "record", the decrypted entries and the record's compartment. Raises LocalError if
+    the officer cannot decrypt it.
+    """
     sealed = fetch(session.home, node)
-    mine = open_mine(session, sealed, EntryId(bytes.fromhex(known)))
-    found = mine.desk.look_up({"op": "record", "prefix": known}) if mine is not None else None
-    if mine is None or not isinstance(found, dict):
+    decrypted = open_mine(session, sealed, EntryId(bytes.fromhex(known)))
+    answer = decrypted.desk.look_up({"op": "record", "prefix": known}) if decrypted is not None else None
+    if decrypted is None or not isinstance(answer, dict):
         raise closed(known)
-    audiences = mine.courier.audiences(EntryId(cast("bytes", found["record"])))
+    audiences = decrypted.courier.audiences(EntryId(cast("bytes", answer["record"])))
     if audiences is not None and can_ask():
         names = ", ".join(
-            compartment_text(sealed.held, one)
-            for one in (audiences.home, *(sealed.held.definitions[space] for space in audiences.tells))
+            compartment_text(sealed.held, definition)
+            for definition in (audiences.home, *(sealed.held.definitions[space] for space in audiences.tells))
         )
         notify(Notice(_("{id} and what you add to it are sealed for: {readers}").format(id=known[:7], readers=names)))
-    space = next(item.entry.space for item in sealed.entries if item.entry.id == found["record"])
-    return found, mine, sealed.held.definitions[Space(space or b"")]
+    space = next(arrived.entry.space for arrived in sealed.entries if arrived.entry.id == answer["record"])
+    return answer, decrypted, sealed.held.definitions[Space(space or b"")]
 
 
 def closed(known: str) -> LocalError:
-    """The error for a sealed entry that the given key, if any, cannot open."""
+    """Return the error for a sealed entry that the officer's key, if any, cannot decrypt. `known` is its id."""
     return LocalError(
         "{id} is sealed, and only its readers can open it, each with their own key",
         hint=told("give it with --key; to see who they are: hamkor show {id}", id=known[:10]),
@@ -205,11 +219,11 @@ def closed(known: str) -> LocalError:
     )
 
 
-# -- who reads ----------------------------------------------------------------------------------------
+# -- readers and writing ------------------------------------------------------------------------------
 
 
 def told_readers(sealed: Sealed, definition: Definition) -> str:
-    """All readers, and the people behind each, in one line."""
+    """Describe all readers of a compartment in one line, with the people behind each."""
     readers = grantees_text(sealed.held, members_of(sealed.held, definition))
     if not list_name(definition):
         return readers
@@ -217,34 +231,42 @@ def told_readers(sealed: Sealed, definition: Definition) -> str:
     return text.format(readers=readers, name=list_text(sealed.held.people, definition))
 
 
-def grantees_text(held: Catalogue, grantees: Iterable[Grantee]) -> str:
-    """The same of any readers. A person's keys are listed unless there is exactly one."""
+def grantees_text(catalogue: Catalogue, grantees: Iterable[Grantee]) -> str:
+    """Describe readers in one line, with the people behind each. A person who has only one key is named once."""
     parts = []
     for reader in set(grantees):
-        text, names = reader_text(held.people, reader), names_of(held, reader)
+        text, names = reader_text(catalogue.people, reader), names_of(catalogue, reader)
         parts.append(text if names == [reader.name] else f"{text} ({', '.join(names) or '-'})")
     return "; ".join(sorted(parts))
 
 
 def seal(session: Session, node: Node, mine: Mine, where: Definition, drafts: Sequence[Draft]) -> list[EntryId]:
-    """Seal entries for the readers of a compartment, sign them and hand them in; returns their ids."""
-    held = mine.sealed.held
+    """Encrypt entries for the compartment `where`, sign and submit them, and return their ids.
+
+    If they concern a record that was shared with further readers, those get the keys too.
+    """
+    catalogue = mine.sealed.held
     records = {parse_step(body).record for kind, body, _refs in drafts if kind == "step"}
-    shared = records & held.handed.keys()
+    shared = records & catalogue.handed.keys()
     is_guest = bool(shared) and all(map(mine.courier.admits, records))
-    ids = _seal(session, node, mine, where, drafts, is_guest=is_guest)
+    ids = _encrypt_and_sign(session, node, mine, where, drafts, is_guest=is_guest)
     if shared or (
-        held.handed and any(kind == "record" and parse_record(body).type == "alert" for kind, body, _refs in drafts)
+        catalogue.handed
+        and any(kind == "record" and parse_record(body).type == "alert" for kind, body, _refs in drafts)
     ):
         hand_on_steps(session, node, mine.ring)
     return ids
 
 
-def _seal(
-    session: Session, node: Node, mine: Mine, where: Definition, drafts: Sequence[Draft], *, is_guest: bool
+def _encrypt_and_sign(
+    session: Session, node: Node, decrypted: Mine, definition: Definition, drafts: Sequence[Draft], *, is_guest: bool
 ) -> list[EntryId]:
+    """Encrypt and sign the drafts, after any entries that a new key needs, and return the ids of the drafts alone.
+
+    With `is_guest`, the writer need not be a reader of the compartment. Without it, that raises LocalError.
+    """
     try:
-        pen = (prepare_any if is_guest else prepare)(mine.sealed.held, mine.ring, where, system_entropy)
+        pen = (prepare_any if is_guest else prepare)(decrypted.sealed.held, decrypted.ring, definition, system_entropy)
     except NoWriterError:
         raise LocalError("you are not among its readers, so you cannot write to it") from None
     sealed = [pen.seal(contents(kind, refs, body)) for kind, body, refs in drafts]
@@ -254,21 +276,23 @@ def _seal(
 def note_reading(
     session: Session, node: Node, mine: Mine, records: Collection[EntryId], command: str, why: str
 ) -> None:
-    """Log the officer's reading of marked sealed records, sealed for the same readers.
+    """Log the officer's reading of marked sealed records, in entries that are sealed for the same readers.
 
-    Durable when this returns. It is the officer's own entry, so it is signed.
+    The officer signs these entries, and they are durable when this returns.
     """
     check_purpose(why)
-    spaces: dict[Space, list[EntryId]] = {}
-    for item in mine.sealed.entries:
-        if item.entry.id in records:
-            spaces.setdefault(Space(item.entry.space or b""), []).append(item.entry.id)
-    for space, ids in spaces.items():
+    ids_by_space: dict[Space, list[EntryId]] = {}
+    for arrived in mine.sealed.entries:
+        if arrived.entry.id in records:
+            ids_by_space.setdefault(Space(arrived.entry.space or b""), []).append(arrived.entry.id)
+    for space, ids in ids_by_space.items():
         bodies = []
-        for at in range(0, len(ids), CONSULTED_MAX):
-            part = tuple(sorted(ids[at : at + CONSULTED_MAX]))
-            read = Consultation(part, command, mine.ring.public, account_name(os.getuid()), why)
+        for start in range(0, len(ids), CONSULTED_MAX):
+            part = tuple(sorted(ids[start : start + CONSULTED_MAX]))
+            consultation = Consultation(part, command, mine.ring.public, account_name(os.getuid()), why)
             with misuse():
-                bodies.append(encode_consultation(read))
+                bodies.append(encode_consultation(consultation))
         drafts: list[Draft] = [("consultation", body, ()) for body in bodies]
-        _seal(session, node, mine, mine.sealed.held.definitions[space], drafts, is_guest=True)  # or a former reader
+        _encrypt_and_sign(
+            session, node, mine, mine.sealed.held.definitions[space], drafts, is_guest=True
+        )  # the officer may be a former reader

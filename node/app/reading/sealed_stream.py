@@ -1,4 +1,4 @@
-"""Opens sealed entries with the officer's key as they arrive, while a command follows a node that cannot read them.
+"""Decrypts sealed entries with the officer's key as they arrive, while following a node that cannot read them.
 
 The key must be unlocked (`hamkor unlock`) or its passphrase given: a stream never prompts.
 """
@@ -23,73 +23,80 @@ from protocol.codec import Value
 def following(
     session: Session, node: Node, signer: SigningKey, asked: Mapping[str, Value], told: Iterable[Value]
 ) -> Iterator[Value]:
-    """A node's stream, joined with the entries that only this key opens. asked: the request, with its "op"."""
-    own = _Own(session, node, signer, asked)
-    for item in told:
-        match item:
+    """Yield the node's stream `told`, with the entries that only `signer` decrypts. `asked` is the whole request."""
+    decryptor = _StreamDecryptor(session, node, signer, asked)
+    for streamed in told:
+        match streamed:
             case {"unread": list() as arrivals}:
-                yield from own.found([one for one in arrivals if isinstance(one, int)])
+                yield from decryptor.found(
+                    [unread_arrival for unread_arrival in arrivals if isinstance(unread_arrival, int)]
+                )
             case {"kind": "sealed", "arrival": int() as arrival}:
-                yield own.entry(cast("dict[str, Value]", item), arrival)
+                yield decryptor.entry(cast("dict[str, Value]", streamed), arrival)
             case _:
-                yield item
+                yield streamed
 
 
-class _Own:
-    """The entries opened so far."""
+class _StreamDecryptor:
+    """Decrypts the entries that a stream names, and keeps them in an index."""
 
-    def __init__(self, session: Session, node: Node, signer: SigningKey, asked: Mapping[str, Value]) -> None:
+    def __init__(self, session: Session, node: Node, signer: SigningKey, request: Mapping[str, Value]) -> None:
         self._session = session
         self._node = node
         self._signer = signer
-        self._asked = asked
-        self._mine: Mine | None = None
-        self._opened: Opened | None = None
+        self._request = request
+        self._latest_batch: Mine | None = None
+        self._index: Opened | None = None
 
     def found(self, arrivals: Collection[int]) -> Iterator[Value]:
-        """Yield those of these entries that match the watched query, oldest first."""
-        if self._opened is None:  # new steps need their records, so open the older entries first
-            self._take(self._unread() - set(arrivals))
-        before = self._take(arrivals)
-        answer = self._answer({**self._asked, "op": "find", "after": before - 1, "limit": LIMIT_MAX, "why": "own"})
+        """Decrypt the entries with these arrivals, and yield those that match the watched query, oldest first."""
+        if self._index is None:  # new steps need their records, so decrypt the older entries first
+            self._decrypt(self._fetch_unread_arrivals() - set(arrivals))
+        count_before = self._decrypt(arrivals)
+        answer = self._answer(
+            {**self._request, "op": "find", "after": count_before - 1, "limit": LIMIT_MAX, "why": "own"}
+        )
         rows = [{**hit, "sealed": True} for hit in reversed(cast("list[dict[str, Value]]", answer["hits"]))]
         yield from self._disclose(rows)
 
     def entry(self, row: dict[str, Value], arrival: int) -> Value:
-        """An entry of the log, opened, where that can be."""
-        if arrival not in self._unread():
+        """Return the row of a sealed log entry decrypted, or unchanged if this key cannot decrypt it."""
+        if arrival not in self._fetch_unread_arrivals():
             return row
-        self._take([arrival])
-        found = self._answer({"op": "entries", "ids": [row["id"]]})
-        log_page = joined({"op": "log"}, {"entries": [row]}, {"answer": found})
+        self._decrypt([arrival])
+        views = self._answer({"op": "entries", "ids": [row["id"]]})
+        log_page = joined({"op": "log"}, {"entries": [row]}, {"answer": views})
         return next(self._disclose(cast("dict[str, list[dict[str, Value]]]", log_page)["entries"]))
 
     def _disclose(self, rows: list[dict[str, Value]]) -> Iterator[Value]:
-        if self._mine is not None:
-            note_or_hide(self._session, self._node, self._mine, self._asked, [row for row in rows if "marked" in row])
+        """Yield the rows, after logging the reading of the marked ones or hiding them."""
+        if self._latest_batch is not None:
+            note_or_hide(
+                self._session, self._node, self._latest_batch, self._request, [row for row in rows if "marked" in row]
+            )
         yield from rows
 
     def _answer(self, question: Mapping[str, Value]) -> dict[str, Value]:
-        assert self._opened is not None, "something was taken"
-        answer = self._opened.answer(question)
+        assert self._index is not None, "something was taken"
+        answer = self._index.answer(question)
         assert isinstance(answer, dict)
         return answer
 
-    def _unread(self) -> set[int]:
-        """The arrivals of entries that the node cannot read, and this key may."""
+    def _fetch_unread_arrivals(self) -> set[int]:
+        """Return the arrivals of the entries that the node cannot read and this key may."""
         return set(send(self._node, UnreadForRequest(key=self._signer.public))["arrivals"])
 
-    def _take(self, arrivals: Collection[int]) -> int:
-        """Open these, too; returns how many were open before."""
+    def _decrypt(self, arrivals: Collection[int]) -> int:
+        """Fetch and decrypt the entries with these arrivals. Return how many entries come before them in the index."""
         sealed = fetch(self._session.home, self._node, sorted(arrivals))
         ring = Ring(self._signer)
-        self._mine = Mine(sealed, ring)
-        if self._opened is None:
-            self._opened = sealed.decrypt(ring)
+        self._latest_batch = Mine(sealed, ring)
+        if self._index is None:
+            self._index = sealed.decrypt(ring)
             return 0
-        ledger = self._opened.ledger
+        ledger = self._index.ledger
         count_before = ledger.arrival()
-        sealed.decrypt(ring, self._opened)
-        if self._opened.ledger is not ledger:  # a withdrawal has renumbered them; those that just came are the last
-            return sum(arrived.arrival < min(arrivals, default=0) for arrived in self._opened.ledger.found())
+        sealed.decrypt(ring, self._index)
+        if self._index.ledger is not ledger:  # a withdrawal rebuilt the index; the new entries are still last
+            return sum(arrived.arrival < min(arrivals, default=0) for arrived in self._index.ledger.found())
         return count_before

@@ -1,4 +1,4 @@
-"""Which accounts of this machine may use a node: its own, root, and those in the group that its settings name.
+"""Decides which accounts may use a node: its own, root, and those in the group that its settings name.
 
 The kernel identifies the caller (SO_PEERCRED), so nobody can ask in another's name. An unsigned consultation names that
 account. The group's accounts may do an officer's work, but cannot read the store or control the node.
@@ -19,28 +19,28 @@ from node.home import Home
 from node.system.accounts import account_name
 
 _PEER_GROUPS: Final = 59  # SO_PEERGROUPS of Linux, which Python has no name for
-_GROUPS_BYTES_MAX: Final = 1024  # as much as Python reads: 256 groups
+_GROUPS_BYTES_MAX: Final = 1024  # the most that Python reads: 256 groups
 
 
 @dataclass(frozen=True, slots=True)
 class Caller:
-    """Who is at the other end of the control socket. own: the account that runs the node, or root."""
+    """The account at the other end of the control socket. `own` is True for the node's own account and for root."""
 
     name: str
     own: bool
 
 
 def caller(client: trio.socket.SocketType, group: int | None) -> Caller | None:
-    """Identify the caller; None if its account may not use the node. group: also served, besides the owner."""
+    """Identify the caller. Return None unless it is the node's own account, root or a member of `group`."""
     _, uid, gid = struct.unpack("3i", client.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, struct.calcsize("3i")))
     own = uid in (os.getuid(), 0)
-    if not own and group not in (gid, *_groups(client)):
+    if not own and group not in (gid, *_read_peer_groups(client)):
         return None
     return Caller(account_name(uid), own)
 
 
-def _groups(client: trio.socket.SocketType) -> tuple[int, ...]:
-    """The caller's supplementary groups; empty if there are too many to read."""
+def _read_peer_groups(client: trio.socket.SocketType) -> tuple[int, ...]:
+    """Return the caller's supplementary groups, or () if there are too many to read."""
     try:
         raw = client.getsockopt(socket.SOL_SOCKET, _PEER_GROUPS, _GROUPS_BYTES_MAX)
     except OSError:
@@ -49,10 +49,10 @@ def _groups(client: trio.socket.SocketType) -> tuple[int, ...]:
 
 
 def open_home_to(home: Home) -> int | None:
-    """Let the accounts of the group in the settings reach the node's socket; returns its number, None: there is none.
+    """Let the group that the settings name reach the node's socket. Return its id, or None if they name none.
 
-    They may enter the folder and read the settings and the charter, and nothing else. Raises
-    HomeError where there is no such group, or this account may not do that.
+    Its accounts may enter the folder and read the settings and the charter, and nothing else. Raises HomeError if there
+    is no such group, or this account may not change the permissions.
     """
     name = home.settings.group
     if not name:

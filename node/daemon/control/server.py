@@ -1,9 +1,9 @@
-"""The control socket: how the command line talks to the daemon on the same machine.
+"""The control socket, over which commands talk to the daemon on the same machine.
 
-Messages are those of `node/api/framing.py`. A request is {"op": name, ...}; the answers are {"item":
-value} any number of times, then {"ok": value} or {"error": {"kind", "message"}}, with a "reason" where an entry was not
-admitted. "ok" comes with "behind" or "coming" if not all was searched (`node/api/incomplete.py`). `access.py` decides
-who is served.
+Messages are framed by `node/api/framing.py`. A request is {"op": name, ...}. The replies are {"item": value} any number
+of times, and then {"ok": value} or {"error": {"kind", "message"}}. An error has a "reason" if an entry was not
+admitted. "ok" comes with "behind" or "coming" if not everything was searched (`node/api/incomplete.py`). `access.py`
+decides who is served.
 """
 
 import os
@@ -31,7 +31,7 @@ from protocol.codec import Value
 _CLIENTS_MAX: Final = 64
 _ACCOUNT: Final = account_name(os.getuid())
 
-Answer: TypeAlias = Callable[[Request, SendItems], Awaitable["Value | Partial"]]  # the result; raises HamkorError
+Answer: TypeAlias = Callable[[Request, SendItems], Awaitable["Value | Partial"]]  # raises HamkorError
 
 
 class _ClientGoneError(Exception):
@@ -45,17 +45,20 @@ async def serve_control(
     group: int | None = None,
     task_status: "trio.TaskStatus[None]" = trio.TASK_STATUS_IGNORED,
 ) -> None:
-    """Serve until cancelled. group: whose accounts may ask, too. Raises BusyError when the socket cannot be opened."""
+    """Serve until cancelled.
+
+    The accounts of `group` are served too. Raises BusyError if the socket cannot be opened.
+    """
     listener = _listen(path, group)
     limit = trio.CapacityLimiter(_CLIENTS_MAX)
 
     async def serve(stream: trio.SocketStream) -> None:
         async with limit:
             try:
-                if (who := caller(stream.socket, group)) is not None:
-                    await _serve_client(stream, answer, who)
+                if (account := caller(stream.socket, group)) is not None:
+                    await _serve_client(stream, answer, account)
             except (_ClientGoneError, trio.BrokenResourceError, trio.ClosedResourceError, FormatError):
-                return  # the client went away, or does not speak this language: nobody is left to tell
+                return  # the client has gone or does not speak this protocol, so no error can be sent
             except Exception as error:
                 report_failure("a client", error)
 
@@ -68,8 +71,9 @@ async def serve_control(
 
 
 def _listen(path: Path, group: int | None) -> trio.socket.SocketType:
+    """Create the socket file, which only this account and `group` may use, and listen on it."""
     path.unlink(missing_ok=True)  # the store's lock has shown that no other daemon is alive here
-    mask = os.umask(0o177)
+    old_umask = os.umask(0o177)
     try:
         raw = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
         with socket_address(path) as address:
@@ -80,11 +84,12 @@ def _listen(path: Path, group: int | None) -> trio.socket.SocketType:
     except OSError as error:
         raise BusyError("the control socket {path} cannot be opened: {strerror}", path=path, strerror=error) from None
     finally:
-        os.umask(mask)
+        os.umask(old_umask)
     return trio.socket.from_stdlib_socket(raw)
 
 
-async def _serve_client(stream: trio.SocketStream, answer: Answer, who: Caller) -> None:
+async def _serve_client(stream: trio.SocketStream, answer: Answer, account: Caller) -> None:
+    """Answer a client's requests one after another, until it disconnects."""
     reader = MessageReader(REQUEST_BYTES_MAX)
     while True:
         request = await _receive_request(stream, reader)
@@ -92,54 +97,59 @@ async def _serve_client(stream: trio.SocketStream, answer: Answer, who: Caller) 
             return
 
         async def send_items(items: Sequence[Value]) -> None:
-            await _write(stream, *({"item": item} for item in items))
+            await _send(stream, *({"item": streamed} for streamed in items))
 
         row = row_of(request["op"])
         try:
             if row.operating:
-                _refuse_others(who)
-            answering = answer({**request, "user": who.name}, send_items)
-            stays = row.streams(request.get("follow"))
-            answered = await (_while_there(stream, answering) if stays else answering)
-            if isinstance(answered, Partial):
-                await _write(stream, {"ok": answered.value, **answered.notes()})
+                _require_own_account(account)
+            answering = answer({**request, "user": account.name}, send_items)
+            is_stream = row.streams(request.get("follow"))
+            outcome = await (_await_while_connected(stream, answering) if is_stream else answering)
+            if isinstance(outcome, Partial):
+                await _send(stream, {"ok": outcome.value, **outcome.notes()})
             else:
-                await _write(stream, {"ok": answered})
+                await _send(stream, {"ok": outcome})
         except HamkorError as error:
-            await _write(stream, {"error": error_value(error)})
+            await _send(stream, {"error": error_value(error)})
         except _ClientGoneError:
             raise
         except Exception as error:
-            await _write(stream, {"error": error_value(report_failure(str(request["op"])[:40], error))})
+            await _send(stream, {"error": error_value(report_failure(str(request["op"])[:40], error))})
 
 
-def _refuse_others(who: Caller) -> None:
-    if not who.own:
+def _require_own_account(account: Caller) -> None:
+    if not account.own:
         raise LocalError("only the account that runs the node can do that: {account}", account=_ACCOUNT)
 
 
-async def _while_there(stream: trio.SocketStream, answering: Awaitable["Value | Partial"]) -> "Value | Partial":
-    """The answer to a command that stays connected, given up once it has gone: it may be long until it is sent more."""
-    answered: Value | Partial = None
+async def _await_while_connected(
+    stream: trio.SocketStream, answering: Awaitable["Value | Partial"]
+) -> "Value | Partial":
+    """Await the handler of a stream, and cancel it if the client disconnects.
+
+    Otherwise that would be noticed only with the next item, which may be long in coming.
+    """
+    outcome: Value | Partial = None
     problem: Exception | None = None
     async with trio.open_nursery() as nursery:
         nursery.start_soon(_cancel_when_gone, stream, nursery.cancel_scope)
         try:
-            answered = await answering
+            outcome = await answering
         except Exception as error:  # raised below: the nursery would wrap it in a group
             problem = error
         nursery.cancel_scope.cancel()
     if problem is not None:
         raise problem
-    return answered
+    return outcome
 
 
 async def _cancel_when_gone(stream: trio.SocketStream, scope: trio.CancelScope) -> None:
     await trio.lowlevel.wait_readable(stream.socket)
-    said = b""
+    next_byte = b""
     with suppress(ConnectionError):  # the client left without reading everything
-        said = await stream.socket.recv(1, socket.MSG_PEEK)
-    if not said:
+        next_byte = await stream.socket.recv(1, socket.MSG_PEEK)
+    if not next_byte:
         scope.cancel()
 
 
@@ -154,8 +164,8 @@ async def _receive_request(stream: trio.SocketStream, reader: MessageReader) -> 
     return request
 
 
-async def _write(stream: trio.SocketStream, *values: dict[str, Value]) -> None:
+async def _send(stream: trio.SocketStream, *replies: dict[str, Value]) -> None:
     try:
-        await stream.send_all(b"".join(map(framed, values)))
+        await stream.send_all(b"".join(map(framed, replies)))
     except (trio.BrokenResourceError, trio.ClosedResourceError):
         raise _ClientGoneError from None

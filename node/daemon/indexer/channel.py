@@ -1,4 +1,4 @@
-"""The daemon's channel for questions about sealed entries, which only the indexer has open."""
+"""The daemon's channel for questions about sealed entries, which only the indexer has decrypted."""
 
 import socket
 from collections.abc import Mapping
@@ -20,43 +20,44 @@ SILENT: Final = noted("the process that opens what is sealed does not answer")
 
 
 class Asking:
-    """The daemon's side. Raises BusyError where the other does not answer."""
+    """The daemon's end of the channel. Questions raise BusyError if the indexer does not answer."""
 
     def __init__(self, stream: socket.socket, key: SigningKey) -> None:
         self._stream = trio.SocketStream(trio.socket.from_stdlib_socket(stream))
-        self._turn = trio.Lock()
+        self._lock = trio.Lock()
         self._started = trio.Event()
         self._reader = MessageReader()
         self._number = 0
         self._key = key
 
     async def start(self) -> None:
-        """Hand over the key."""
+        """Send the node's key to the indexer. Questions wait until this is done."""
         await self._stream.send_all(framed({"key": self._key.seed}))
         self._started.set()
 
     async def ask(self, question: Mapping[str, Value]) -> dict[str, Value]:
-        """The answer to one question. Raises what answering raised."""
+        """Return the indexer's answer to one question. Raises the error that the indexer raised."""
         try:
-            async with self._turn:
+            async with self._lock:
                 with trio.fail_after(_WAIT_S):
                     await self._started.wait()
-                    return await self._ask(question)
+                    return await self._exchange(question)
         except (EOFError, trio.TooSlowError, trio.BrokenResourceError, trio.ClosedResourceError):
             raise BusyError(SILENT) from None
 
-    async def _ask(self, question: Mapping[str, Value]) -> dict[str, Value]:
+    async def _exchange(self, question: Mapping[str, Value]) -> dict[str, Value]:
+        """Send a numbered question, and return the answer that has the same number."""
         self._number += 1
         with trio.CancelScope(shield=True, deadline=trio.current_time() + _WAIT_S) as sending:
             await self._stream.send_all(framed({"number": self._number, "question": dict(question)}))
         if sending.cancelled_caught:
-            await self._stream.aclose()  # the rest of the question cannot follow
+            await self._stream.aclose()  # the question was sent only in part, so the stream is unusable
             raise trio.TooSlowError
         while True:
-            found = await self._reader.receive(partial(self._stream.receive_some, _CHUNK_BYTES))
-            if found.get("number") != self._number:
-                continue  # to a question whose asker has gone
-            if isinstance(error := found.get("error"), dict):
+            reply = await self._reader.receive(partial(self._stream.receive_some, _CHUNK_BYTES))
+            if reply.get("number") != self._number:
+                continue  # it answers an earlier question that was cancelled
+            if isinstance(error := reply.get("error"), dict):
                 raise raised(error)
-            answer = found.get("answer")
+            answer = reply.get("answer")
             return answer if isinstance(answer, dict) else {}

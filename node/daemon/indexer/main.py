@@ -1,14 +1,13 @@
-"""The indexer: a process beside the daemon that keeps the search index up with the ledger.
+"""The indexer: a child process of the daemon that keeps the search index up to date with the ledger.
 
 It runs at low priority, so admission never waits for it. The daemon writes a byte to its standard input when entries
-arrive, and it prints a line after each step. It exits when its input closes. A service manager signals every process of
-a service; this one leaves stopping to the daemon. It may be killed at any moment.
+arrive, and it prints a line after each step. It exits when its input closes. It ignores the signals that a service
+manager sends to every process of a service, and leaves stopping to the daemon. It may be killed at any moment.
 
     python -P -m node.daemon.indexer.main HOME [plain] [ask=N]
 
-plain: keep the current priority, on systems that kill a process for changing it.
-ask: the descriptor for the daemon's questions about sealed entries, which are opened here in memory
-(`node/daemon/indexer/channel.py`).
+`plain` keeps the current priority, for systems that kill a process for changing it. `ask` is the descriptor for the
+daemon's questions about sealed entries, which are decrypted here in memory (`channel.py`).
 """
 
 import gc
@@ -32,12 +31,15 @@ from node.system.clock import wall_ms
 from node.text.i18n import noted
 
 _NO_MEMORY: Final = noted("there is not enough memory for the process that keeps the search index")
-_NICE: Final = 10  # a tenth of a core that others want
-_GC_OBJECTS: Final = 200_000  # new ones before garbage is looked for: a batch makes many, and none in circles
+_NICE: Final = 10  # it gets a tenth of a core that other processes compete for
+_GC_OBJECTS: Final = 200_000  # allocations between collections: a batch makes many objects, and no cycles
 
 
 def main(path: Path, *, steps_back: bool = True, asked: int | None = None) -> int:
-    """Follow until the input ends; 1 on an error, which is the last line of the output. asked: see `ask`."""
+    """Index until standard input ends, and return the exit status. After an error, the last line of output names it.
+
+    `steps_back` lowers the priority. `asked` is the descriptor for questions about sealed entries.
+    """
     for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
         signal.signal(number, signal.SIG_IGN)
     if steps_back:
@@ -47,31 +49,31 @@ def main(path: Path, *, steps_back: bool = True, asked: int | None = None) -> in
     try:
         home = open_home(path)
         if has_passphrase(home):
-            close_to_others()  # a dump would be plain text of sealed records on a disk
+            close_to_others()  # a core dump would put decrypted records on a disk
         projection = Projection(home.search_path)
         with closing(home.open_store(readonly=True)) as storage:
             follower = Follower(storage)
             sealed = None if asked is None else Answering(asked, projection, follower)
-            while _is_told(sealed):
-                while _step(projection, follower) or (sealed is not None and _open(sealed)):
-                    _tell(".")
+            while _wait_for_entries(sealed):
+                while _index_some(projection, follower) or (sealed is not None and _decrypt_some(sealed)):
+                    _report(".")
                     if sealed is not None:
                         sealed.answer_waiting()
-                _tell(".")
-    except (BrokenPipeError, ConnectionError, EOFError):  # the node was killed: nobody is left to tell
-        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())  # what is buffered is written at the end
+                _report(".")
+    except (BrokenPipeError, ConnectionError, EOFError):  # the node was killed, so nobody reads the output
+        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())  # or flushing at exit would fail again
         return 0
     except HamkorError as error:
-        _tell(str(error))
+        _report(str(error))
         return 1
     except MemoryError:
-        _tell(_NO_MEMORY)
+        _report(_NO_MEMORY)
         return 1
     return 0
 
 
-def _is_told(sealed: Answering | None) -> bool:
-    """Wait for the daemon's signal of new entries, answering its questions meanwhile; False if it has gone."""
+def _wait_for_entries(sealed: Answering | None) -> bool:
+    """Wait until there is work, answering the daemon's questions meanwhile. Return False if the daemon has gone."""
     signals = sys.stdin.fileno()
     while sealed is not None:
         ready, _, _ = select([signals, sealed], [], [], 0 if sealed.more else None)
@@ -83,16 +85,16 @@ def _is_told(sealed: Answering | None) -> bool:
     return bool(os.read(signals, 1 << 16))
 
 
-def _open(sealed: Answering) -> bool:
-    """Open some sealed entries; True if more are left. The daemon sees any error when it asks."""
+def _decrypt_some(sealed: Answering) -> bool:
+    """Decrypt some sealed entries, and return whether more are left. The daemon sees any error when it asks."""
     try:
         return sealed.follow()
     except (DamagedError, FormatError):
         return False
 
 
-def _step(index: IndexWriter, follower: Follower) -> bool:
-    """Index some entries, or else compare checkpoints; True if more may be left. A damaged index is rebuilt."""
+def _index_some(index: IndexWriter, follower: Follower) -> bool:
+    """Index some entries, or else compare checkpoints. Return whether more may be left. A damaged index is rebuilt."""
     try:
         ledger = follower.ledger()
         if index.catch_up(ledger) > 0 and index.cursor() < ledger.arrival():
@@ -101,11 +103,12 @@ def _step(index: IndexWriter, follower: Follower) -> bool:
     except IndexDamagedError:
         index.start_again()
         return True
-    except DamagedError:  # of the store; the node tells of it
+    except DamagedError:  # the store is damaged, which the node reports
         return False
 
 
-def _tell(line: str) -> None:
+def _report(line: str) -> None:
+    """Print one line for the daemon."""
     sys.stdout.write(" ".join(line.split()) + "\n")
     sys.stdout.flush()
 

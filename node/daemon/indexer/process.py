@@ -33,24 +33,25 @@ from protocol.entry import EntryId
 
 log = logging.getLogger("hamkor")
 _GAP_S: Final = 1.0  # between the indexer's steps while entries come in
-_LINE_BYTES_MAX: Final = 4096  # of what it says last
-_WAIT_S: Final = 10.0  # for entries that have just come: the indexer is late by a second at most, busy machines by more
-_SOUND_S: Final = 60.0  # one that has worked for so long failed for a new reason
-_FOR_THE_NODE: Final = (signal.SIGTERM, signal.SIGHUP, signal.SIGINT)  # the indexer ignores them once it has started
+_LINE_BYTES_MAX: Final = 4096  # how much of the indexer's latest output is kept
+_WAIT_S: Final = 10.0  # for the index to catch up, which takes at most a second unless the machine is busy
+_HEALTHY_S: Final = 60.0  # after running this long, a failure does not count as a repeated one
+_STOP_SIGNALS: Final = (signal.SIGTERM, signal.SIGHUP, signal.SIGINT)  # the indexer ignores them once it has started
 _KILLED: Final = noted("the process that keeps the search index was killed; is there enough memory?")
 _FORBIDDEN: Final = noted(
     "the system forbids the process that keeps the search index a call that it needs: allow @system-service"
     " (SystemCallFilter of its unit)"
 )
-_STUCK_S: Final = 60.0  # a step takes less than one
+_STUCK_S: Final = 60.0  # a step normally takes less than a second
 _STUCK: Final = noted("the process that keeps the search index does not answer; restart the node")
 _SILENT: Final = noted("the process that keeps the search index ended without a word")
 
 
 class Indexing:
-    """Keeps the index in the folder `home` up to date with the ledger. arrived: rung when entries arrive.
+    """Keeps the index in the folder `home` up to date with the ledger. `arrived` is rung when entries arrive.
 
-    key: the node's. The indexer opens the node's sealed entries in memory, and answers questions about them.
+    With the node's `key`, the indexer also decrypts the node's sealed entries in memory, and answers questions about
+    them.
     """
 
     def __init__(
@@ -60,15 +61,15 @@ class Indexing:
         self._ledger = ledger
         self._projection = projection
         self._arrived = arrived
-        self.indexed = Bell()  # it has more
+        self.indexed = Bell()  # rung when the index has grown, or the indexer has failed
         self.rebuilding = False  # the next indexer rebuilds the index
         self.failure = ""  # why the last indexer ended, until another has taken a step
-        self._failures = 0  # one after another
-        self._asked: float | None = None  # when the indexer was told of entries, until it answers
-        self._hurry = Bell()  # somebody waits for it
+        self._failures = 0  # in a row
+        self._signalled_at: float | None = None  # when new entries were signalled; None once it has replied
+        self._hurry = Bell()  # rung when a request waits for the index
         self._process: trio.Process | None = None
         self._key = key
-        self._asking: Asking | None = None
+        self._channel: Asking | None = None
 
     async def run(self) -> None:
         """Keep the indexer running, and tell it when entries have arrived."""
@@ -78,30 +79,32 @@ class Indexing:
                 if self.rebuilding:
                     self.rebuilding = False
                     self._projection.start_again()
-                why = await self._run_one()
+                reason = await self._run_process()
             except StorageError as error:
-                why = str(error)
-            except OSError as error:  # no memory, or no process more
-                why = _why_not_started(error)
-            if self.rebuilding or not why:
+                reason = str(error)
+            except OSError as error:  # out of memory or of processes
+                reason = _describe_start_failure(error)
+            if self.rebuilding or not reason:
                 continue
-            self._failures = 1 if trio.current_time() - started > _SOUND_S else self._failures + 1
-            self.failure = why
+            self._failures = 1 if trio.current_time() - started > _HEALTHY_S else self._failures + 1
+            self.failure = reason
             wait_s = retry_wait_s(self._failures - 1)
-            log.error("indexer ended", extra={"error": why, "again_in_s": wait_s})
-            self.indexed.ring()  # whoever waits for it is told
+            log.error("indexer ended", extra={"error": reason, "again_in_s": wait_s})
+            self.indexed.ring()  # wake the requests that wait for the index
             await trio.sleep(wait_s)
 
-    async def _run_one(self) -> str:
-        """One process, until it ends; returns why it did, or "" where that is no failure."""
+    async def _run_process(self) -> str:
+        """Run one indexer process until it exits. Return why it did, or "" if that is not a failure."""
         if is_replaced():  # another program may write an index that this one misreads
             return REPLACED
-        plain = ("plain",) if self.failure == _FORBIDDEN else ()
-        ours, theirs = socket.socketpair()
-        with ours, closing(Lifeline()) as lifeline:
-            with theirs:
-                asked = () if self._key is None else (f"ask={theirs.fileno()}",)
-                command, environment = python("node.daemon.indexer.main", str(self._home), *plain, *asked)
+        priority_argument = ("plain",) if self.failure == _FORBIDDEN else ()
+        daemon_end, indexer_end = socket.socketpair()
+        with daemon_end, closing(Lifeline()) as lifeline:
+            with indexer_end:
+                ask_argument = () if self._key is None else (f"ask={indexer_end.fileno()}",)
+                command, environment = python(
+                    "node.daemon.indexer.main", str(self._home), *priority_argument, *ask_argument
+                )
                 process = await trio.lowlevel.open_process(
                     command,
                     stdin=subprocess.PIPE,
@@ -109,114 +112,114 @@ class Indexing:
                     stderr=subprocess.STDOUT,
                     start_new_session=True,
                     env=environment,
-                    pass_fds=(theirs.fileno(), lifeline.descriptor),
+                    pass_fds=(indexer_end.fileno(), lifeline.descriptor),
                 )
-            self._process, self._asked = process, None
+            self._process, self._signalled_at = process, None
             try:
                 lifeline.tie(process.pid)
                 if self._key is not None:
-                    self._asking = Asking(ours, self._key)
+                    self._channel = Asking(daemon_end, self._key)
                     with suppress(trio.BrokenResourceError):  # it has exited; the reason is reported below
-                        await self._asking.start()
-                last = await self._follow(process)
+                        await self._channel.start()
+                last_line = await self._read_progress(process)
                 status = await process.wait()
-                if -status in SIGNALS:  # it reads the same store
+                if -status in SIGNALS:  # the daemon reads the same store, so it restarts too
                     begin_again()
-                if -status in _FOR_THE_NODE:  # the node has most likely got it, too, and ends this task
+                if -status in _STOP_SIGNALS:  # the node most likely got it too, and will cancel this task
                     await trio.sleep(_GAP_S)
                     return ""
-                return _why_ended(status, last)
+                return _describe_exit(status, last_line)
             finally:
-                self._process = self._asking = None
+                self._process = self._channel = None
                 process.kill()
                 with trio.CancelScope(shield=True):
                     await process.wait()
 
-    async def _follow(self, process: trio.Process) -> str:
-        """Follow the process until it exits; returns its last line of output."""
+    async def _read_progress(self, process: trio.Process) -> str:
+        """Signal arrivals to the process and read its progress until it exits. Return its last line of output."""
         assert process.stdin is not None
         assert process.stdout is not None
-        said = b""
+        output = b""
         async with trio.open_nursery() as nursery:
-            nursery.start_soon(self._tell, process.stdin)
-            async for part in process.stdout:
-                said = (said + part)[-_LINE_BYTES_MAX:]
-                if b".\n" in part:
+            nursery.start_soon(self._signal_arrivals, process.stdin)
+            async for chunk in process.stdout:
+                output = (output + chunk)[-_LINE_BYTES_MAX:]
+                if b".\n" in chunk:
                     self.failure = ""
-                self._asked = None
+                self._signalled_at = None
                 self.indexed.ring()
             nursery.cancel_scope.cancel()
-        return said.decode("utf-8", "replace").strip().split("\n")[-1].strip()
+        return output.decode("utf-8", "replace").strip().split("\n")[-1].strip()
 
-    async def _tell(self, stream: trio.abc.SendStream) -> None:
+    async def _signal_arrivals(self, stream: trio.abc.SendStream) -> None:
         """Signal new entries: at once after a quiet time or if a request waits, otherwise every _GAP_S."""
         while True:
             arrived, hurry = self._arrived.next, self._hurry.next
             with suppress(trio.BrokenResourceError, trio.ClosedResourceError):
-                self._asked = self._asked or trio.current_time()
+                self._signalled_at = self._signalled_at or trio.current_time()
                 await stream.send_all(b".")
             with trio.move_on_after(_GAP_S):
                 await hurry.wait()
             await arrived.wait()
 
     def trouble(self) -> str:
-        """Why the index does not follow now, or ""."""
-        late = self._asked is not None and trio.current_time() - self._asked > _STUCK_S
+        """Return why the index is not catching up now, or ""."""
+        late = self._signalled_at is not None and trio.current_time() - self._signalled_at > _STUCK_S
         return self.failure or (_STUCK if late else "")
 
     async def caught_up(self, wait_s: float = _WAIT_S) -> int:
-        """Wait briefly for the index to catch up with the ledger; returns how many entries it still lacks.
+        """Wait briefly for the index to catch up with the ledger, and return how many entries it still lacks.
 
-        Nobody waits for an indexer that has ended again and again. Raises StorageError where the index cannot be read.
+        There is no wait if the indexer keeps failing. Raises StorageError if the index cannot be read.
         """
-        due = self._ledger.arrival()
+        target = self._ledger.arrival()
         with trio.move_on_after(wait_s):
-            while self._projection.cursor() < due and not (self.failure and self._failures > 1):
+            while self._projection.cursor() < target and not (self.failure and self._failures > 1):
                 indexed = self.indexed.next
                 self._hurry.ring()
                 await indexed.wait()
-        return self.missing(due)
+        return self.missing(target)
 
     async def seal(
         self, space: bytes, kind: str, body: bytes, refs: Sequence[EntryId] = ()
     ) -> list[tuple[str, bytes | None, bytes]]:
-        """The (kind, space, body) drafts that this node must sign to seal an entry for a compartment."""
+        """Return the (kind, space, body) drafts that this node must sign to seal an entry for a compartment."""
         answer = await self.ask({"op": "seal", "space": space, "kind": kind, "body": body, "refs": [*refs]})
         return cast("list[tuple[str, bytes | None, bytes]]", answer["drafts"])
 
     async def receipts_due(self) -> list[EntryId]:
-        """The sealed records for this node's unit that came since this was asked last, and have no receipt by it."""
+        """Return the sealed records for this node's unit that are new since the last call and need its receipt."""
         if not self._projection.sealed(0, 1):
             return []
         return cast("list[EntryId]", (await self.ask({"op": "receipts"}))["due"])
 
     async def ask(self, question: Mapping[str, Value]) -> dict[str, Value]:
         """Ask the indexer about sealed entries (`channel.py`). Raises BusyError if it does not answer."""
-        if self._asking is None:
+        if self._channel is None:
             raise BusyError(self.failure or SILENT)
-        return await self._asking.ask(question)
+        return await self._channel.ask(question)
 
     def missing(self, due: int | None = None) -> int:
-        """How many of the first `due` entries (all that have arrived) the index lacks."""
+        """Return how many of the first `due` entries the index lacks; by default, of all that have arrived."""
         return max(0, (self._ledger.arrival() if due is None else due) - self._projection.cursor())
 
     def rebuild(self) -> None:
-        """Have the index built from the beginning, by the next indexer."""
+        """Stop the indexer, so that the next one builds the index from the beginning."""
         self.rebuilding = True
         if self._process is not None:
             self._process.kill()
 
 
-def _why_not_started(error: OSError) -> str:
+def _describe_start_failure(error: OSError) -> str:
     return told("the process that keeps the search index cannot be started: {why}", why=error.strerror)
 
 
-def _why_ended(status: int, last: str) -> str:
-    """Why the indexer exited, in words. last: its last line of output, in which dots only mark progress."""
+def _describe_exit(status: int, last_line: str) -> str:
+    """Return why the indexer exited, in words. A `last_line` of dots only marks progress and is not a reason."""
     if status == -signal.SIGSYS:
         return _FORBIDDEN
     if status == -signal.SIGKILL:
         return _KILLED
     if status < 0:
         return told("signal {number} ended the process that keeps the search index", number=-status)
-    return last if last.strip(".") else _SILENT
+    return last_line if last_line.strip(".") else _SILENT

@@ -1,7 +1,7 @@
-"""Answers the daemon's questions about the sealed entries that the indexer has opened in memory.
+"""Answers the daemon's questions about the sealed entries that the indexer has decrypted in memory.
 
-The two use a private socket pair, over which the daemon first sends the node's key. A message is a u32 length
-(big-endian) and a canonical map. Opened texts stay in the memory of these two processes.
+The two use a private socket pair, over which the daemon first sends the node's key. Messages are framed by
+`node/api/framing.py`. Decrypted texts stay in the memory of these two processes.
 """
 
 import socket
@@ -26,11 +26,11 @@ from protocol.codec import Value
 from protocol.compartment import Space
 from protocol.entry import EntryId
 
-_FOLLOW_NS: Final = 500_000_000  # before an answer that would lack something
+_FOLLOW_NS: Final = 500_000_000  # the longest time spent on catching up before an answer
 
 
 class Answering:
-    """The indexer's side."""
+    """The indexer's end of the channel. `more` is True while entries are left to decrypt."""
 
     def __init__(self, descriptor: int, search: Index, follower: Follower) -> None:
         self._stream = socket.socket(fileno=descriptor)
@@ -41,20 +41,20 @@ class Answering:
         self._hits = HitDesk(self._reader)
 
     def fileno(self) -> int:
-        """For `select`."""
+        """Return the socket's descriptor, so that this object can be passed to `select`."""
         return self._stream.fileno()
 
     def follow(self) -> bool:
-        """Open some newly arrived entries; True if more are left."""
-        self.more = False  # also where this fails
+        """Decrypt some newly arrived entries, and return whether more are left."""
+        self.more = False  # it stays False if the next line raises
         self.more = self._reader.follow(self._follower.ledger())
         return self.more
 
     def answer_waiting(self) -> None:
-        """Answer the questions that wait. Raises EOFError when the daemon has gone."""
+        """Answer all questions that are waiting. Raises EOFError when the daemon has gone."""
         while select([self], [], [], 0)[0]:
-            asked = read_message(self._stream.recv)
-            number, question = asked.get("number"), asked.get("question")
+            received = read_message(self._stream.recv)
+            number, question = received.get("number"), received.get("question")
             try:
                 answer = self._answer(question if isinstance(question, dict) else {})
                 self._stream.sendall(framed({"number": number, "answer": as_value(answer)}))
@@ -62,6 +62,7 @@ class Answering:
                 self._stream.sendall(framed({"number": number, "error": error_value(error)}))
 
     def _answer(self, question: dict[str, Value]) -> Mapping[str, object]:
+        """Catch up with the new entries for a short while, and then answer the question."""
         until_ns = now().mono_ns + _FOLLOW_NS
         while self.follow() and now().mono_ns < until_ns:
             continue
@@ -71,8 +72,8 @@ class Answering:
             case {"op": "state"}:
                 return self._reader.state()
             case {"op": "files_gone", "texts": list() as texts}:
-                gone = self._reader.files_gone(ErasedText(*text) for text in texts if isinstance(text, list))
-                return {"files": None if gone is None else [*gone]}
+                erased_files = self._reader.files_gone(ErasedText(*text) for text in texts if isinstance(text, list))
+                return {"files": None if erased_files is None else [*erased_files]}
             case {"op": "files"}:
                 return {"files": self._reader.files()}
             case {"op": "receipts"}:
@@ -94,11 +95,11 @@ class Answering:
                 "body": bytes() as body,
                 "refs": list() as refs,
             }:
-                named = [EntryId(one) for one in refs if isinstance(one, bytes)]
-                entries = self._reader.seal(Space(space), kind, body, system_entropy, named)
+                ref_ids = [EntryId(ref) for ref in refs if isinstance(ref, bytes)]
+                entries = self._reader.seal(Space(space), kind, body, system_entropy, ref_ids)
                 return {"drafts": _draft_rows(entries)}
-            case {"op": "read", "question": dict() | None as asked}:
-                return self._reader.answer(asked)
+            case {"op": "read", "question": dict() | None as sealed_question}:
+                return self._reader.answer(sealed_question)
             case _:
                 raise not_understood()
 

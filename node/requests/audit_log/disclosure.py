@@ -1,6 +1,6 @@
-"""The last step of every answer: note who reads marked records, or hide their content (SPEC.md 12).
+"""The last step of every answer: log who reads marked records, or hide their content (SPEC.md 12).
 
-A request gives its purpose in "why", and may name "officer" (a key) and "command"; "user" is the account that asks.
+A request gives its purpose in "why", and may name "officer" (a key) and "command". "user" is the caller's account.
 """
 
 from collections.abc import Collection, Mapping, Sequence
@@ -22,7 +22,7 @@ from protocol.charter import CONTROL
 from protocol.codec import Value
 from protocol.entry import EntryId
 
-_ONE_READING_MS: Final = 60_000
+_SAME_READING_MS: Final = 60_000
 _UNSIGNED_MAX: Final = 16  # answers awaiting a signature; older ones are taken as abandoned
 
 
@@ -30,22 +30,22 @@ class Readings(Protocol):
     """The log of who is shown marked records; see `journal.py`."""
 
     def add(self, notes: Sequence[Noted]) -> None:
-        """Durable when this returns."""
+        """Log the readings. They are durable when this returns."""
 
     def to_sign(self, notes: Sequence[Noted], officer: PublicKey) -> dict[str, Value]:
-        """The statement that an officer signs (`node/api/signed_reading.py`); {} if signing is not possible here."""
+        """Return the statement for an officer to sign (`node/api/signed_reading.py`); {} if that is not possible."""
 
     def signed(self, time_ms: int, signature: Signature) -> Value:
-        """Log the reading durably with its signature. Returns the reading as it was signed."""
+        """Log the reading durably with its signature. Return the reading as it was signed."""
 
     def parts(self, records: Collection[EntryId]) -> Sequence[tuple[EntryId, ...]]:
         """Group the records into consultations."""
 
     def pending(self) -> Sequence[Noted]:
-        """The readings that are not entries yet."""
+        """Return the readings that have not become entries yet."""
 
     def marks(self, records: Collection[EntryId]) -> Mapping[EntryId, str]:
-        """Marks that these records have by now, where this is a moment of the past."""
+        """In a view of the past, return the marks that these records have by now. Otherwise return none."""
 
 
 class Disclosure:
@@ -56,101 +56,112 @@ class Disclosure:
         self._index = index
         self._me = me
         self._journal = journal
-        self._shown: set[EntryId] = set()  # in an exercise, what was read here since the start
-        self._counted: tuple[object, ...] = ()  # the last marked records that were counted: when, by whom, what for
-        self._unsigned: dict[int, tuple[Value, tuple[object, ...]]] = {}  # answers, and what was counted in them
+        self._read_in_exercise: set[EntryId] = set()  # the plain records shown since the node started
+        self._last_statistics: tuple[object, ...] = ()  # when marked records were last counted, and the key
+        self._unsigned: dict[int, tuple[Value, tuple[object, ...]]] = {}  # held-back answers and their keys, by time
 
     def disclose(self, request: Request, answer: Value, *, follows: bool = False) -> Value:
         """Release an answer: first log who reads its marked records, or else hide them.
 
-        If the reading must be signed, returns the statement to sign, and holds the answer until the signature arrives.
-        follows: this is one answer of a stream, and is not logged if it is empty.
+        If the reading must be signed, return the statement to sign, and hold the answer back until the signature
+        arrives. `follows` says that this is one answer of a stream, which is not logged if it shows no marked record.
         """
         rows = content_rows(str(request.get("op")), answer)
         if self._journal is not None and rows:
-            now = self._journal.marks({record_id_of(row) for row in rows if not row["marked"]})
+            current_marks = self._journal.marks({record_id_of(row) for row in rows if not row["marked"]})
             for row in rows:
-                row["marked"] = row["marked"] or now.get(record_id_of(row), "")
-        late = late_marks(self._ledger, self._index, {record_id_of(row) for row in rows if not row["marked"]})
+                row["marked"] = row["marked"] or current_marks.get(record_id_of(row), "")
+        later_marks = late_marks(self._ledger, self._index, {record_id_of(row) for row in rows if not row["marked"]})
         for row in rows:
-            row["marked"] = row["marked"] or late.get(record_id_of(row), "")
+            row["marked"] = row["marked"] or later_marks.get(record_id_of(row), "")
         if self._ledger.charter.exercise:
-            self._note_plain(request, {record_id_of(row) for row in rows if not row["marked"]})
-        counted, plain, sealed = _looked_into(request, answer)
-        read = hide_or_collect(request, rows) | counted
+            self._log_exercise_reading(request, {record_id_of(row) for row in rows if not row["marked"]})
+        counted, plain_searched, sealed_searched = _take_search_counts(request, answer)
+        read_records = hide_or_collect(request, rows) | counted
         if not request.get("why"):
             for row in rows:
                 drop_links(row)
             return answer
-        if not read and (follows or not plain + sealed):
+        if not read_records and (follows or not plain_searched + sealed_searched):
             return answer
-        by = [request.get(name) for name in ("officer", "user", "command", "why")]
-        figures = (*by, frozenset(read)) if counted else ()
-        if figures and self._was_just_told(figures):
+        reader_and_purpose = [request.get(name) for name in ("officer", "user", "command", "why")]
+        statistics_key = (*reader_and_purpose, frozenset(read_records)) if counted else ()
+        if statistics_key and self._was_just_logged(statistics_key):
             return answer
-        return self.note(request, answer, self.notes(request, read, own=not plain), figures)
+        return self.note(request, answer, self.notes(request, read_records, own=not plain_searched), statistics_key)
 
-    def _note_plain(self, request: Request, records: set[EntryId]) -> None:
-        """In an exercise, log the first showing of each plain record, so that the debrief knows who read it when.
+    def _log_exercise_reading(self, request: Request, records: set[EntryId]) -> None:
+        """In an exercise, log when each plain record is first shown, so that the debrief knows who read it when.
 
-        The instructor's readings are not logged: the instructor looks at everything all the time.
+        The instructor's readings are not logged, because the instructor looks at everything all the time.
         """
-        me = self._ledger.authority.of(self._me) if self._me is not None else None
-        fresh = records - self._shown if row_of(request.get("op")).answers else set()
-        if fresh and self._journal is not None and me is not None and me.unit != CONTROL:
-            who = {name: request[name] for name in ("op", "command", "user") if name in request}
-            self._journal.add(self.notes({**who, "why": "exercise"}, fresh))
-            self._shown |= fresh
+        own_standing = self._ledger.authority.of(self._me) if self._me is not None else None
+        new_records = records - self._read_in_exercise if row_of(request.get("op")).answers else set()
+        if new_records and self._journal is not None and own_standing is not None and own_standing.unit != CONTROL:
+            reader_fields = {name: request[name] for name in ("op", "command", "user") if name in request}
+            self._journal.add(self.notes({**reader_fields, "why": "exercise"}, new_records))
+            self._read_in_exercise |= new_records
 
-    def _was_just_told(self, figures: tuple[object, ...]) -> bool:
-        """Whether the same was counted for the same purpose right before: one command may ask for several tables."""
-        return self._counted[1:] == figures and 0 <= wall_ms() - cast("int", self._counted[0]) < _ONE_READING_MS
+    def _was_just_logged(self, statistics_key: tuple[object, ...]) -> bool:
+        """Return whether the same reader has just had the same records counted for the same purpose.
+
+        That is logged only once, because one command may ask for several tables.
+        """
+        return (
+            self._last_statistics[1:] == statistics_key
+            and 0 <= wall_ms() - cast("int", self._last_statistics[0]) < _SAME_READING_MS
+        )
 
     def consult(self, request: Request) -> Value:
-        """Log a reading of those `records` that are here, for a command that reads the store itself.
+        """Log a reading of those of the request's "records" that are stored here, and return their number.
 
-        searched: log it even if there are none.
+        This is for commands that read the store themselves. With "searched", it is logged even if there are none.
         """
         ids = ids_in(request, "records")
-        here = {entry.id for known in ids if (entry := self._ledger.entry(known)) is not None}
-        if not here and request.get("searched") is not True:
+        stored_ids = {entry.id for entry_id in ids if (entry := self._ledger.entry(entry_id)) is not None}
+        if not stored_ids and request.get("searched") is not True:
             return 0
-        return self.note(request, len(here), self.notes(request, here))
+        return self.note(request, len(stored_ids), self.notes(request, stored_ids))
 
     def signed(self, request: Request) -> Value:
-        """The answer that was held for the `signature` requested at `time_ms`, and the reading as it was signed.
+        """Log a signed reading. Return the answer that was held back for it, and the reading as it was signed.
 
-        Raises UsageError where none waits, or the signature is not for it.
+        The request has the "signature", and the "time_ms" of the statement. Raises UsageError if no reading waits for
+        it, or if the signature does not match.
         """
         time_ms, signature = request.get("time_ms"), request.get("signature")
-        answer, figures = self._unsigned.pop(time_ms, (None, ())) if isinstance(time_ms, int) else (None, ())
+        answer, statistics_key = self._unsigned.pop(time_ms, (None, ())) if isinstance(time_ms, int) else (None, ())
         if self._journal is None or not isinstance(time_ms, int) or not isinstance(signature, bytes):
             raise FormatError("a signed reading needs the time of its request, and a signature")
         read = self._journal.signed(time_ms, Signature(signature))
-        self._counted = (wall_ms(), *figures) if figures else self._counted
+        self._last_statistics = (wall_ms(), *statistics_key) if statistics_key else self._last_statistics
         return {"answer": answer, "read": read}
 
-    def note(self, request: Request, answer: Value, notes: Sequence[Noted], figures: tuple[object, ...] = ()) -> Value:
-        """Log readings and return the answer; or first ask for a signature, if the caller can sign."""
+    def note(
+        self, request: Request, answer: Value, notes: Sequence[Noted], statistics_key: tuple[object, ...] = ()
+    ) -> Value:
+        """Log readings and return the answer. If the caller can sign, return a request for the signature instead."""
         if self._journal is None:
             raise LocalError("readings of marked records cannot be logged here, so they are not shown")
         officer = request.get("officer")
         if request.get("sign") is True and isinstance(officer, bytes):
-            given = self._journal.to_sign(notes, PublicKey(officer))
-            if given:
-                self._unsigned[cast("int", given["time_ms"])] = answer, figures
+            statement = self._journal.to_sign(notes, PublicKey(officer))
+            if statement:
+                self._unsigned[cast("int", statement["time_ms"])] = answer, statistics_key
                 if len(self._unsigned) > _UNSIGNED_MAX:
                     del self._unsigned[next(iter(self._unsigned))]
                 cursor = {"cursor": answer["cursor"]} if isinstance(answer, dict) and "cursor" in answer else {}
-                return {"to_sign": given, **cursor}
+                return {"to_sign": statement, **cursor}
         self._journal.add(notes)
-        self._counted = (wall_ms(), *figures) if figures else self._counted
+        self._last_statistics = (wall_ms(), *statistics_key) if statistics_key else self._last_statistics
         return answer
 
     def notes(self, request: Request, records: Collection[EntryId], *, own: bool = False) -> list[Noted]:
-        """The journal lines for a reading, or for a search that found nothing. Only a signer is ever named.
+        """Return the journal lines for a reading, or for a search that found nothing.
 
-        own: only the node's own people may read the line. Raises UsageError if the purpose or names are invalid.
+        No officer is named until one signs.
+        With `own`, only the node's own people may read the line of such a search. Raises UsageError if the purpose or
+        the names are invalid.
         """
         why = str(request.get("why") or "").strip()
         check_purpose(why)
@@ -166,8 +177,11 @@ class Disclosure:
         return [Noted(now_ms, read, own=own and not records) for read in reads]
 
 
-def _looked_into(request: Request, answer: Value) -> tuple[set[EntryId], int, int]:
-    """Remove and return an answer's counted marked records, and how many were searched in plain and sealed."""
+def _take_search_counts(request: Request, answer: Value) -> tuple[set[EntryId], int, int]:
+    """Remove from the answer to "find" or "stats" the keys that are only for the log, and return their values.
+
+    They are the marked records that were counted, and how many plain and sealed marked records were searched.
+    """
     if not isinstance(answer, dict) or request.get("op") not in ("find", "stats"):
         return set(), 0, 0
     plain, sealed = (answer.pop(name, None) for name in ("searched", "searched_sealed"))

@@ -1,10 +1,10 @@
-"""The hits that a node opens, and the work of its agency's desk if it serves there (SPEC.md 20).
+"""Decrypts a node's entries about hits, and does the work of its agency's desk if it serves there (SPEC.md 20).
 
-    desk = HitDesk(reader)                       # a `SealedReader` that has followed the ledger
-    desk.work(now, entropy)                      # the sealed entries that this node is to sign
-    desk.answer(request, now_ms)                 # for `hamkor hit`, `hits` and `news`
+    desk = HitDesk(reader)                # a `SealedReader` that has followed the ledger
+    desk.work(wall_ms, mono_ms, entropy)  # the sealed entries that this node is to sign
+    desk.answer(request, now_ms)          # for `hamkor hit`, `hits` and `news`
 
-All of it is in memory, and is made again from the entries after a start, an erasure or a change of people.
+All state is in memory. It is rebuilt from the entries after a start, an erasure or a change of people.
 """
 
 from collections.abc import Mapping
@@ -33,32 +33,32 @@ from protocol.sealed_body import contents
 
 
 class DeskWork(NamedTuple):
-    """What to sign now, and in how many ms to ask again although nothing has come; None: the node is at no desk."""
+    """What to sign now, and in how many ms to ask again even if nothing arrives (None if the node is at no desk)."""
 
     drafts: list[Draft]
     again_ms: int | None
 
 
 class HitDesk:
-    """Follows one reader."""
+    """Keeps the state of hit/no-hit up to date with the entries that one `SealedReader` decrypts."""
 
     def __init__(self, reader: SealedReader) -> None:
         self._reader = reader
         self._turn: DeskTurn | None = None
-        self._desks: tuple[object, dict[str, AgencyDesk]] = (None, {})  # with what they follow from
+        self._desks: tuple[object, dict[str, AgencyDesk]] = (None, {})  # (what they were derived from, the desks)
         self._clerk: tuple[object, Clerk] | None = None
-        self._taken = 0  # of the opened entries
-        self._undefined: list[Arrived] = []  # opened, while the entry that names their readers has not come
+        self._entries_seen = 0  # how many of the decrypted entries the clerk has got
+        self._undefined: list[Arrived] = []  # decrypted, but their compartment's definition has not arrived
 
     def work(self, wall_ms: int, mono_ms: int, entropy: Entropy) -> DeskWork:
-        """The desk's next entries, if it is this node's turn. Cost: at most about a second."""
+        """Return the desk's next entries, if it is this node's turn to write them. Cost: at most about a second."""
         reach = self._reader.reach()
-        me, clerk = reach.ring.public, self._follow(reach)  # also elsewhere: erased texts must not stay in a clerk
+        me, clerk = reach.ring.public, self._update_clerk(reach)  # even off the desk, to drop erased texts
         if clerk is None or me not in clerk.papers.desk.members:
             return DeskWork([], None)
         log = _ledger_of(reach).log(me)
         now_ms = max(wall_ms, log.time_ms if log is not None else 0)  # as its entries will be dated
-        clerk.reporter.gather_ms = GATHER_MS if now_ms == wall_ms else 0  # a log that ran ahead has no time passing
+        clerk.reporter.gather_ms = GATHER_MS if now_ms == wall_ms else 0  # time stands still while the log is ahead
         if not reach.is_whole or clerk.matcher.step(now_ms):
             return DeskWork([], 0)
         letters = clerk.due(now_ms, entropy)
@@ -66,61 +66,82 @@ class HitDesk:
         wait_ms = self._turn.wait_ms(clerk.papers, mono_ms, is_due=bool(letters))
         if wait_ms or not letters:
             return DeskWork([], wait_ms or clerk.next_ms(now_ms) - now_ms)
-        return DeskWork(_sealed(reach, letters, entropy), 0)
+        return DeskWork(_seal_letters(reach, letters, entropy), 0)
 
     def answer(self, request: Request, now_ms: int) -> Mapping[str, object]:
-        """The answer to "hits": see `hits_view`; {} where the agency has no desk.
+        """Return the answer to "hits" (see `hits_view`), or {} if the agency has no desk.
 
-        If the officer's "key" opens more than this node does, it has only "arrivals": of all that this key must open.
-        "busy": the node has not compared everything yet.
+        If the officer's "key" decrypts more than this node does, the answer has only the "arrivals" that this key must
+        decrypt. It has only "busy" if the node has not compared everything yet.
         """
         reach, key = self._reader.reach(), request.get("key")
         officer = PublicKey(key) if isinstance(key, bytes) else None
-        standing = reach.held.people.authority.of(officer or reach.ring.public)
-        desk = self._desks_now(reach).get(standing.agency) if standing is not None else None
+        standing = reach.catalogue.people.authority.of(officer or reach.ring.public)
+        desk = self._current_desks(reach).get(standing.agency) if standing is not None else None
         if desk is None:
             return {}
-        if officer is not None and (arrivals := self._for_own_key(reach, desk, officer)):
+        if officer is not None and (arrivals := self._arrivals_for_officer(reach, desk, officer)):
             return {"arrivals": arrivals}
-        clerk = self._follow(reach)
+        clerk = self._update_clerk(reach)
         if clerk is None or clerk.papers.desk != desk:
             return {"arrivals": []}
         if not reach.is_whole or clerk.matcher.step(now_ms):
             return {"busy": True}
         return hits_view(clerk, officer or reach.ring.public, request, now_ms)
 
-    def _for_own_key(self, reach: Reach, desk: AgencyDesk, officer: PublicKey) -> list[int]:
-        held = reach.held
-        with_desk = (at for at, one in held.definitions.items() if is_for_hits(one) and desk.circle in one.readers)
-        spaces = spaces_for(held, officer, with_desk)
-        closed = [at for (space, _), found in reach.closed.items() if space in spaces for at in found.values()]
-        opened = reach.opened.records.items.values() if closed else ()
-        return sorted(closed + [one.arrival for one in opened if one.space in spaces])
+    def _arrivals_for_officer(self, reach: Reach, desk: AgencyDesk, officer: PublicKey) -> list[int]:
+        """Return the arrivals of all entries between an officer and the desk, or [] if the node decrypts them all."""
+        catalogue = reach.catalogue
+        desk_spaces = (
+            space
+            for space, definition in catalogue.definitions.items()
+            if is_for_hits(definition) and desk.circle in definition.readers
+        )
+        spaces = spaces_for(catalogue, officer, desk_spaces)
+        undecrypted = [
+            arrival for (space, _), arrivals in reach.closed.items() if space in spaces for arrival in arrivals.values()
+        ]
+        decrypted = reach.opened.records.items.values() if undecrypted else ()
+        return sorted(undecrypted + [arrived.arrival for arrived in decrypted if arrived.space in spaces])
 
-    def _desks_now(self, reach: Reach) -> dict[str, AgencyDesk]:
-        ledger, who = _ledger_of(reach), reach.held.people
-        certifiers = (key for key, one in who.authority.standings.items() if one.rank in ("agency", "admin"))
-        basis = who, [ledger.heads.get(key).size for key in certifiers]
+    def _current_desks(self, reach: Reach) -> dict[str, AgencyDesk]:
+        """Return each agency's desk. The result is cached until the people or a certifier's log change."""
+        ledger, members = _ledger_of(reach), reach.catalogue.people
+        certifiers = (
+            key for key, standing in members.authority.standings.items() if standing.rank in ("agency", "admin")
+        )
+        basis = members, [ledger.heads.get(key).size for key in certifiers]
         if basis != self._desks[0]:
-            said = entries(ledger, DESK)
-            self._desks = basis if all(one.body is not None for one in said) else None, desks_of(who, said)
+            desk_entries = entries(ledger, DESK)
+            self._desks = (
+                basis if all(entry.body is not None for entry in desk_entries) else None,
+                desks_of(members, desk_entries),
+            )
         return self._desks[1]
 
-    def _follow(self, reach: Reach) -> Clerk | None:
-        """The clerk of this node's agency, with all that is open; None if that has no desk."""
-        who, desks = reach.held.people, self._desks_now(reach)
-        standing = who.authority.of(reach.ring.public)
+    def _update_clerk(self, reach: Reach) -> Clerk | None:
+        """Give the newly decrypted entries to the clerk of this node's agency and return it; None if it has no desk."""
+        members, desks = reach.catalogue.people, self._current_desks(reach)
+        standing = members.authority.of(reach.ring.public)
         if standing is None or standing.agency not in desks:
             self._clerk = None
             return None
-        basis = reach.opened, who, desks
+        basis = reach.opened, members, desks
         if self._clerk is None or self._clerk[0] != basis:
-            self._clerk, self._taken, self._undefined = (basis, Clerk(Papers(standing.agency, desks, who))), 0, []
-        items = reach.opened.records.items
-        fresh = [one for one in islice(items.values(), self._taken, None) if one.entry.kind in HIT_KINDS]
-        fresh, self._taken = [*self._undefined, *fresh], len(items)
-        self._undefined = [one for one in fresh if one.space not in reach.held.definitions]
-        self._clerk[1].papers.take(papers_of(reach.held, fresh))
+            self._clerk, self._entries_seen, self._undefined = (
+                (basis, Clerk(Papers(standing.agency, desks, members))),
+                0,
+                [],
+            )
+        decrypted = reach.opened.records.items
+        new_entries = [
+            arrived
+            for arrived in islice(decrypted.values(), self._entries_seen, None)
+            if arrived.entry.kind in HIT_KINDS
+        ]
+        new_entries, self._entries_seen = [*self._undefined, *new_entries], len(decrypted)
+        self._undefined = [arrived for arrived in new_entries if arrived.space not in reach.catalogue.definitions]
+        self._clerk[1].papers.take(papers_of(reach.catalogue, new_entries))
         return self._clerk[1]
 
 
@@ -130,12 +151,18 @@ def _ledger_of(reach: Reach) -> Ledger:
     return ledger
 
 
-def _sealed(reach: Reach, letters: list[Letter], entropy: Entropy) -> list[Draft]:
-    """The entries for these letters, up to the first compartment that needs a key: the next must know of it."""
+def _seal_letters(reach: Reach, letters: list[Letter], entropy: Entropy) -> list[Draft]:
+    """Return the drafts for these letters, up to and including the first compartment that needs a new key.
+
+    The others wait for the next round, because the catalogue must have that key first.
+    """
     drafts: list[Draft] = []
-    for readers, same in groupby(letters, lambda letter: letter.readers):
-        pen = prepare(reach.held, reach.ring, hit_definition(readers), entropy)
-        drafts += [*pen.drafts, *(pen.seal(contents(kind_of(one.body), (), encode_hit(one.body))) for one in same)]
+    for readers, group in groupby(letters, lambda letter: letter.readers):
+        pen = prepare(reach.catalogue, reach.ring, hit_definition(readers), entropy)
+        drafts += [
+            *pen.drafts,
+            *(pen.seal(contents(kind_of(letter.body), (), encode_hit(letter.body))) for letter in group),
+        ]
         if pen.drafts:
             break
     return drafts

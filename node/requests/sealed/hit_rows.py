@@ -1,4 +1,4 @@
-"""Targets as rows for people: the answer to "hits", at a node or from an officer's own key."""
+"""Builds the answer to "hits", at a node or from the entries that an officer's own key decrypts."""
 
 from collections import defaultdict
 from collections.abc import Iterable
@@ -21,65 +21,72 @@ from protocol.spoken_words import from_words, to_words
 
 PROGRESS: Final = ("none", "waits", "partly", "done")
 MODES: Final = {"once": "once", "keep": "keep", "mute": "silent"}
-_LIMIT: Final = 500
+_DEFAULT_LIMIT: Final = 500
 _ID_DIGITS_MIN: Final = 6
 
 
 def hits_view(clerk: Clerk, key: PublicKey, request: Request, now_ms: int) -> dict[str, Value]:
-    """The targets that a key reads, by what happened last, the latest last. The clerk has compared all.
+    """Return the targets that a key may read, with the most recent activity last. The clerk must have compared all.
 
-    "ids": only these; with "news" also those that were hit or asked about. "words": only those with this id, selector
-    or telephone words. "limit": of rows; "total" counts all. At the desk, "waiting" has what a person may agree to.
+    `request` has the arguments of `HitsRequest`. "total" counts the targets beyond its limit too. For a member of the
+    desk, "waiting" lists what needs a second person's agreement.
     """
     papers, ids = clerk.papers, [*map(EntryId, ids_in(request, "ids"))] if "ids" in request else None
-    mine = set(papers.who.grantees(key))
+    own_grantees = set(papers.who.grantees(key))
     at_desk = key in papers.desk.members
     if ids is not None and not request.get("news"):
-        found = [standing_of(papers, papers.targets[known]) for known in ids if known in papers.targets]
+        targets = [standing_of(papers, papers.targets[target_id]) for target_id in ids if target_id in papers.targets]
     else:
-        found = standings(papers, clerk.reporter.inquiries(now_ms) if at_desk else ())
-    found = [one for one in found if not mine.isdisjoint(one.target.readers)]
+        targets = standings(papers, clerk.reporter.inquiries(now_ms) if at_desk else ())
+    targets = [standing for standing in targets if not own_grantees.isdisjoint(standing.target.readers)]
     if request.get("news"):
         awaited = set(ids or ())
-        found = [one for one in found if one.askers or one.calls or one.target.id in awaited]
+        targets = [
+            standing for standing in targets if standing.askers or standing.calls or standing.target.id in awaited
+        ]
     if isinstance(words := request.get("words"), str) and words:
-        found = _with_words(found, words)
-    found.sort(key=_last_ms)
+        targets = _filter_by_words(targets, words)
+    targets.sort(key=_last_activity_ms)
     limit = request.get("limit")
-    shown = found[max(0, len(found) - (limit if type(limit) is int else _LIMIT)) :]
+    latest = targets[max(0, len(targets) - (limit if type(limit) is int else _DEFAULT_LIMIT)) :]
     answer: HitsAnswer = {
-        "rows": [_row(papers, one) for one in shown],
-        "total": len(found),
+        "rows": [_target_row(papers, standing) for standing in latest],
+        "total": len(targets),
         "at_desk": at_desk,
         "now_ms": now_ms,
-        "more": sum(more for readers, (_, more) in papers.overflow.items() if not mine.isdisjoint(readers)),
-        "waiting": _waiting(clerk, key, now_ms) if at_desk else [],
+        "more": sum(more for readers, (_, more) in papers.overflow.items() if not own_grantees.isdisjoint(readers)),
+        "waiting": _approval_rows(clerk, key, now_ms) if at_desk else [],
         "no_desk": sorted(papers.who.authority.council.members.keys() - papers.desks.keys()),
     }
     return cast("dict[str, Value]", answer)
 
 
-def _last_ms(one: TargetStanding) -> int:
-    return max(one.target.from_ms, *(asker.time_ms for asker in one.askers), 0)
+def _last_activity_ms(standing: TargetStanding) -> int:
+    """Return when a target was written or last asked about, whichever is later."""
+    return max(standing.target.from_ms, *(asker.time_ms for asker in standing.askers), 0)
 
 
-def _with_words(found: Iterable[TargetStanding], words: str) -> list[TargetStanding]:
-    forms, spoken, digits = set[str](), b"", words.lower() if len(words) >= _ID_DIGITS_MIN else "-"
+def _filter_by_words(targets: Iterable[TargetStanding], words: str) -> list[TargetStanding]:
+    """Return the targets for which `words` is a selector, the telephone words of an asker, or the start of an id."""
+    forms, phone_words, id_prefix = set[str](), b"", words.lower() if len(words) >= _ID_DIGITS_MIN else "-"
     with suppress(UsageError):
         forms = set(read_selector(words).forms)
     with suppress(UsageError):
-        spoken = from_words(words)
+        phone_words = from_words(words)
     return [
-        one
-        for one in found
-        if not forms.isdisjoint(one.target.masks)
-        or any(asker.caller.words == spoken for asker in one.askers)
-        or any(known.hex().startswith(digits) for known in (one.target.id, one.target.body.record or b""))
+        standing
+        for standing in targets
+        if not forms.isdisjoint(standing.target.masks)
+        or any(asker.caller.words == phone_words for asker in standing.askers)
+        or any(
+            entry_id.hex().startswith(id_prefix)
+            for entry_id in (standing.target.id, standing.target.body.record or b"")
+        )
     ]
 
 
-def _row(papers: Papers, one: TargetStanding) -> HitTargetRow:
-    target, body = one.target, one.target.body
+def _target_row(papers: Papers, standing: TargetStanding) -> HitTargetRow:
+    target, body = standing.target, standing.target.body
     answers: list[HitAgencyRow] = [
         {
             "agency": agency,
@@ -89,11 +96,11 @@ def _row(papers: Papers, one: TargetStanding) -> HitTargetRow:
             "nodes": [key.hex() for key in sorted(papers.desks[agency].nodes)],
             "calls": [
                 {"selectors": [*call.selectors], "words": to_words(call.words)}
-                for call in one.calls
+                for call in standing.calls
                 if call.agency == agency
             ],
         }
-        for agency, progress in one.progress.items()
+        for agency, progress in standing.progress.items()
     ]
     askers: list[HitAskerRow] = [
         {
@@ -107,39 +114,42 @@ def _row(papers: Papers, one: TargetStanding) -> HitTargetRow:
             "selectors": [*asker.selectors],
             "keeps": asker.keeps,
         }
-        for asker in one.askers
+        for asker in standing.askers
     ]
     return {
         "id": target.id.hex(),
         "author": author_row(papers.who.authority, target.author),
         "time_ms": target.from_ms,
-        "until_ms": one.until_ms,
+        "until_ms": standing.until_ms,
         "mode": MODES[body.mode],
         "why": body.why,
         "answers": answers,
         "askers": askers,
-        "selectors": [_shown(selector) for selector in body.selectors],
+        "selectors": [_describe_selector(selector) for selector in body.selectors],
         "record": None if body.record is None else body.record.hex(),
         "readers": [[reader.agency, reader.unit, reader.name] for reader in target.readers],
     }
 
 
-def _shown(selector: Selector) -> str:
-    """A selector's text; with its forms if they are not those of the text, since it is they that are asked about."""
+def _describe_selector(selector: Selector) -> str:
+    """Return a selector's text.
+
+    If its forms do not follow from that text, add them, since they are what is compared.
+    """
     with suppress(UsageError):
         if read_selector(selector.text).forms == selector.forms:
             return selector.text
     return f"{selector.text} [{'; '.join(selector.forms)}]"
 
 
-def _waiting(clerk: Clerk, key: PublicKey, now_ms: int) -> list[HitApprovalRow]:
-    """What waits for a second person: each silent target, and what is beyond the measure by officer and by agency."""
+def _approval_rows(clerk: Clerk, key: PublicKey, now_ms: int) -> list[HitApprovalRow]:
+    """Return what waits for a second person: each silent target, and what exceeds the quota of an officer or agency."""
     papers, rows = clerk.papers, list[HitApprovalRow]()
     groups: dict[tuple[str, bytes], list[OwnTarget]] = defaultdict(list)
     for target in clerk.sort_targets(now_ms)[1]:
         groups[papers.name_of(target.author), target.id if target.is_silent else b""].append(target)
     for (name, silent), targets in groups.items():
-        selectors = [one for target in targets for one in target.body.selectors]
+        selectors = [selector for target in targets for selector in target.body.selectors]
         rows.append(
             {
                 "agency": papers.agency,
@@ -148,14 +158,16 @@ def _waiting(clerk: Clerk, key: PublicKey, now_ms: int) -> list[HitApprovalRow]:
                 "silent": bool(silent),
                 "ids": [target.id for target in targets],
                 "count": len(selectors),
-                "selectors": [_shown(one) for one in selectors[: None if silent else 3]],
+                "selectors": [_describe_selector(selector) for selector in selectors[: None if silent else 3]],
                 "why": "; ".join(list(dict.fromkeys(target.body.why for target in targets if target.body.why))[:3]),
             }
         )
-    standing = [one for one in clerk.answerer.waiting() if now_ms < one.body.until_ms]
-    for agency in sorted({one.agency for one in standing}):
-        theirs = [one for one in standing if one.agency == agency and not papers.agreed.get(one.id)]
-        count = sum(len(one.body.items) for one in theirs)
-        if theirs:
-            rows.append({"agency": agency, "name": "", "ids": [one.id for one in theirs], "count": count})
+    open_questions = [question for question in clerk.answerer.waiting() if now_ms < question.body.until_ms]
+    for agency in sorted({question.agency for question in open_questions}):
+        unapproved = [
+            question for question in open_questions if question.agency == agency and not papers.agreed.get(question.id)
+        ]
+        count = sum(len(question.body.items) for question in unapproved)
+        if unapproved:
+            rows.append({"agency": agency, "name": "", "ids": [question.id for question in unapproved], "count": count})
     return rows

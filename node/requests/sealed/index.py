@@ -1,10 +1,10 @@
-"""The entries that one key opens, as a small in-memory ledger with its own search index.
+"""The entries that one key decrypts, as a small in-memory ledger with its own search index.
 
     opened = Opened(InMemory(charter_file, charter, authority))
     opened.decrypt(catalogue, ring, sealed_entries)
     opened.answer({"op": "find", "words": "geroin"})
 
-A node has one for the entries sealed for it. An officer's program has one for those that only the officer's key opens.
+A node has one for the entries sealed for it. An officer's program has one for those that only their key decrypts.
 `merge.py` merges their answers with the plain ones. Nothing of it reaches a disk.
 """
 
@@ -43,7 +43,10 @@ from protocol.limits import SEQ_MAX
 
 
 class _Index(MemoryIndex):
-    """Orders hits by their arrival in the ledger, not by when they were opened. plain: the plain records' index."""
+    """An index that orders matches by their arrival in the real ledger, not by when they were decrypted.
+
+    `plain` is the index of the plain records, if it is available.
+    """
 
     def __init__(self, ledger: InMemory, plain: Index | None) -> None:
         self._memory = ledger
@@ -53,39 +56,60 @@ class _Index(MemoryIndex):
     def find(
         self, query: Query, limit: int, *, now_ms: int, authors: frozenset[bytes] | None = None, after: int = -1
     ) -> list[Hit]:
-        """See `Index.find`. Entries opened late are out of order, so that many extra hits are fetched."""
+        """Search as `Index.find` does.
+
+        Entries decrypted late are out of order, so that many extra matches are fetched.
+        """
         late = self._memory.opened_late if after < 0 else 0
         hits = super().find(query, limit + late, now_ms=now_ms, authors=authors, after=after)
-        found = [replace(hit, arrival=self._memory.came[hit.arrival]) for hit in hits]
-        return sorted(found, key=lambda hit: -hit.arrival)[:limit] if late else found
+        renumbered = [replace(hit, arrival=self._memory.came[hit.arrival]) for hit in hits]
+        return sorted(renumbered, key=lambda hit: -hit.arrival)[:limit] if late else renumbered
 
     def came(self, after: int, most: int) -> list[tuple[int, EntryId, EntryId]]:
-        """As for every index, by the arrivals of the ledger."""
-        return self._as_they_came(super().came(self._opened_before(after), SEQ_MAX), after)[:most]
+        """Return what `Index.came` does, with the arrival numbers of the real ledger."""
+        return self._renumber_by_arrival(super().came(self._last_position_before(after), SEQ_MAX), after)[:most]
 
     def came_for(self, after: int, author: bytes, most: int) -> list[tuple[int, EntryId, EntryId]]:
-        """As for every index, by the arrivals of the ledger."""
-        return self._as_they_came(super().came_for(self._opened_before(after), author, SEQ_MAX), after)[:most]
+        """Return what `Index.came_for` does, with the arrival numbers of the real ledger."""
+        return self._renumber_by_arrival(super().came_for(self._last_position_before(after), author, SEQ_MAX), after)[
+            :most
+        ]
 
     def count_came(self, after: int, but: bytes) -> int:
-        """As for every index; what was opened late may be counted besides."""
-        return super().count_came(self._opened_before(after), but)
+        """Count as `Index.count_came` does. Older entries that were decrypted late may be counted too."""
+        return super().count_came(self._last_position_before(after), but)
 
-    def _opened_before(self, arrival: int) -> int:
-        """The place here up to which nothing came into the ledger after that arrival."""
-        came = self._memory.came
-        return next((place for place, one in enumerate(came) if one > arrival), len(came)) - 1
+    def _last_position_before(self, arrival: int) -> int:
+        """Return the last position in this index up to which no entry arrived after `arrival`; -1 if there is none."""
+        real_arrivals = self._memory.came
+        return (
+            next(
+                (position for position, real_arrival in enumerate(real_arrivals) if real_arrival > arrival),
+                len(real_arrivals),
+            )
+            - 1
+        )
 
-    def _as_they_came(self, rows: list[tuple[int, EntryId, EntryId]], after: int) -> list[tuple[int, EntryId, EntryId]]:
-        came = self._memory.came
-        return sorted(((came[at], entry, record) for at, entry, record in rows if came[at] > after), reverse=True)
+    def _renumber_by_arrival(
+        self, rows: list[tuple[int, EntryId, EntryId]], after: int
+    ) -> list[tuple[int, EntryId, EntryId]]:
+        """Replace the positions in `rows` by real arrivals, and return those after `after`, the newest first."""
+        real_arrivals = self._memory.came
+        return sorted(
+            (
+                (real_arrivals[position], entry, record)
+                for position, entry, record in rows
+                if real_arrivals[position] > after
+            ),
+            reverse=True,
+        )
 
     def terms(self) -> Terms:
-        """The agencies' review terms, which apply to sealed records too."""
+        """Return the agencies' review terms, which apply to sealed records too."""
         return self._plain.terms() if self._plain is not None else super().terms()
 
     def changed(self, records: Iterable[bytes]) -> Iterator[tuple[bytes, Document]]:
-        """See `Index.changed`. Also covers plain records, which may have sealed steps."""
+        """Yield what `Index.changed` does, also for plain records, which may have sealed steps."""
         records = list(records)
         yield from super().changed(records)
         if self._plain is not None:
@@ -93,10 +117,11 @@ class _Index(MemoryIndex):
 
 
 class Opened:
-    """Answers about opened entries. me: the key whose unit's rows are marked; plain: see `_Index`.
+    """An index of decrypted entries that answers requests about them.
 
-    in_plain: what is known of the same events in plain, where somebody can say it.
-    viewers: the keys of those who are answered. A withdrawn record is shown only if all are of its agency.
+    `me` is the key from whose unit's point of view rows are built, and `plain` is the index of the plain records.
+    `in_plain` looks up the plain reports of the same seizures, if that is possible. `viewers` has the keys of those who
+    get the answers: a withdrawn record is shown only if all of them belong to its agency.
     """
 
     def __init__(self, ledger: InMemory, me: PublicKey | None = None, plain: Index | None = None) -> None:
@@ -107,14 +132,14 @@ class Opened:
         self._me = me
         self._plain = plain
         self.records.add(ledger.found())
-        self._begin(ledger)
+        self._start_index(ledger)
 
-    def _begin(self, ledger: InMemory) -> None:
+    def _start_index(self, ledger: InMemory) -> None:
         self.ledger = ledger
         self._index = _Index(ledger, self._plain)
         self.desk = Desk(ledger, self._index, self._me)
         self.desk.searched.elsewhere = self._counted_in_plain
-        self._receipted = -1  # up to where records were looked at that may need a receipt
+        self._receipts_cursor = -1  # the position up to which `receipts_due` has looked
 
     def decrypt(
         self, catalogue: Catalogue, ring: Ring, sealed: Iterable[Arrived], hidden_spaces: Container[Space] = ()
@@ -127,34 +152,36 @@ class Opened:
         self.take(open_all(catalogue, ring, new_entries, hidden_spaces))
 
     def take(self, found: Iterable[Arrived]) -> None:
-        """Take in opened entries, and make them searchable. Cost: as much as in the index of a node."""
-        items, before = list(found), self.ledger
-        self.records.add(items)
-        hidden = self.records.hidden_from(before.authority, self.viewers)
-        if any(map(before.opened, hidden ^ self.hidden)):  # no word of a withdrawn text may stay in the index
-            self._begin(InMemory(before.charter_file, before.charter, before.authority, beside=before.beside))
-            items = list(self.records.items.values())
+        """Add entries that are already decrypted, and index them. Cost: the same as in a node's index."""
+        entries, old_ledger = list(found), self.ledger
+        self.records.add(entries)
+        hidden = self.records.hidden_from(old_ledger.authority, self.viewers)
+        if any(map(old_ledger.opened, hidden ^ self.hidden)):  # no word of a withdrawn text may stay in the index
+            self._start_index(
+                InMemory(old_ledger.charter_file, old_ledger.charter, old_ledger.authority, beside=old_ledger.beside)
+            )
+            entries = list(self.records.items.values())
         self.hidden = hidden
-        self.ledger.add(self.records.shown(items, hidden))
+        self.ledger.add(self.records.shown(entries, hidden))
         while self._index.catch_up(self.ledger):
             continue
 
     def mark(self, record: EntryId) -> str:
-        """What an open record's handling names now."""
+        """Return the current handling mark of a decrypted record."""
         return record_marks(self.ledger, self._index, [record])[record]
 
     def files(self) -> set[bytes]:
-        """The lists of all files that opened steps attach."""
-        return {known for known, _size in self._index.attached(self.ledger, -1)}
+        """Return the hashes of the chunk lists of all files that decrypted steps attach."""
+        return {list_hash for list_hash, _size in self._index.attached(self.ledger, -1)}
 
     def counts(self) -> dict[str, int]:
-        """How many opened records there are of each type."""
+        """Return how many decrypted records there are of each type."""
         return {name: count for name, count in self._index.counts().items() if name}
 
-    def _counted_in_plain(self, marked: bool) -> frozenset[bytes]:  # noqa: FBT001  # as `Searched` asks
-        """The sealed reports of events that also have a plain report. Every node counts that one (SPEC.md 10.2).
+    def _counted_in_plain(self, marked: bool) -> frozenset[bytes]:  # noqa: FBT001  # `Searched` calls it so
+        """Return the sealed reports of seizures that also have a plain report, which every node counts (SPEC.md 10.2).
 
-        marked: whether marked ones are looked at.
+        `marked` says whether marked reports are considered.
         """
         if self.in_plain is None:
             return frozenset()
@@ -162,29 +189,36 @@ class Opened:
         plain = self.in_plain({record for pair in links for record in pair}, marked)
         for pair, agencies in plain.said.items():
             links.setdefault(pair, set()).update(agencies)
-        mine, others = self._index.seizures({one for pair in links for one in pair}, marked=marked), plain.seizures
-        found = {
-            here
+        sealed_agencies, plain_agencies = (
+            self._index.seizures({record for pair in links for record in pair}, marked=marked),
+            plain.seizures,
+        )
+        duplicates = {
+            sealed_id
             for pair, agencies in links.items()
-            for here, there in (pair, pair[::-1])
-            if here in mine and there in others and {mine[here], others[there]} <= agencies
+            for sealed_id, plain_id in (pair, pair[::-1])
+            if sealed_id in sealed_agencies
+            and plain_id in plain_agencies
+            and {sealed_agencies[sealed_id], plain_agencies[plain_id]} <= agencies
         }
         groups, _ = self._index.same_events(marked=marked)
-        return frozenset(found.union(*(group for group in groups if not found.isdisjoint(group))))
+        return frozenset(duplicates.union(*(group for group in groups if not duplicates.isdisjoint(group))))
 
     def receipts_due(self) -> list[EntryId]:
-        """See `node.requests.views.boards.receipts_due`: for the entries opened since the last call."""
+        """Return the records decrypted since the last call that still need a receipt from this node's unit."""
         if self._me is None:
             return []
-        due, self._receipted = receipts_due(self.ledger, self._index, self._me, self._receipted)
+        due, self._receipts_cursor = receipts_due(self.ledger, self._index, self._me, self._receipts_cursor)
         return due
 
     def answer(self, question: Mapping[str, Value]) -> Value:
-        """The answer to a request, or to one of three questions more.
+        """Return the answer to a request, or to one of three questions that exist only here.
 
-        "entries": the opened ones of `ids`, by their ids. "about": what is sealed on the plain record `record`.
-        "steps": which entries are steps on `record`, and of which agencies.
-        With `alerts` (id -> agency) of another answer, "followers" has the opened alerts that cancel or replace those.
+        "entries" returns the decrypted ones among `ids`, by id. "about" returns what is sealed on the plain record
+        `record`. "steps" returns the entries that are erased with `record`, and their agencies.
+
+        If the question has `alerts` (id -> agency) from another answer, "followers" has the decrypted alerts that
+        cancel or replace them.
         """
         answer, alerts = self._answer(question), question.get("alerts")
         if isinstance(answer, dict) and isinstance(alerts, dict):
@@ -200,16 +234,16 @@ class Opened:
                 news = News(self.ledger, self._index, self._me)
                 return as_value(news.after(start, NewsRequest.parse(question), self.desk.clock()))
             case {"op": "entries", "ids": list() as ids}:
-                entries = [self.ledger.opened(bytes.fromhex(str(known))) for known in ids]
+                entries = [self.ledger.opened(bytes.fromhex(str(hex_id))) for hex_id in ids]
                 views = marked_views(self.desk, (entry for entry in entries if entry is not None))
                 return {view["id"]: as_value(view) for view in views}
             case {"op": "steps", "record": str() as record}:
-                return self._steps(EntryId(bytes.fromhex(record)))
+                return self._erased_with(EntryId(bytes.fromhex(record)))
             case {"op": "about", "record": str() as record}:
-                return self._about(EntryId(bytes.fromhex(record)))
-            case {"op": "show" | "history", "prefix": str() as known} if not self.ledger.opened(bytes.fromhex(known)):
+                return self._sealed_additions(EntryId(bytes.fromhex(record)))
+            case {"op": "show" | "history", "prefix": str() as hex_id} if not self.ledger.opened(bytes.fromhex(hex_id)):
                 return None
-            case {"op": "show", "prefix": str() as known} if self._is_withdrawn(EntryId(bytes.fromhex(known))):
+            case {"op": "show", "prefix": str() as hex_id} if self._is_withdrawn(EntryId(bytes.fromhex(hex_id))):
                 return cast("dict[str, Value]", self.desk.look_up(question)) | {
                     "withdrawn": True,
                     "note": "",
@@ -218,21 +252,21 @@ class Opened:
             case _:
                 return self.desk.look_up(question)
 
-    def _steps(self, record: EntryId) -> Value:
-        """What is erased with a record: its steps, and its targets with their questions. With a target, these."""
-        found = filter(None, map(self.ledger.opened, self._index.steps_of(record, HISTORY_MAX)))
-        hit = companions(self.ledger.authority, self.records.items.values(), record)
+    def _erased_with(self, record: EntryId) -> Value:
+        """Return the entries that are erased with a record or target: its steps, its targets and their questions."""
+        steps = filter(None, map(self.ledger.opened, self._index.steps_of(record, HISTORY_MAX)))
+        hit_entries = companions(self.ledger.authority, self.records.items.values(), record)
         return [
-            {"id": known.hex(), "agency": author_view(self.ledger.authority, key)["agency"]}
-            | ({"hit": True} if known in hit else {})
-            for known, key in ({entry.id: entry.key for entry in found} | hit).items()
+            {"id": entry_id.hex(), "agency": author_view(self.ledger.authority, key)["agency"]}
+            | ({"hit": True} if entry_id in hit_entries else {})
+            for entry_id, key in ({entry.id: entry.key for entry in steps} | hit_entries).items()
         ]
 
     def _is_withdrawn(self, record: EntryId) -> bool:
         return self.records.is_withdrawn(self.ledger.authority, record)
 
-    def _about(self, record: EntryId) -> Value:
-        """Steps, and the tags, links and files that they leave standing; and sealed records that link to it."""
+    def _sealed_additions(self, record: EntryId) -> Value:
+        """Return the sealed steps on a plain record, their tags, links and files, and sealed links to it."""
         ids = self._index.steps_of(record, HISTORY_MAX)
         steps: list[Value] = [
             entry_view(self.ledger, entry) for entry in map(self.ledger.opened, ids) if entry is not None
@@ -242,9 +276,14 @@ class Opened:
             blank.apply(step)
         links = self._index.links_to(record)
         marks = record_marks(self.ledger, self._index, [source for source, _ in links])
-        back: list[Value] = [
-            {"relation": relation, "from": one.hex(), "short": short_id(self.ledger, one), "marked": marks[one]}
-            for one, relation in links
+        back_links: list[Value] = [
+            {
+                "relation": relation,
+                "from": source.hex(),
+                "short": short_id(self.ledger, source),
+                "marked": marks[source],
+            }
+            for source, relation in links
         ]
         view = document_view(self.ledger, blank)
-        return {"steps": steps, "linked_from": back} | {name: view[name] for name in ("tags", "links", "files")}
+        return {"steps": steps, "linked_from": back_links} | {name: view[name] for name in ("tags", "links", "files")}

@@ -1,7 +1,7 @@
-"""What a reader signs so that all who were told a record have every step on it (SPEC.md 13.8).
+"""Gives everybody with whom a record was shared the keys of all steps on it (SPEC.md 13.8).
 
-The writer of a step does it at once. Nodes and officers who read the record make up for a writer who had not heard of
-the tell, ran an older program, or was interrupted.
+The writer of a step does this at once. Nodes and officers who read the record do it instead if the writer had not heard
+of the sharing, ran an older program, or was interrupted.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -24,21 +24,21 @@ _RESTRICTED: Final = frozenset({"H1", "H2"})
 
 
 class Debt(NamedTuple):
-    """Entries of a record whose keys an audience lacks."""
+    """The entries of a shared record whose keys one audience lacks. `tell` is the grant that shared it."""
 
     audiences: Audiences
     tell: GrantEntry
     entries: Sequence[EntryId]
 
     def turn(self, node: PublicKey) -> int:
-        """How many nodes among the record's readers make up for it before this one does."""
+        """Return how many nodes among the record's readers are to supply these keys before `node` does."""
         nodes = filter(self.audiences.held.people.authority.is_node, self.audiences.people)
-        return sum(sha256(self.tell.id + one).digest() < sha256(self.tell.id + node).digest() for one in nodes)
+        return sum(sha256(self.tell.id + other).digest() < sha256(self.tell.id + node).digest() for other in nodes)
 
 
 @dataclass(frozen=True)
 class Courier:
-    """Hands on what one ring opens. sealed: gives an entry as it was signed."""
+    """Shares the keys of the entries that one ring decrypts. `sealed` looks up an entry as it was signed."""
 
     held: Catalogue
     ring: Ring
@@ -46,42 +46,49 @@ class Courier:
     sealed: Callable[[EntryId], Entry | None]
 
     def restricted_to(self, record: EntryId) -> PublicKey | None:
-        """The one agency that may tell an open record which is marked H1 or H2; None: any reader may."""
-        item = self.opened.records.items.get(record)
-        if item is None or _RESTRICTED.isdisjoint(self.opened.mark(record).split()):
+        """Return the only agency that may share a decrypted record marked H1 or H2, or None if any reader may."""
+        arrived = self.opened.records.items.get(record)
+        if arrived is None or _RESTRICTED.isdisjoint(self.opened.mark(record).split()):
             return None
-        return self.held.people.agency(item.entry.key)
+        return self.held.people.agency(arrived.entry.key)
 
     def audiences(self, record: EntryId) -> Audiences | None:
-        """Who reads a sealed record; None: it is not here, or nobody has said who reads its compartment."""
+        """Return who reads a sealed record; None if the record or its compartment's definition has not arrived."""
         entry = self.sealed(record)
         home = self.held.definitions.get(Space(entry.space or b"")) if entry is not None else None
         return None if home is None else audiences_of(self.held, record, home, self.restricted_to(record))
 
     def debts(self) -> Iterator[Debt]:
-        """What this ring's owner can make up for. Cost: O(steps and grants of told records)."""
+        """Yield the missing keys that this ring's owner can supply. Cost: O(steps and grants of shared records)."""
         for record in sorted(self.held.grants.keys() & self.opened.records.items.keys()):
             audiences = self.audiences(record)
             if audiences is not None and audiences.admits(self.ring.public):
                 for space, tell in audiences.tells.items():
-                    if owed := audiences.owed(space, self.entries(record, tell.author)):
-                        yield Debt(audiences, tell, owed)
+                    if unshared_ids := audiences.owed(space, self.entries(record, tell.author)):
+                        yield Debt(audiences, tell, unshared_ids)
 
     def entries(self, record: EntryId, teller: PublicKey) -> list[EntryId]:
-        """All that goes with a told record. Whoever has an alert must also get its cancellation."""
-        records, who = self.opened.records, self.held.people
-        chain = [record] if records.is_withdrawn(who.authority, record) else records.with_sequels(record)
-        chain = [one for one in chain if self.restricted_to(one) in (None, who.agency(teller))]
-        return [entry for one in chain for entry in records.to_hand_on(who.authority, one)]
+        """Return the entries that are shared along with a record.
+
+        Whoever gets an alert must also get its cancellation.
+        """
+        records, members = self.opened.records, self.held.people
+        chain = [record] if records.is_withdrawn(members.authority, record) else records.with_sequels(record)
+        chain = [chained for chained in chain if self.restricted_to(chained) in (None, members.agency(teller))]
+        return [entry for chained in chain for entry in records.to_hand_on(members.authority, chained)]
 
     def admits(self, record: EntryId) -> bool:
-        """Whether this ring's owner reads an open record now, or the alert that it updates."""
-        told = {one.grant.record for one in self.held.handed.get(record, ())} & self.opened.records.items.keys()
-        records = {record, *(one for one in told if record in self.opened.records.with_sequels(one))}
-        return any(one is not None and one.admits(self.ring.public) for one in map(self.audiences, records))
+        """Return whether this ring's owner is a reader of a decrypted record now, or of the alert that it updates."""
+        shared_records = {
+            handed.grant.record for handed in self.held.handed.get(record, ())
+        } & self.opened.records.items.keys()
+        records = {record, *(shared for shared in shared_records if record in self.opened.records.with_sequels(shared))}
+        return any(
+            audiences is not None and audiences.admits(self.ring.public) for audiences in map(self.audiences, records)
+        )
 
     def pay(self, debts: Iterable[Debt], entropy: Entropy) -> list[Draft]:
-        """The entries to be signed for these debts, in order."""
+        """Return the entries to sign, in order, that supply the keys of these debts."""
         pens, drafts = dict[Space, Pen](), list[Draft]()
         for audiences, tell, entries in debts:
             if keys := self.keys(entries):
@@ -92,6 +99,6 @@ class Courier:
         return drafts
 
     def keys(self, entries: Iterable[EntryId]) -> dict[EntryId, bytes]:
-        """The keys of these open entries."""
+        """Return the key of each of these entries that this ring can decrypt."""
         rows = [entry for entry in map(self.sealed, entries) if entry is not None and entry.body is not None]
         return {row.id: key.key for row in rows if (key := key_of_body(self.held, self.ring, row)) is not None}

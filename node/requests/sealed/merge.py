@@ -1,10 +1,10 @@
-"""Joins the answer about plain records with the answer about sealed ones that were opened (`index.py`).
+"""Merges the answer about plain records with the answer about decrypted ones (`index.py`).
 
-    asked = question(request, plain)                     # what to ask of those that were opened; None: nothing
-    answer = joined(request, plain, {"answer": opened.answer(asked), "unread": 3})
+    sealed_question = question(request, plain)  # None if the decrypted entries can add nothing
+    answer = joined(request, plain, {"answer": opened.answer(sealed_question), "unread": 3})
 
-A node joins the entries sealed for it; an officer's program joins those that only the officer's key opens. Rows that
-were sealed say "sealed": true; "sealed_unread" says how many sealed entries are here that nobody here can read.
+A node merges the entries that are sealed for it, and an officer's program those that only the officer's key decrypts.
+Rows that were sealed say "sealed": true. "sealed_unread" says how many sealed entries nobody here can read.
 """
 
 from __future__ import annotations
@@ -90,12 +90,14 @@ def question(request: Mapping[str, Value], plain: Value) -> dict[str, Value] | N
     return {**sealed_question, "alerts": agencies} if agencies else sealed_question
 
 
-def sealed_subject(asked: Mapping[str, Value]) -> EntryId | None:
+def sealed_subject(sealed_question: Mapping[str, Value]) -> EntryId | None:
     """Return the one sealed entry that a `question` is about, or None if it may need any of them.
 
     Only "show" and "history" count. In other requests, a prefix just narrows a list.
     """
-    return EntryId(bytes.fromhex(str(asked["prefix"]))) if asked["op"] in ("show", "history") else None
+    return (
+        EntryId(bytes.fromhex(str(sealed_question["prefix"]))) if sealed_question["op"] in ("show", "history") else None
+    )
 
 
 def joined(request: Mapping[str, Value], plain: Value, read: Mapping[str, Value]) -> Value:

@@ -1,4 +1,4 @@
-"""Opened entries, grouped by record: which of them belong together, and which were taken back (SPEC.md 13.8, 13.10)."""
+"""Groups decrypted entries by record, and knows which records were withdrawn (SPEC.md 13.8, 13.10)."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Set
@@ -13,7 +13,7 @@ from protocol.entry import EntryId
 
 
 class OpenRecords:
-    """All that one key has opened, shown or not."""
+    """All entries that one key has decrypted, including those that must not be shown."""
 
     def __init__(self) -> None:
         self.items: dict[EntryId, Arrived] = {}
@@ -22,64 +22,71 @@ class OpenRecords:
         self._sequels: dict[str, list[Arrived]] = defaultdict(list)  # the alerts that update or cancel one, by its id
         self._retractions: dict[EntryId, dict[EntryId, Step]] = defaultdict(dict)
 
-    def add(self, items: Iterable[Arrived]) -> None:
-        """Take in opened entries, each once."""
-        for item in items:
-            entry = item.entry
+    def add(self, entries: Iterable[Arrived]) -> None:
+        """Add decrypted entries, skipping those that are here already."""
+        for arrived in entries:
+            entry = arrived.entry
             if entry.id in self.items:
                 continue
-            self.items[entry.id] = item
-            for earlier in _replaced_by(item):
-                self._sequels[earlier].append(item)
-            if (step := _step_in(item)) is not None:
+            self.items[entry.id] = arrived
+            for earlier in _replaced_alert_ids(arrived):
+                self._sequels[earlier].append(arrived)
+            if (step := _parse_step_entry(arrived)) is not None:
                 self._record_of[entry.id] = step.record
-                self._steps[step.record].append(item)
+                self._steps[step.record].append(arrived)
                 if step.step == "retract":
                     self._retractions[step.record][entry.id] = step
 
     def record_of(self, entry: EntryId) -> EntryId:
-        """The record that a step is on; any other entry itself."""
+        """Return the record that a step is on. For any other entry, return its own id."""
         return self._record_of.get(entry, entry)
 
     def thread(self, record: EntryId) -> list[Arrived]:
-        """A record that counts, and the steps on it that count and are sealed in its compartment."""
+        """Return a record and its steps that count and are in its compartment; [] unless the record counts."""
         first = self.items.get(record)
         if first is None or first.disputed or first.entry.kind != "record":
             return []
-        return [first, *(one for one in self._steps.get(record, ()) if one.space == first.space and not one.disputed)]
+        return [
+            first,
+            *(step for step in self._steps.get(record, ()) if step.space == first.space and not step.disputed),
+        ]
 
     def with_sequels(self, record: EntryId) -> list[EntryId]:
-        """A record, and the alerts in its compartment that update or cancel it, or one of these."""
-        chain, rest = {record}, [record]
-        while rest:
-            sequels = self._sequels.get(rest.pop().hex(), ())
-            more = {one.entry.id for one in sequels if one.space == self.items[record].space} - chain
-            chain |= more
-            rest += more
+        """Return a record and all alerts in its compartment that update or cancel it, even indirectly."""
+        chain, unvisited = {record}, [record]
+        while unvisited:
+            sequels = self._sequels.get(unvisited.pop().hex(), ())
+            new_ids = {sequel.entry.id for sequel in sequels if sequel.space == self.items[record].space} - chain
+            chain |= new_ids
+            unvisited += new_ids
         return sorted(chain)
 
     def to_hand_on(self, authority: Authority, record: EntryId) -> list[EntryId]:
-        """The entries that a record's audiences are to get: of a withdrawn one only those that say so."""
-        entries = [item.entry.id for item in self.thread(record)]
+        """Return the entries that a record's audiences should get.
+
+        For a withdrawn record, those are only the retractions.
+        """
+        entries = [arrived.entry.id for arrived in self.thread(record)]
         if self.is_withdrawn(authority, record):
             return [entry for entry in entries if entry in self._retractions[record]]
         return entries
 
     def is_withdrawn(self, authority: Authority, record: EntryId) -> bool:
-        """Whether a retraction by the record's own agency stands that hides its text."""
+        """Return whether the record's own agency has retracted it with "hide", and has not undone that."""
         steps = self._retractions.get(record)
         if not steps or record not in self.items:
             return False
         agency = authority.first_root(self.items[record].entry.key)
-        own = [one.entry for one in self.thread(record) if one.entry.id in steps]
-        own = [entry for entry in own if authority.first_root(entry.key) == agency]
-        standing = {entry.id for entry in own}.difference(*(entry.refs for entry in own))
+        own_retractions = [arrived.entry for arrived in self.thread(record) if arrived.entry.id in steps]
+        own_retractions = [entry for entry in own_retractions if authority.first_root(entry.key) == agency]
+        latest_ids = {entry.id for entry in own_retractions}.difference(*(entry.refs for entry in own_retractions))
         return any(
-            steps[one].fields.get("hide") is True and steps[one].fields.get("undo") is not True for one in standing
+            steps[step_id].fields.get("hide") is True and steps[step_id].fields.get("undo") is not True
+            for step_id in latest_ids
         )
 
     def hidden_from(self, authority: Authority, viewers: Set[PublicKey]) -> frozenset[EntryId]:
-        """The withdrawn records that are not of the agency of every one of these keys."""
+        """Return the withdrawn records, except those of an agency to which all viewers belong."""
         agencies = set(map(authority.first_root, viewers))
         return frozenset(
             record
@@ -87,28 +94,31 @@ class OpenRecords:
             if self.is_withdrawn(authority, record) and agencies != {authority.first_root(self.items[record].entry.key)}
         )
 
-    def shown(self, items: Iterable[Arrived], hidden: Set[EntryId]) -> Iterator[Arrived]:
-        """These entries as they are shown: of a hidden record only its type, addressees, mark and retractions."""
-        for item in items:
-            record = self.record_of(item.entry.id)
-            if record not in hidden or item.entry.id in self._retractions[record]:
-                yield item
-            elif item.entry.id == record:
-                yield _emptied(item)
+    def shown(self, entries: Iterable[Arrived], hidden: Set[EntryId]) -> Iterator[Arrived]:
+        """Yield the entries as they may be shown.
+
+        A hidden record keeps only its type, addressees, mark and retractions.
+        """
+        for arrived in entries:
+            record = self.record_of(arrived.entry.id)
+            if record not in hidden or arrived.entry.id in self._retractions[record]:
+                yield arrived
+            elif arrived.entry.id == record:
+                yield _strip_content(arrived)
 
 
-def _step_in(item: Arrived) -> Step | None:
+def _parse_step_entry(arrived: Arrived) -> Step | None:
     try:
-        return parse_step(item.entry.body or b"") if item.entry.kind == "step" else None
+        return parse_step(arrived.entry.body or b"") if arrived.entry.kind == "step" else None
     except FormatError:
         return None
 
 
-def _replaced_by(item: Arrived) -> list[str]:
-    """The ids of the alerts that an alert updates or cancels."""
-    body = item.entry.body or b""
+def _replaced_alert_ids(arrived: Arrived) -> list[str]:
+    """Return the ids of the alerts that an alert updates or cancels."""
+    body = arrived.entry.body or b""
     try:
-        record = parse_record(body) if item.entry.kind == "record" and b"alert" in body else None
+        record = parse_record(body) if arrived.entry.kind == "record" and b"alert" in body else None
     except FormatError:
         return []
     links = record.fields.get("links") if record is not None and record.type == "alert" else None
@@ -119,12 +129,13 @@ def _replaced_by(item: Arrived) -> list[str]:
     ]
 
 
-def _emptied(item: Arrived) -> Arrived:
+def _strip_content(arrived: Arrived) -> Arrived:
+    """Return a record with no fields except its addressees and its handling mark."""
     try:
-        record = parse_record(item.entry.body or b"")
+        record = parse_record(arrived.entry.body or b"")
     except FormatError:
-        return item  # nothing of a malformed body is shown
+        return arrived  # nothing of a malformed body is shown
     fields = {"to": record.fields["to"]} if "to" in record.fields else {}
     if isinstance(handling := record.fields.get("handling"), dict):
         fields["handling"] = {name: handling[name] for name in ("codes", "tlp") if name in handling}
-    return replace(item, entry=replace(item.entry, body=encode_record(record.type, fields)))
+    return replace(arrived, entry=replace(arrived.entry, body=encode_record(record.type, fields)))

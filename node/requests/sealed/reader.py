@@ -1,12 +1,12 @@
-"""Opens the entries sealed for one key as they arrive in a ledger (SPEC.md 13).
+"""Decrypts the entries that are sealed for one key as they arrive in a ledger (SPEC.md 13).
 
-    reader = SealedReader(node_key, search)          # search: the index of the ledger; it says where sealed entries are
+    reader = SealedReader(node_key, search)  # the ledger's index, which knows where the sealed entries are
     while reader.follow(ledger):
         continue
     reader.answer({"op": "find", "words": "geroin"})
 
-The opened entries stay in this process's memory (`index.py`). It also finds the readers that it can give missing
-keys to.
+The decrypted entries stay in this process's memory (`index.py`). The reader also finds the other readers to whom it can
+give missing keys.
 """
 
 from collections import defaultdict
@@ -54,16 +54,20 @@ from protocol.entry import EntryId
 from protocol.sealed_body import contents
 from protocol.sealed_keys import Known
 
-_PAGE: Final = 1000  # entries looked at in one go
-_OPENED_AT_ONCE: Final = 500  # 50 ms
-_WRITER_MS: Final = 10_000  # for the writer of a step to hand it on, before the first node does
-_EPOCH: Final = slice(1, 17)  # of a sealed body: the name of its key
+_PAGE_ENTRIES: Final = 1000  # read from the index at a time
+_DECRYPT_BATCH: Final = 500  # entries, which take 50 ms
+_WRITER_GRACE_MS: Final = 10_000  # for the writer of a step to share its key, before the first node does
+_EPOCH: Final = slice(1, 17)  # the bytes of a sealed body that name its key
 
 
 class Reach(NamedTuple):
-    """What a reader has. closed: arrivals by compartment and epoch. is_whole: nothing indexed is left to open."""
+    """A snapshot of a `SealedReader`.
 
-    held: Catalogue
+    `closed` has the arrivals of the undecrypted entries, by compartment and epoch. `is_whole` is True if no indexed
+    entry is waiting to be decrypted.
+    """
+
+    catalogue: Catalogue
     ring: Ring
     opened: Opened
     closed: Mapping[tuple[Space, bytes], Mapping[EntryId, int]]
@@ -71,368 +75,438 @@ class Reach(NamedTuple):
 
 
 class SealedReader:
-    """Follows a ledger, and opens every entry that `key` can read."""
+    """Follows a ledger, and decrypts every entry that `key` can read."""
 
     def __init__(self, key: SigningKey, search: Index) -> None:
         self._me = key.public
         self._ring = Ring(key)
         self._search = search
-        self._basis: tuple[object, Mapping[PublicKey, int]] = (None, {})  # by which it was found out who reads what
-        self._held: Catalogue | None = None
-        self._tried: Catalogue | None = None  # the catalogue at the last search for our keys
-        self._opened: Opened | None = None
-        self._emptied = 0  # how often texts had been closed or erased
-        self._looked: Catalogue | None = None  # the catalogue at the last check of who lacks keys
+        self._basis: tuple[object, Mapping[PublicKey, int]] = (None, {})  # the authority and cuts behind the catalogue
+        self._catalogue: Catalogue | None = None
+        self._keys_checked_for: Catalogue | None = None  # the catalogue at the last search for our keys
+        self._index: Opened | None = None
+        self._erasure_count = 0  # `Ledger.emptied` at the last check
+        self._lacks_checked_for: Catalogue | None = None  # the catalogue at the last check of who lacks keys
         self._lacks: Sequence[Lack] = ()
-        self._asked: dict[tuple[Space, bytes], int] = {}  # since when somebody lacks a key, ms
-        self._unknown: set[Known] = set()  # places that makers of keys name and that are not held yet
+        self._lacking_since_ms: dict[tuple[Space, bytes], int] = {}  # when each missing key was first noticed
+        self._unknown_places: set[Known] = set()  # log positions that `keys` entries name, not stored yet
         self._debts: Sequence[Debt] = ()
-        self._unshown = frozenset[Space]()  # at a joint team's node: the compartments that are not for the whole team
-        self._shown = frozenset[Space]()
-        self._known_holders: Holders | None = None
-        self._basis_name = b""  # drawn anew whenever anything happens but the arrival of more entries
-        self._begin()
+        self._hidden_spaces = frozenset[
+            Space
+        ]()  # at a joint team's node: the compartments that are not for the whole team
+        self._visible_spaces = frozenset[Space]()
+        self._cached_holders: Holders | None = None
+        self._basis_token = b""  # random; it changes on every event except the arrival of more entries
+        self._restart_scan()
 
-    def _begin(self) -> None:
-        self._cursor = 0  # the arrival up to which entries were looked at
-        self._sealed = 0  # entries
-        self._stated: dict[Space, DefiningEntry] = {}
-        self._closed: dict[tuple[Space, bytes], dict[EntryId, int]] = defaultdict(dict)  # arrivals, by key
-        self._withheld: list[int] = []  # arrivals of those whose bodies are not here
-        self._due: list[int] = []  # arrivals of those that can be opened and are not yet
+    def _restart_scan(self) -> None:
+        self._cursor = 0  # the first arrival that has not been read yet
+        self._sealed_count = 0
+        self._defining_entries: dict[Space, DefiningEntry] = {}
+        self._undecrypted: dict[tuple[Space, bytes], dict[EntryId, int]] = defaultdict(dict)  # arrivals, by key
+        self._withheld: list[int] = []  # arrivals of the entries whose bodies are not here
+        self._decryptable: list[int] = []  # arrivals of the entries that wait to be decrypted
 
     # -- following --------------------------------------------------------------------------------
 
     def follow(self, ledger: Ledger) -> bool:
-        """Process some newly indexed entries; True if more are left. Cost: 100 us an entry opened."""
-        held, opened = self._who_reads(ledger)
-        opened.ledger.beside, opened.ledger.authority = ledger, ledger.authority
-        rows = self._next(ledger)
+        """Process some newly indexed entries, and return whether more are left.
+
+        Cost: 100 us for each decrypted entry.
+        """
+        catalogue, index = self._refresh_readers(ledger)
+        index.ledger.beside, index.ledger.authority = ledger, ledger.authority
+        rows = self._next_rows(ledger)
         if rows:
-            self._held = self._take(held, rows)
+            self._catalogue = self._register_rows(catalogue, rows)
             return True
-        if self._tried is not held:
-            self._unshown = unshown_spaces(held, self._me)
-            shown, self._shown = self._shown, frozenset(held.epochs.keys() - self._unshown)
-            if not shown.isdisjoint(self._unshown):  # somebody has joined the team who may not see what is open
-                self._held = self._opened = None
-                self._who_reads(ledger)
+        if self._keys_checked_for is not catalogue:
+            self._hidden_spaces = unshown_spaces(catalogue, self._me)
+            visible_before, self._visible_spaces = (
+                self._visible_spaces,
+                frozenset(catalogue.epochs.keys() - self._hidden_spaces),
+            )
+            if not visible_before.isdisjoint(self._hidden_spaces):  # a new team member may not see what is decrypted
+                self._catalogue = self._index = None
+                self._refresh_readers(ledger)
                 return True
-            self._tried, self._unknown = held, held.unknown_places()
-            self._find_due(ledger, held)
-        arrived = [place for place in self._unknown if place.seq < ledger.heads.get(place.log).size]
-        if arrived and self._search.cursor() >= ledger.arrival() and not self._search.sealed(self._cursor, 1):
-            self._held = held.with_places(arrived)  # only now: a removal before such a place may not have been indexed
-            self._basis_name = system_entropy(16)
+            self._keys_checked_for, self._unknown_places = catalogue, catalogue.unknown_places()
+            self._queue_decryptable(ledger, catalogue)
+        arrived_places = [place for place in self._unknown_places if place.seq < ledger.heads.get(place.log).size]
+        if arrived_places and self._search.cursor() >= ledger.arrival() and not self._search.sealed(self._cursor, 1):
+            self._catalogue = catalogue.with_places(
+                arrived_places
+            )  # only now: a removal before such a place may not have been indexed
+            self._basis_token = system_entropy(16)
             return True
-        if batch := self._due[:_OPENED_AT_ONCE]:
-            opened.decrypt(held, self._ring, _entries(ledger, batch), self._unshown)
-            self._looked = None
-            del self._due[: len(batch)]  # only now: what fails is tried again
-        return bool(self._due)
+        if batch := self._decryptable[:_DECRYPT_BATCH]:
+            index.decrypt(catalogue, self._ring, _load_entries(ledger, batch), self._hidden_spaces)
+            self._lacks_checked_for = None
+            del self._decryptable[: len(batch)]  # only now, so that a batch that fails is tried again
+        return bool(self._decryptable)
 
-    def _find_due(self, ledger: Ledger, held: Catalogue) -> None:
-        """Move on the closed entries whose keys are here by now."""
-        for (space, epoch), arrivals in list(self._closed.items()):
-            if space not in self._unshown and epoch in self._ring.secrets(held, space):
-                self._due += self._closed.pop((space, epoch)).values()
+    def _queue_decryptable(self, ledger: Ledger, catalogue: Catalogue) -> None:
+        """Queue for decryption the entries whose keys have arrived by now."""
+        for (space, epoch), arrivals in list(self._undecrypted.items()):
+            if space not in self._hidden_spaces and epoch in self._ring.secrets(catalogue, space):
+                self._decryptable += self._undecrypted.pop((space, epoch)).values()
                 continue
-            for known in arrivals.keys() & held.handed.keys():
-                if any(one.space not in self._unshown and self._ring.handed(held, one) for one in held.handed[known]):
-                    opens = open_all(held, self._ring, _entries(ledger, [arrivals[known]]), self._unshown)
-                    self._due += [arrivals.pop(known)] if opens else []
-        self._due.sort()
+            for entry_id in arrivals.keys() & catalogue.handed.keys():
+                if any(
+                    handed.space not in self._hidden_spaces and self._ring.handed(catalogue, handed)
+                    for handed in catalogue.handed[entry_id]
+                ):
+                    decrypted = open_all(
+                        catalogue, self._ring, _load_entries(ledger, [arrivals[entry_id]]), self._hidden_spaces
+                    )
+                    self._decryptable += [arrivals.pop(entry_id)] if decrypted else []
+        self._decryptable.sort()
 
-    def _next(self, ledger: Ledger) -> list[Kept]:
-        """The next rows that were not looked at, and then those whose bodies have come since."""
-        while arrivals := self._search.sealed(self._cursor, _PAGE):
+    def _next_rows(self, ledger: Ledger) -> list[Kept]:
+        """Return the next page of new rows or, if there are none, rows whose missing bodies have arrived since."""
+        while arrivals := self._search.sealed(self._cursor, _PAGE_ENTRIES):
             rows = _rows_at(ledger, arrivals)
             self._cursor = arrivals[-1] + 1
-            if rows:  # else all of them made way for another branch
+            if rows:  # otherwise all were replaced by another branch of a fork
                 return rows
-        some, rest = self._withheld[:_PAGE], self._withheld[_PAGE:]
-        again = [row for row in _rows_at(ledger, sorted(some)) if row.body is not None]
-        self._withheld = rest + sorted(set(some) - {row.arrival for row in again})
-        self._sealed -= sum(row.kind == "sealed" for row in again)
-        if again:
-            self._basis_name = system_entropy(16)
-        return again
+        checked, unchecked = self._withheld[:_PAGE_ENTRIES], self._withheld[_PAGE_ENTRIES:]
+        completed = [row for row in _rows_at(ledger, sorted(checked)) if row.body is not None]
+        self._withheld = unchecked + sorted(set(checked) - {row.arrival for row in completed})
+        self._sealed_count -= sum(row.kind == "sealed" for row in completed)
+        if completed:
+            self._basis_token = system_entropy(16)
+        return completed
 
-    def _take(self, held: Catalogue, rows: Sequence[Kept]) -> Catalogue:
-        """Queue the sealed rows for opening; returns the catalogue with their keys and readers added."""
+    def _register_rows(self, catalogue: Catalogue, rows: Sequence[Kept]) -> Catalogue:
+        """Sort new rows into the lists of undecrypted and withheld entries.
+
+        Return the catalogue with their keys added.
+        """
         for row in rows:
-            self._sealed += row.kind == "sealed"
+            self._sealed_count += row.kind == "sealed"
             if row.body is None:
                 self._withheld.append(row.arrival)
-            elif row.kind == "sealed" and (self._opened is None or row.id not in self._opened.records.items):
-                self._closed[Space(row.space or b""), row.body[_EPOCH]][row.id] = row.arrival
+            elif row.kind == "sealed" and (self._index is None or row.id not in self._index.records.items):
+                self._undecrypted[Space(row.space or b""), row.body[_EPOCH]][row.id] = row.arrival
             elif row.kind == "readers" and row.space is None and not row.disputed:
                 with suppress(FormatError):  # shown as malformed in its log
-                    said = parse_readers(row.body)
-                    if isinstance(said, Definition):
-                        self._stated.setdefault(said.space(held.network_id), DefiningEntry(row.time_ms, row.key))
-        return held.with_rows(rows)
+                    statement = parse_readers(row.body)
+                    if isinstance(statement, Definition):
+                        self._defining_entries.setdefault(
+                            statement.space(catalogue.network_id), DefiningEntry(row.time_ms, row.key)
+                        )
+        return catalogue.with_rows(rows)
 
-    def _who_reads(self, ledger: Ledger) -> tuple[Catalogue, Opened]:
-        """The catalogue and the opened entries, rebuilt if acts, forks or cutoffs have changed.
+    def _refresh_readers(self, ledger: Ledger) -> tuple[Catalogue, Opened]:
+        """Return the catalogue and the index, after rebuilding them if acts, forks or cutoffs have changed.
 
-        A rebuild costs 5 us a sealed entry, plus indexing them all if any has started or stopped counting.
+        A rebuild costs 5 us for each sealed entry, plus indexing them all if any has started or stopped counting.
         """
-        if ledger.emptied() != self._emptied:  # of erased texts nothing may stay here
-            self._emptied, self._held, self._opened = ledger.emptied(), None, None
-        held, opened, (authority, cuts) = self._held, self._opened, self._basis
-        if held is not None and opened is not None and ledger.authority is authority and ledger.cuts == cuts:
-            return held, opened
-        self._basis_name = system_entropy(16)
-        who = people(ledger.authority, ledger.acts, first_forks(ledger))
-        if held is not None and opened is not None and ledger.cuts == cuts and _are_same(who, held.people):
+        if ledger.emptied() != self._erasure_count:  # nothing of an erased text may stay in memory
+            self._erasure_count, self._catalogue, self._index = ledger.emptied(), None, None
+        catalogue, index, (authority, cuts) = self._catalogue, self._index, self._basis
+        if catalogue is not None and index is not None and ledger.authority is authority and ledger.cuts == cuts:
+            return catalogue, index
+        self._basis_token = system_entropy(16)
+        members = people(ledger.authority, ledger.acts, first_forks(ledger))
+        if (
+            catalogue is not None
+            and index is not None
+            and ledger.cuts == cuts
+            and _has_same_membership(members, catalogue.people)
+        ):
             self._basis = ledger.authority, cuts
-            return held, opened
-        self._begin()
-        held = hold(ledger.network_id, who)
+            return catalogue, index
+        self._restart_scan()
+        catalogue = hold(ledger.network_id, members)
         disputed: dict[EntryId, bool] = {}
-        while rows := self._next(ledger):
-            held = self._take(held, rows)
+        while rows := self._next_rows(ledger):
+            catalogue = self._register_rows(catalogue, rows)
             disputed |= {row.id: row.disputed for row in rows if row.kind == "sealed"}
-        self._held, self._opened = held, self._recount(ledger, disputed, other_users(who, self._me) | {self._me})
+        self._catalogue, self._index = (
+            catalogue,
+            self._update_disputed(ledger, disputed, other_users(members, self._me) | {self._me}),
+        )
         self._basis = ledger.authority, ledger.cuts
-        return held, self._opened
+        return catalogue, self._index
 
-    def _recount(self, ledger: Ledger, disputed: Mapping[EntryId, bool], viewers: frozenset[PublicKey]) -> Opened:
-        """The opened entries, updated for which of them count now."""
-        found = self._opened.records.items.values() if self._opened is not None else ()
-        if self._opened is not None and all(disputed.get(item.entry.id) == item.disputed for item in found):
-            self._opened.ledger.authority, self._opened.viewers = ledger.authority, viewers
-            self._opened.take(())  # where somebody serves elsewhere now
-            return self._opened
+    def _update_disputed(
+        self, ledger: Ledger, disputed: Mapping[EntryId, bool], viewers: frozenset[PublicKey]
+    ) -> Opened:
+        """Return the index of the decrypted entries, built again if any of them has started or stopped counting."""
+        decrypted = self._index.records.items.values() if self._index is not None else ()
+        if self._index is not None and all(disputed.get(arrived.entry.id) == arrived.disputed for arrived in decrypted):
+            self._index.ledger.authority, self._index.viewers = ledger.authority, viewers
+            self._index.take(())  # a viewer may have changed agency, which changes what is hidden
+            return self._index
         memory = InMemory(ledger.charter_file, ledger.charter, ledger.authority, beside=ledger)
-        opened = Opened(memory, self._me, self._search)
-        opened.viewers = viewers
-        still = [replace(one, disputed=disputed[one.entry.id]) for one in found if one.entry.id in disputed]
-        opened.take(sorted(still, key=lambda item: item.arrival))
-        return opened
+        index = Opened(memory, self._me, self._search)
+        index.viewers = viewers
+        remaining = [
+            replace(arrived, disputed=disputed[arrived.entry.id])
+            for arrived in decrypted
+            if arrived.entry.id in disputed
+        ]
+        index.take(sorted(remaining, key=lambda arrived: arrived.arrival))
+        return index
 
     # -- answering --------------------------------------------------------------------------------
 
     @property
     def unread(self) -> int:
-        """How many sealed entries are here that this key does not open, but for those about hits."""
-        hits = sum(len(arrivals) for (space, _), arrivals in self._closed.items() if self._is_for_hits(space))
-        return self._sealed - hits - (len(self._opened.records.items) if self._opened is not None else 0)
+        """The number of stored sealed entries that this key has not decrypted, apart from those about hits."""
+        hits = sum(len(arrivals) for (space, _), arrivals in self._undecrypted.items() if self._is_for_hits(space))
+        return self._sealed_count - hits - (len(self._index.records.items) if self._index is not None else 0)
 
     def _is_for_hits(self, space: Space) -> bool:
-        return self._held is not None and is_for_hits(self._held.definitions.get(space))
+        return self._catalogue is not None and is_for_hits(self._catalogue.definitions.get(space))
 
     def answer(self, question: Mapping[str, Value] | None) -> dict[str, Value]:
-        """The input for `joined`: the answer to a question, if any, and the number of unreadable entries.
-
-        "readers": who reads it, where one sealed entry is asked for. "missing": how many are still to be looked at.
-        """
-        assert self._opened is not None, "it follows before it answers"
-        missing = len(self._due) + len(self._search.sealed(self._cursor, _PAGE))
-        result: dict[str, Value] = {"answer": None, "unread": self.unread - len(self._due), "missing": missing}
+        """Return the `merge.SealedResult` for a question. Without a question, it has only the counts."""
+        assert self._index is not None, "it follows before it answers"
+        missing = len(self._decryptable) + len(self._search.sealed(self._cursor, _PAGE_ENTRIES))
+        sealed_result: dict[str, Value] = {
+            "answer": None,
+            "unread": self.unread - len(self._decryptable),
+            "missing": missing,
+        }
         if question is None:
-            return result
-        if question.get("op") == "show" and self._held is not None:
-            result["readers"] = self._access(EntryId(bytes.fromhex(str(question["prefix"]))))
-        if question.get("op") == "find" and self._held is not None:
-            result["awaited"] = as_value(awaited_view(self._holders, self._shut_to(self._me), self._me))
-        return result | {"answer": self._opened.answer(question)}
+            return sealed_result
+        if question.get("op") == "show" and self._catalogue is not None:
+            sealed_result["readers"] = self._describe_access(EntryId(bytes.fromhex(str(question["prefix"]))))
+        if question.get("op") == "find" and self._catalogue is not None:
+            sealed_result["awaited"] = as_value(
+                awaited_view(self._holders, self._without_epoch_key(self._me), self._me)
+            )
+        return sealed_result | {"answer": self._index.answer(question)}
 
     def reach(self) -> Reach:
-        """What is open and what is not, for the desk (`hit_desk.py`)."""
+        """Return what is decrypted and what is not, for the desk (`hit_desk.py`)."""
         courier = self._courier
-        is_whole = self._tried is self._held and not self._due and not self._search.sealed(self._cursor, 1)
-        return Reach(courier.held, self._ring, courier.opened, self._closed, is_whole)
+        is_whole = (
+            self._keys_checked_for is self._catalogue
+            and not self._decryptable
+            and not self._search.sealed(self._cursor, 1)
+        )
+        return Reach(courier.held, self._ring, courier.opened, self._undecrypted, is_whole)
 
-    def _access(self, known: EntryId) -> Value:
-        """Who reads a sealed entry, and who keeps it."""
+    def _describe_access(self, entry_id: EntryId) -> Value:
+        """Return the `SealedAccess` of a sealed entry: who reads it, and who still holds its key.
+
+        None if that is unknown.
+        """
         courier = self._courier
-        entry = courier.sealed(known)
+        entry = courier.sealed(entry_id)
         if entry is None:
             return None
         space = Space(entry.space or b"")
-        named = [one.grant.record for one in courier.held.handed.get(known, ())]  # where a step is not open here
-        options = [one for one in map(courier.audiences, {courier.opened.records.record_of(known), *named}) if one]
-        audiences = max(options, key=lambda one: (len(one.tells), one.record), default=None)
+        granted_records = [
+            handed.grant.record for handed in courier.held.handed.get(entry_id, ())
+        ]  # in case the step is not decrypted
+        candidates = [
+            candidate
+            for candidate in map(courier.audiences, {courier.opened.records.record_of(entry_id), *granted_records})
+            if candidate
+        ]
+        audiences = max(candidates, key=lambda candidate: (len(candidate.tells), candidate.record), default=None)
         if audiences is None or audiences.home.space(courier.held.network_id) != space:
-            audiences = courier.audiences(known)
+            audiences = courier.audiences(entry_id)
         if not audiences:
             return None
-        return as_value(access_view(self._holders, envelope_of(entry), audiences, self._stated.get(space)))
+        return as_value(access_view(self._holders, envelope_of(entry), audiences, self._defining_entries.get(space)))
 
     @property
     def _courier(self) -> Courier:
-        assert self._held is not None, "it follows before it answers"
-        assert self._opened is not None
-        return Courier(self._held, self._ring, self._opened, self._opened.ledger.sealed)
+        assert self._catalogue is not None, "it follows before it answers"
+        assert self._index is not None
+        return Courier(self._catalogue, self._ring, self._index, self._index.ledger.sealed)
 
     @property
     def _holders(self) -> Holders:
-        if self._known_holders is None or self._known_holders.held is not self._held:
-            self._known_holders = Holders(self._courier.held)
-        return self._known_holders
+        if self._cached_holders is None or self._cached_holders.held is not self._catalogue:
+            self._cached_holders = Holders(self._courier.held)
+        return self._cached_holders
 
-    def _closed_for(self, key: PublicKey) -> Iterator[tuple[Space, bytes, Mapping[EntryId, int]]]:
-        """The arrivals of entries that are not open here and that a key may open, by compartment and epoch."""
-        if self._held is None or not self._closed:
+    def _undecrypted_for(self, key: PublicKey) -> Iterator[tuple[Space, bytes, Mapping[EntryId, int]]]:
+        """Yield (compartment, epoch, arrivals) for the undecrypted entries that `key` may be able to decrypt."""
+        if self._catalogue is None or not self._undecrypted:
             return
-        spaces = {space for space, _ in self._closed if not self._is_for_hits(space)}  # `hit_desk.py` names the others
-        mine, handed = spaces_for(self._held, key, spaces), handed_to(self._held, key)
-        for (space, epoch), arrivals in self._closed.items():
-            yield space, epoch, arrivals if space in mine else {one: arrivals[one] for one in arrivals.keys() & handed}
+        spaces = {
+            space for space, _ in self._undecrypted if not self._is_for_hits(space)
+        }  # `hit_desk.py` names the others
+        own_spaces, shared_ids = spaces_for(self._catalogue, key, spaces), handed_to(self._catalogue, key)
+        for (space, epoch), arrivals in self._undecrypted.items():
+            yield (
+                space,
+                epoch,
+                arrivals
+                if space in own_spaces
+                else {entry_id: arrivals[entry_id] for entry_id in arrivals.keys() & shared_ids},
+            )
 
-    def _shut_to(self, key: PublicKey) -> dict[Envelope, int]:
-        """Those of them whose epoch was not given to that key. Cost: nothing for each of the others."""
+    def _without_epoch_key(self, key: PublicKey) -> dict[Envelope, int]:
+        """Return the entries of `_undecrypted_for` whose epoch key was not given to `key`, with their arrivals.
+
+        The entries of the other epochs cost no time.
+        """
         return {
-            Envelope(known, space, epoch): arrival
-            for space, epoch, arrivals in self._closed_for(key)
+            Envelope(entry_id, space, epoch): arrival
+            for space, epoch, arrivals in self._undecrypted_for(key)
             if key not in self._holders.of_epoch(space, epoch)
-            for known, arrival in arrivals.items()
+            for entry_id, arrival in arrivals.items()
         }
 
     def unread_for(self, key: PublicKey) -> list[int]:
-        """The arrivals of entries that are not open here, and that another key may open."""
+        """Return the arrivals of the entries that are not decrypted here and that `key` may decrypt, in order."""
         return sorted(self._unread_for(key))
 
     def _unread_for(self, key: PublicKey) -> Iterator[int]:
-        return chain.from_iterable(arrivals.values() for _, _, arrivals in self._closed_for(key))
+        return chain.from_iterable(arrivals.values() for _, _, arrivals in self._undecrypted_for(key))
 
     def state(self) -> dict[str, Value]:
-        """For a program that keeps opened entries: "basis" changes when they have to go, "progress" when more came."""
-        return {"basis": self._basis_name, "progress": [self._cursor, sum(map(len, self._closed.values()))]}
+        """Return the answer to "sealed_state", by which a cache of decrypted entries knows when to update or exit."""
+        return {"basis": self._basis_token, "progress": [self._cursor, sum(map(len, self._undecrypted.values()))]}
 
     def for_officer(self, key: PublicKey, *, brief: bool = False) -> Mapping[str, object]:
-        """The answer to the request `unread_for`: those arrivals, whose keys have not come, and how lists changed.
-
-        brief: one of the arrivals is enough.
-        """
-        closed, held = self._shut_to(key), self._courier.held
+        """Return the answer to "unread_for" about an officer's key. With `brief`, it lists at most one arrival."""
+        undecrypted, catalogue = self._without_epoch_key(key), self._courier.held
         arrivals = islice(self._unread_for(key), 1) if brief else self.unread_for(key)
         answer: UnreadForAnswer = {
             "arrivals": [*arrivals],
-            "awaited": awaited_view(self._holders, closed, key),
-            "lists": list_news_view(held, key),
-            "crossed_lists": crossings_view(held, held.people.agency(key)),
-            "keyless": sorted(self._keyless(closed, key)),
+            "awaited": awaited_view(self._holders, undecrypted, key),
+            "lists": list_news_view(catalogue, key),
+            "crossed_lists": crossings_view(catalogue, catalogue.people.agency(key)),
+            "keyless": sorted(self._keyless_arrivals(undecrypted, key)),
         }
         return answer
 
-    def _keyless(self, closed: Mapping[Envelope, int], key: PublicKey) -> set[int]:
-        """The arrivals of the entries for an officer or this node that neither can open yet, and of their grants."""
-        holders, ours, arrivals = self._holders, {key, self._me}, set[int]()
-        for entry, arrival in {**closed, **self._shut_to(self._me)}.items():
-            if ours & holders.meant(entry) and not any(one in holders.of_entry(entry) for one in ours):
+    def _keyless_arrivals(self, undecrypted: Mapping[Envelope, int], key: PublicKey) -> set[int]:
+        """Return the arrivals of entries for `key` or this node that neither can decrypt yet, and of their grants."""
+        holders, local_keys, arrivals = self._holders, {key, self._me}, set[int]()
+        for entry, arrival in {**undecrypted, **self._without_epoch_key(self._me)}.items():
+            if local_keys & holders.meant(entry) and not any(
+                local_key in holders.of_entry(entry) for local_key in local_keys
+            ):
                 arrivals |= {arrival, *(grant.arrival for grant in holders.held.handed.get(entry.id, ()))}
         return arrivals
 
     def receipts_due(self) -> list[EntryId]:
-        """The records for this node's unit that were opened since this was asked last, and have no receipt by it."""
-        return self._opened.receipts_due() if self._opened is not None else []
+        """Return the records for this node's unit that were decrypted since the last call and need its receipt."""
+        return self._index.receipts_due() if self._index is not None else []
 
     def files(self) -> list[Value] | None:
-        """[list, step] for each opened step that attaches a file; None: not all is open yet."""
-        if self._opened is None or self._due or self._search.sealed(self._cursor, 1):
+        """Return [chunk list hash, step id] for each step that attaches a file; None until all are decrypted."""
+        if self._index is None or self._decryptable or self._search.sealed(self._cursor, 1):
             return None
-        steps = (item.entry for item in self._opened.records.items.values() if item.entry.kind == "step")
+        steps = (arrived.entry for arrived in self._index.records.items.values() if arrived.entry.kind == "step")
         return [[file, step.id] for step in steps if len(file := file_of(step.body or b"") or b"") == 32]
 
     def files_gone(self, texts: Iterable[ErasedText]) -> list[bytes] | None:
-        """The lists of files that only these sealed texts attached, which are erased; None: it is not known yet."""
-        ledger = self._opened.ledger.beside if self._opened is not None else None
-        if self._held is None or self._opened is None or ledger is None or self._search.cursor() < ledger.arrival():
+        """Return the chunk list hashes of the files that only these erased texts attached; None if not known yet."""
+        ledger = self._index.ledger.beside if self._index is not None else None
+        if self._catalogue is None or self._index is None or ledger is None or self._search.cursor() < ledger.arrival():
             return None
-        if self._due or self._search.sealed(self._cursor, 1):
+        if self._decryptable or self._search.sealed(self._cursor, 1):
             return None
-        gone = set[bytes]()
+        list_hashes = set[bytes]()
         for key, space, body in texts:
             row = Kept(0, EntryId(b""), key, 0, "sealed", 0, (), space, body, disputed=False, forked=False)
-            content = read_sealed(self._held, self._ring, row)
+            content = read_sealed(self._catalogue, self._ring, row)
             if not isinstance(content, Unread) and content.kind == "step":
-                known = file_of(content.body)
-                gone |= {known} if known is not None else set()
-        return sorted(gone - self._opened.files())
+                list_hash = file_of(content.body)
+                list_hashes |= {list_hash} if list_hash is not None else set()
+        return sorted(list_hashes - self._index.files())
 
     def seal(self, space: Space, kind: str, body: bytes, entropy: Entropy, refs: Sequence[EntryId] = ()) -> list[Draft]:
-        """The drafts that this node must sign to seal an entry for a compartment's readers.
+        """Return the drafts that this node must sign to seal an entry for a compartment's readers.
 
-        space: b"" seals for the node's own people. They are also the fallback if the node may no longer write to
-        `space`: it may have changed units, and can still open older entries. Raises LocalError if it has no people.
+        A `space` of b"" means the node's own people. They are also the fallback if the node may no longer write to
+        `space`: it may have changed units, and can still decrypt older entries. Raises LocalError if it has no people.
         """
-        held = self._held
-        if held is None:
+        catalogue = self._catalogue
+        if catalogue is None:
             raise LocalError("the list of readers of compartment {space} has not arrived", space=space.hex()[:12])
-        told = (self._courier.audiences(record) for record in held.grants)
-        home = held.definitions.get(space)
-        write = prepare_any if any(one and one.home == home and self._me in one.people for one in told) else prepare
-        own = [definition_of([one]) for one in held.people.circles(self._me)[:1]]
-        for definition in (*filter(None, [home]), *own):
+        shared_audiences = (self._courier.audiences(record) for record in catalogue.grants)
+        home = catalogue.definitions.get(space)
+        prepare_pen = (
+            prepare_any
+            if any(
+                audiences and audiences.home == home and self._me in audiences.people for audiences in shared_audiences
+            )
+            else prepare
+        )
+        own_definitions = [definition_of([circle]) for circle in catalogue.people.circles(self._me)[:1]]
+        for definition in (*filter(None, [home]), *own_definitions):
             with suppress(NoWriterError):
-                pen = write(held, self._ring, definition, entropy)
+                pen = prepare_pen(catalogue, self._ring, definition, entropy)
                 return [*pen.drafts, pen.seal(contents(kind, refs, body))]
         raise LocalError("the list of readers of compartment {space} has not arrived", space=space.hex()[:12])
 
     # -- helping ----------------------------------------------------------------------------------
 
     def help(self, now_ms: int, entropy: Entropy) -> tuple[list[Draft], int | None]:
-        """The drafts that give other readers their missing keys, and in how many ms to call again, if ever.
+        """Return the drafts that give other readers their missing keys, and in how many ms to call again, if ever.
 
-        now_ms: by a clock that does not go back. Cost: O(boxes held).
+        `now_ms` is from a monotonic clock. Cost: O(encrypted keys stored).
         """
-        if self._held is None:
+        if self._catalogue is None:
             return [], None
-        if self._looked is not self._held:
-            self._looked, self._lacks = self._held, lacks(self._held, self._ring)
-            self._debts = [] if self._due else list(self._courier.debts())
+        if self._lacks_checked_for is not self._catalogue:
+            self._lacks_checked_for, self._lacks = self._catalogue, lacks(self._catalogue, self._ring)
+            self._debts = [] if self._decryptable else list(self._courier.debts())
         lacking = {(lack.scope.space, lack.asked): lack for lack in self._lacks}
         debts = {(debt.tell.space, bytes(debt.tell.id)): debt for debt in self._debts}
-        waits = {what: lack.wait_ms for what, lack in lacking.items()}
-        waits |= {what: _WRITER_MS + WAIT_MS * debt.turn(self._me) for what, debt in debts.items()}
-        self._asked = {what: self._asked.get(what, now_ms) for what in waits}
-        left = {what: self._asked[what] + wait_ms - now_ms for what, wait_ms in waits.items()}
-        drafts = help_out(self._held, self._ring, [lacking[what] for what in lacking if left[what] <= 0], entropy)
-        drafts = drafts or self._courier.pay([debts[what] for what in debts if left[what] <= 0], entropy)
-        return drafts, min((wait_ms for wait_ms in left.values() if wait_ms > 0), default=None)
+        waits = {need: lack.wait_ms for need, lack in lacking.items()}
+        waits |= {need: _WRITER_GRACE_MS + WAIT_MS * debt.turn(self._me) for need, debt in debts.items()}
+        self._lacking_since_ms = {need: self._lacking_since_ms.get(need, now_ms) for need in waits}
+        remaining_ms = {need: self._lacking_since_ms[need] + wait_ms - now_ms for need, wait_ms in waits.items()}
+        drafts = help_out(
+            self._catalogue, self._ring, [lacking[need] for need in lacking if remaining_ms[need] <= 0], entropy
+        )
+        drafts = drafts or self._courier.pay([debts[need] for need in debts if remaining_ms[need] <= 0], entropy)
+        return drafts, min((wait_ms for wait_ms in remaining_ms.values() if wait_ms > 0), default=None)
 
     def status(self) -> dict[str, Value]:
-        """The sealed part of a node's status: readable records by type ("types"), and who lacks keys."""
-        counts: dict[str, Value] = dict(self._opened.counts()) if self._opened is not None else {}
+        """Return the sealed part of a node's status: readable records by type ("types"), and who lacks keys."""
+        counts: dict[str, Value] = dict(self._index.counts()) if self._index is not None else {}
         return self.answer(None) | {"types": counts, "lacking": self.lacking()} | self.key_facts(self._me)
 
     def key_facts(self, node: PublicKey) -> dict[str, Value]:
-        """For the agency of a node: what only one of its people can open, and which of its changes of lists crossed."""
+        """Return, for a node's agency, the entries that only one person can decrypt, and conflicting list changes."""
         holders = self._holders
         agency = holders.held.people.agency(node)
-        records = (item for item in self._closed.items() if not self._is_for_hits(item[0][0]))
-        closed = (Envelope(known, *key) for key, arrivals in records for known in arrivals)
+        records = (
+            epoch_entries for epoch_entries in self._undecrypted.items() if not self._is_for_hits(epoch_entries[0][0])
+        )
+        undecrypted = (Envelope(entry_id, *key) for key, arrivals in records for entry_id in arrivals)
         return {
-            "sole_readers": as_value(sole_readers_view(holders, closed, agency)),
+            "sole_readers": as_value(sole_readers_view(holders, undecrypted, agency)),
             "crossed_lists": as_value(crossings_view(holders.held, agency)),
         }
 
     def lacking(self) -> list[Value]:
-        """The readers who lack keys, and the nodes that could give them."""
-        if self._held is None:
+        """Return the readers who lack keys, each with the nodes that could provide them."""
+        if self._catalogue is None:
             return []
-        authority = self._held.people.authority
-        rows = {row["key"]: row for row in lacking_view(self._holders, self._held.people.agency(self._me))}
-        for key, helpers in wanting(self._held, self._ring):
+        authority = self._catalogue.people.authority
+        rows = {row["key"]: row for row in lacking_view(self._holders, self._catalogue.people.agency(self._me))}
+        for key, helpers in wanting(self._catalogue, self._ring):
             nodes = [author_row(authority, node)["name"] for node in helpers]
             row = rows.setdefault(key.hex(), {**author_row(authority, key), "helpers": []})
             row["helpers"] = nodes
         return [as_value(row) for row in rows.values()]
 
 
-def _are_same(who: People, before: People) -> bool:
-    return _membership(who) == _membership(before)
+def _has_same_membership(members: People, before: People) -> bool:
+    return _membership(members) == _membership(before)
 
 
-def _membership(who: People) -> tuple[object, ...]:
-    return who.roots, who.readers, who.left, who.stopped, who.last, who.forks
+def _membership(members: People) -> tuple[object, ...]:
+    return members.roots, members.readers, members.left, members.stopped, members.last, members.forks
 
 
 def _rows_at(ledger: Ledger, arrivals: Sequence[int]) -> list[Kept]:
-    """The entries about compartments among these arrivals, ascending."""
+    """Return the rows about compartments among these arrivals, in ascending order."""
     return [
         row
         for first, count in stretches(arrivals)
@@ -441,8 +515,8 @@ def _rows_at(ledger: Ledger, arrivals: Sequence[int]) -> list[Kept]:
     ]
 
 
-def _entries(ledger: Ledger, arrivals: Sequence[int]) -> Iterator[Arrived]:
-    """The full entries with these arrivals, skipping damaged ones, which `status` reports."""
+def _load_entries(ledger: Ledger, arrivals: Sequence[int]) -> Iterator[Arrived]:
+    """Yield the full entries with these arrivals, skipping damaged ones, which `status` reports."""
     for first, count in stretches(arrivals):
         with suppress(DamagedError):
-            yield from [item for item in ledger.arrived(first, count)[0] if item.arrival < first + count]
+            yield from [arrived for arrived in ledger.arrived(first, count)[0] if arrived.arrival < first + count]

@@ -138,14 +138,14 @@ def test_line_that_comes_while_an_empty_journal_is_looked_at_stays(
 ) -> None:
     ledger = a_ledger()
     looking, adding = (ReadingJournal(tmp_path / "journal", ledger, NODE.public, copies=False) for _ in range(2))
-    read = looking._read
+    read = looking._parse
 
     def read_slowly(raw: bytes) -> object:
         monkeypatch.undo()
         adding.add([noted(0)])
         return read(raw)
 
-    monkeypatch.setattr(looking, "_read", read_slowly)
+    monkeypatch.setattr(looking, "_parse", read_slowly)
     assert looking.next() is None
     assert looking.next() == noted(0)
 
