@@ -81,9 +81,8 @@ def hide(row: dict[str, Value]) -> None:
     for name, field in row.items():
         if name == "live":
             continue
-        if name not in public_keys or (
-            name == "kind" and field not in ("record", "step")
-        ):  # any other "kind" is content
+        is_content_kind = name == "kind" and field not in ("record", "step")  # a field that is also named "kind"
+        if name not in public_keys or is_content_kind:
             row[name] = _blank(field)
     row["masked"] = True
 

@@ -181,10 +181,11 @@ def fetch(home: Home, node: Node, only: Sequence[int] | None = None, *, with_hit
     charter_file, charter = home.charter_file(), home.charter()
     named_entries: list[Entry] = []
     rows, hit_spaces = [], list[Space]()
-    for row in _fetch_rows(node, only, named_entries, but=hit_spaces):
-        if row[2].kind == "readers" and only is None and not with_hits:
-            hit_spaces += _defined_hit_spaces(row[2], charter.network_id)
-        rows += [row] if row[2].kind != "sealed" or row[2].space not in hit_spaces else []
+    for arrival, is_disputed, entry in _fetch_rows(node, only, named_entries, skipped_spaces=hit_spaces):
+        if entry.kind == "readers" and only is None and not with_hits:
+            hit_spaces += _defined_hit_spaces(entry, charter.network_id)
+        if entry.kind != "sealed" or entry.space not in hit_spaces:
+            rows.append((arrival, is_disputed, entry))
     members = fetch_people(charter, node)  # after the rows, so that every act before a named place is among them
     return _add_verified_rows(Sealed(charter_file, charter, hold(charter.network_id, members), ()), rows, named_entries)
 
@@ -196,11 +197,8 @@ def fetch_more(sealed: Sealed, node: Node, only: Sequence[int]) -> Sealed:
     """
     named_entries: list[Entry] = []
     fetched_arrivals = {arrived.arrival for arrived in sealed.rows}
-    rows = [
-        row
-        for row in _fetch_rows(node, only, named_entries, min([max(fetched_arrivals, default=-1) + 1, *only]))
-        if row[0] not in fetched_arrivals
-    ]
+    start = min([max(fetched_arrivals, default=-1) + 1, *only])
+    rows = [row for row in _fetch_rows(node, only, named_entries, start) if row[0] not in fetched_arrivals]
     return _add_verified_rows(sealed, rows, named_entries)
 
 
@@ -289,21 +287,27 @@ def _fetch_acts(node: Node) -> tuple[list[Entry], dict[PublicKey, int]]:
 
 
 def _fetch_rows(
-    node: Node, only: Sequence[int] | None, named_entries: list[Entry], start: int = 0, but: Sequence[Space] = ()
+    node: Node,
+    only: Sequence[int] | None,
+    named_entries: list[Entry],
+    start: int = 0,
+    skipped_spaces: Sequence[Space] = (),
 ) -> Iterator[tuple[int, bool, Entry]]:
     """Yield (arrival, whether the node disputes it, entry) for every entry about compartments from `start` on.
 
     The entries at the log positions that `keys` entries name are appended to `named_entries`; an older node sends none.
-    `but` has the compartments whose `sealed` entries are not needed, and the caller may add to it while iterating.
+    `skipped_spaces` has the compartments whose `sealed` entries are not needed, and the caller may add to it while
+    iterating.
     """
     wanted = sorted(only or ())
     cursor: int | None = start
     while cursor is not None:
         remaining = wanted[bisect_left(wanted, cursor) :]
-        last_arrival = (
-            remaining[ITEMS_MAX - 1] if len(remaining) > ITEMS_MAX else SEQ_MAX
-        )  # later ones need another request
-        page = send(node, SealedRequest(cursor=cursor, but=but, only=None if only is None else remaining[:ITEMS_MAX]))
+        # One request can name only ITEMS_MAX arrivals. Rows after the last of those are left to the next request.
+        last_arrival = remaining[ITEMS_MAX - 1] if len(remaining) > ITEMS_MAX else SEQ_MAX
+        page = send(
+            node, SealedRequest(cursor=cursor, but=skipped_spaces, only=None if only is None else remaining[:ITEMS_MAX])
+        )
         match page:
             case {"rows": list() as rows, "cursor": None | int() as cursor}:
                 if isinstance(places := page.get("places"), list):

@@ -98,11 +98,8 @@ class KeptEntries:
         decrypted, sealed_question = self._decrypted, question(request, plain)
         assert decrypted is not None, "it follows before it answers"
         subject = sealed_subject(sealed_question) if sealed_question else None
-        if (
-            sealed_question is None
-            or not self._candidate_ids
-            or (subject is not None and subject not in self._candidate_ids)
-        ):
+        may_decrypt = bool(self._candidate_ids) if subject is None else subject in self._candidate_ids
+        if sealed_question is None or not may_decrypt:
             return {"answer": plain}
         if self._owes_keys or (subject is not None and subject not in decrypted.opened.records.items):
             return {}

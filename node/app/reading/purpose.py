@@ -15,6 +15,7 @@ from keys.errors import UsageError
 from keys.keyfile import read_owner
 from keys.signing import SigningKey
 from keys.translatable import told
+from node.api.arguments import ids_in
 from node.api.errors import not_understood
 from node.api.masking import content_rows, record_id_of
 from node.api.request import Answer, NodeRequest, Purpose, as_value, send
@@ -78,12 +79,7 @@ def _sign_for_answer(node: Node, signer: SigningKey, op: str, fields: Mapping[st
         case {"answer": released, "read": read}:
             rows = content_rows(op, released)
             shown_records = {record_id_of(row) for row in rows if row["marked"] and not row.get("masked")}
-            consulted = fields.get("records")  # only "consult" has this argument
-            shown_records |= (
-                {EntryId(record) for record in consulted if isinstance(record, bytes)}
-                if isinstance(consulted, list)
-                else set()
-            )
+            shown_records.update(map(EntryId, ids_in(fields, "records")))  # only "consult" has this argument
             check_read(statement, as_value(read), None if op == "stats" else shown_records)
         case _:
             raise not_understood()

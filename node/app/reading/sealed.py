@@ -293,6 +293,5 @@ def note_reading(
             with misuse():
                 bodies.append(encode_consultation(consultation))
         drafts: list[Draft] = [("consultation", body, ()) for body in bodies]
-        _encrypt_and_sign(
-            session, node, mine, mine.sealed.held.definitions[space], drafts, is_guest=True
-        )  # the officer may be a former reader
+        definition = mine.sealed.held.definitions[space]
+        _encrypt_and_sign(session, node, mine, definition, drafts, is_guest=True)  # the officer may be a former reader

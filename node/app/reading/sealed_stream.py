@@ -28,11 +28,9 @@ def following(
     for streamed in told:
         match streamed:
             case {"unread": list() as arrivals}:
-                yield from decryptor.found(
-                    [unread_arrival for unread_arrival in arrivals if isinstance(unread_arrival, int)]
-                )
+                yield from decryptor.find_matches([number for number in arrivals if isinstance(number, int)])
             case {"kind": "sealed", "arrival": int() as arrival}:
-                yield decryptor.entry(cast("dict[str, Value]", streamed), arrival)
+                yield decryptor.decrypt_log_row(cast("dict[str, Value]", streamed), arrival)
             case _:
                 yield streamed
 
@@ -48,18 +46,18 @@ class _StreamDecryptor:
         self._latest_batch: Mine | None = None
         self._index: Opened | None = None
 
-    def found(self, arrivals: Collection[int]) -> Iterator[Value]:
+    def find_matches(self, arrivals: Collection[int]) -> Iterator[Value]:
         """Decrypt the entries with these arrivals, and yield those that match the watched query, oldest first."""
         if self._index is None:  # new steps need their records, so decrypt the older entries first
             self._decrypt(self._fetch_unread_arrivals() - set(arrivals))
         count_before = self._decrypt(arrivals)
-        answer = self._answer(
-            {**self._request, "op": "find", "after": count_before - 1, "limit": LIMIT_MAX, "why": "own"}
-        )
+        # The stand-in purpose makes the index search marked records too. They are logged or hidden below.
+        search = {**self._request, "op": "find", "after": count_before - 1, "limit": LIMIT_MAX, "why": "own"}
+        answer = self._answer(search)
         rows = [{**hit, "sealed": True} for hit in reversed(cast("list[dict[str, Value]]", answer["hits"]))]
         yield from self._disclose(rows)
 
-    def entry(self, row: dict[str, Value], arrival: int) -> Value:
+    def decrypt_log_row(self, row: dict[str, Value], arrival: int) -> Value:
         """Return the row of a sealed log entry decrypted, or unchanged if this key cannot decrypt it."""
         if arrival not in self._fetch_unread_arrivals():
             return row

@@ -290,9 +290,9 @@ class ReadingJournal:
         lines = [line for line in raw.splitlines(keepends=True) if _has_valid_checksum(line[:-1])]
         if lines[:1] == copied[:1]:
             return copied_content + b"".join(line for line in lines if line not in copied)
-        return (
-            copied_content if self._pending_lines(copied_content) else raw
-        )  # the copy is fully written, so this file is newer
+        if self._pending_lines(copied_content):
+            return copied_content
+        return raw  # all lines of the copy are entries already, so this file is newer
 
     def _count_written(self, start: _FirstLine) -> int:
         """Return how many lines are written: the log's consultations, searches and sealed entries since `start`."""

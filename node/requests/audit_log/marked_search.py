@@ -35,9 +35,8 @@ class Searched:
         self._search = search
         self._now_ms = now_ms
         self._marks = marks
-        self.elsewhere: Callable[[bool], frozenset[bytes]] = lambda _: (
-            frozenset()
-        )  # reports whose plain twin is counted
+        # In an index of sealed records: returns the reports that a plain report stands for in the statistics.
+        self.elsewhere: Callable[[bool], frozenset[bytes]] = lambda _: frozenset()
 
     def find(self, query: Query, limit: int, authors: Authors, after: int) -> list[Hit]:
         """Return the matches of `Index.find`, without any that depend on the content of records marked since."""

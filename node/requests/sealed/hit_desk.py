@@ -113,10 +113,8 @@ class HitDesk:
         basis = members, [ledger.heads.get(key).size for key in certifiers]
         if basis != self._desks[0]:
             desk_entries = entries(ledger, DESK)
-            self._desks = (
-                basis if all(entry.body is not None for entry in desk_entries) else None,
-                desks_of(members, desk_entries),
-            )
+            is_complete = all(entry.body is not None for entry in desk_entries)  # otherwise look again next time
+            self._desks = (basis if is_complete else None), desks_of(members, desk_entries)
         return self._desks[1]
 
     def _update_clerk(self, reach: Reach) -> Clerk | None:
@@ -128,18 +126,13 @@ class HitDesk:
             return None
         basis = reach.opened, members, desks
         if self._clerk is None or self._clerk[0] != basis:
-            self._clerk, self._entries_seen, self._undefined = (
-                (basis, Clerk(Papers(standing.agency, desks, members))),
-                0,
-                [],
-            )
+            self._clerk = basis, Clerk(Papers(standing.agency, desks, members))
+            self._entries_seen = 0
+            self._undefined = []
         decrypted = reach.opened.records.items
-        new_entries = [
-            arrived
-            for arrived in islice(decrypted.values(), self._entries_seen, None)
-            if arrived.entry.kind in HIT_KINDS
-        ]
-        new_entries, self._entries_seen = [*self._undefined, *new_entries], len(decrypted)
+        unseen = islice(decrypted.values(), self._entries_seen, None)
+        new_entries = [*self._undefined, *(arrived for arrived in unseen if arrived.entry.kind in HIT_KINDS)]
+        self._entries_seen = len(decrypted)
         self._undefined = [arrived for arrived in new_entries if arrived.space not in reach.catalogue.definitions]
         self._clerk[1].papers.take(papers_of(reach.catalogue, new_entries))
         return self._clerk[1]

@@ -91,9 +91,7 @@ class SealedReader:
         self._lacking_since_ms: dict[tuple[Space, bytes], int] = {}  # when each missing key was first noticed
         self._unknown_places: set[Known] = set()  # log positions that `keys` entries name, not stored yet
         self._debts: Sequence[Debt] = ()
-        self._hidden_spaces = frozenset[
-            Space
-        ]()  # at a joint team's node: the compartments that are not for the whole team
+        self._hidden_spaces = frozenset[Space]()  # at a joint team's node: those that are not for the whole team
         self._visible_spaces = frozenset[Space]()
         self._cached_holders: Holders | None = None
         self._basis_token = b""  # random; it changes on every event except the arrival of more entries
@@ -122,10 +120,8 @@ class SealedReader:
             return True
         if self._keys_checked_for is not catalogue:
             self._hidden_spaces = unshown_spaces(catalogue, self._me)
-            visible_before, self._visible_spaces = (
-                self._visible_spaces,
-                frozenset(catalogue.epochs.keys() - self._hidden_spaces),
-            )
+            visible_before = self._visible_spaces
+            self._visible_spaces = frozenset(catalogue.epochs.keys() - self._hidden_spaces)
             if not visible_before.isdisjoint(self._hidden_spaces):  # a new team member may not see what is decrypted
                 self._catalogue = self._index = None
                 self._refresh_readers(ledger)
@@ -134,9 +130,8 @@ class SealedReader:
             self._queue_decryptable(ledger, catalogue)
         arrived_places = [place for place in self._unknown_places if place.seq < ledger.heads.get(place.log).size]
         if arrived_places and self._search.cursor() >= ledger.arrival() and not self._search.sealed(self._cursor, 1):
-            self._catalogue = catalogue.with_places(
-                arrived_places
-            )  # only now: a removal before such a place may not have been indexed
+            # The index must have caught up first, or a removal that comes before such a place could be missed.
+            self._catalogue = catalogue.with_places(arrived_places)
             self._basis_token = system_entropy(16)
             return True
         if batch := self._decryptable[:_DECRYPT_BATCH]:
@@ -152,15 +147,16 @@ class SealedReader:
                 self._decryptable += self._undecrypted.pop((space, epoch)).values()
                 continue
             for entry_id in arrivals.keys() & catalogue.handed.keys():
-                if any(
-                    handed.space not in self._hidden_spaces and self._ring.handed(catalogue, handed)
-                    for handed in catalogue.handed[entry_id]
-                ):
-                    decrypted = open_all(
-                        catalogue, self._ring, _load_entries(ledger, [arrivals[entry_id]]), self._hidden_spaces
-                    )
-                    self._decryptable += [arrivals.pop(entry_id)] if decrypted else []
+                if self._can_decrypt_shared(ledger, catalogue, entry_id, arrivals[entry_id]):
+                    self._decryptable.append(arrivals.pop(entry_id))
         self._decryptable.sort()
+
+    def _can_decrypt_shared(self, ledger: Ledger, catalogue: Catalogue, entry_id: EntryId, arrival: int) -> bool:
+        """Return whether a grant gives this reader a key for the entry, and that key really decrypts it."""
+        grants = (handed for handed in catalogue.handed[entry_id] if handed.space not in self._hidden_spaces)
+        if not any(self._ring.handed(catalogue, handed) for handed in grants):
+            return False
+        return bool(open_all(catalogue, self._ring, _load_entries(ledger, [arrival]), self._hidden_spaces))
 
     def _next_rows(self, ledger: Ledger) -> list[Kept]:
         """Return the next page of new rows or, if there are none, rows whose missing bodies have arrived since."""
@@ -300,14 +296,9 @@ class SealedReader:
         if entry is None:
             return None
         space = Space(entry.space or b"")
-        granted_records = [
-            handed.grant.record for handed in courier.held.handed.get(entry_id, ())
-        ]  # in case the step is not decrypted
-        candidates = [
-            candidate
-            for candidate in map(courier.audiences, {courier.opened.records.record_of(entry_id), *granted_records})
-            if candidate
-        ]
+        records = {courier.opened.records.record_of(entry_id)}
+        records.update(handed.grant.record for handed in courier.held.handed.get(entry_id, ()))  # for undecrypted steps
+        candidates = filter(None, map(courier.audiences, records))
         audiences = max(candidates, key=lambda candidate: (len(candidate.tells), candidate.record), default=None)
         if audiences is None or audiences.home.space(courier.held.network_id) != space:
             audiences = courier.audiences(entry_id)
@@ -331,18 +322,14 @@ class SealedReader:
         """Yield (compartment, epoch, arrivals) for the undecrypted entries that `key` may be able to decrypt."""
         if self._catalogue is None or not self._undecrypted:
             return
-        spaces = {
-            space for space, _ in self._undecrypted if not self._is_for_hits(space)
-        }  # `hit_desk.py` names the others
+        # Entries about hits are left to `hit_desk.py`.
+        spaces = {space for space, _ in self._undecrypted if not self._is_for_hits(space)}
         own_spaces, shared_ids = spaces_for(self._catalogue, key, spaces), handed_to(self._catalogue, key)
         for (space, epoch), arrivals in self._undecrypted.items():
-            yield (
-                space,
-                epoch,
-                arrivals
-                if space in own_spaces
-                else {entry_id: arrivals[entry_id] for entry_id in arrivals.keys() & shared_ids},
-            )
+            if space in own_spaces:
+                yield space, epoch, arrivals
+            else:
+                yield space, epoch, {entry_id: arrivals[entry_id] for entry_id in arrivals.keys() & shared_ids}
 
     def _without_epoch_key(self, key: PublicKey) -> dict[Envelope, int]:
         """Return the entries of `_undecrypted_for` whose epoch key was not given to `key`, with their arrivals.
@@ -428,13 +415,10 @@ class SealedReader:
             raise LocalError("the list of readers of compartment {space} has not arrived", space=space.hex()[:12])
         shared_audiences = (self._courier.audiences(record) for record in catalogue.grants)
         home = catalogue.definitions.get(space)
-        prepare_pen = (
-            prepare_any
-            if any(
-                audiences and audiences.home == home and self._me in audiences.people for audiences in shared_audiences
-            )
-            else prepare
+        is_guest = any(
+            audiences and audiences.home == home and self._me in audiences.people for audiences in shared_audiences
         )
+        prepare_pen = prepare_any if is_guest else prepare
         own_definitions = [definition_of([circle]) for circle in catalogue.people.circles(self._me)[:1]]
         for definition in (*filter(None, [home]), *own_definitions):
             with suppress(NoWriterError):
@@ -460,10 +444,9 @@ class SealedReader:
         waits |= {need: _WRITER_GRACE_MS + WAIT_MS * debt.turn(self._me) for need, debt in debts.items()}
         self._lacking_since_ms = {need: self._lacking_since_ms.get(need, now_ms) for need in waits}
         remaining_ms = {need: self._lacking_since_ms[need] + wait_ms - now_ms for need, wait_ms in waits.items()}
-        drafts = help_out(
-            self._catalogue, self._ring, [lacking[need] for need in lacking if remaining_ms[need] <= 0], entropy
-        )
-        drafts = drafts or self._courier.pay([debts[need] for need in debts if remaining_ms[need] <= 0], entropy)
+        due_lacks = [lack for need, lack in lacking.items() if remaining_ms[need] <= 0]
+        due_debts = [debt for need, debt in debts.items() if remaining_ms[need] <= 0]
+        drafts = help_out(self._catalogue, self._ring, due_lacks, entropy) or self._courier.pay(due_debts, entropy)
         return drafts, min((wait_ms for wait_ms in remaining_ms.values() if wait_ms > 0), default=None)
 
     def status(self) -> dict[str, Value]:
@@ -475,10 +458,12 @@ class SealedReader:
         """Return, for a node's agency, the entries that only one person can decrypt, and conflicting list changes."""
         holders = self._holders
         agency = holders.held.people.agency(node)
-        records = (
-            epoch_entries for epoch_entries in self._undecrypted.items() if not self._is_for_hits(epoch_entries[0][0])
+        undecrypted = (
+            Envelope(entry_id, space, epoch)
+            for (space, epoch), arrivals in self._undecrypted.items()
+            if not self._is_for_hits(space)
+            for entry_id in arrivals
         )
-        undecrypted = (Envelope(entry_id, *key) for key, arrivals in records for entry_id in arrivals)
         return {
             "sole_readers": as_value(sole_readers_view(holders, undecrypted, agency)),
             "crossed_lists": as_value(crossings_view(holders.held, agency)),
