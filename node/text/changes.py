@@ -75,7 +75,8 @@ def dropped(before: Mapping[str, Value], after: Mapping[str, Value]) -> dict[str
         if isinstance(old_value, list) and new_value is not None:
             new_elements = new_value if isinstance(new_value, list) else [new_value]
             count = sum(element not in new_elements for element in old_value)
-            losses |= {name: count} if count and len(new_elements) < len(old_value) else {}
+            if count and len(new_elements) < len(old_value):
+                losses[name] = count
     return losses
 
 

@@ -1,10 +1,10 @@
 """Notices about what an answer leaves out, so that nobody takes a short or empty list as the whole truth."""
 
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Any, Final
+from typing import Final
 
 from node.api.arguments import COUNTED_MAX, LIMIT_MAX
-from node.api.calls.rows import SilentNode
+from node.api.calls.rows import SealedCoverage, SilentNode
 from node.api.calls.status import StatusRequest
 from node.api.request import send
 from node.client import Node
@@ -17,7 +17,7 @@ from node.text.notices import Notice
 _UNHEARD_LISTED_MAX: Final = 3  # more lines than this would push the answer off a terminal's screen
 
 
-def unread_notices(answer: Mapping[str, Any]) -> list[Notice]:
+def unread_notices(answer: SealedCoverage) -> list[Notice]:
     """Say how many sealed entries could not be searched, and why."""
     notices = []
     unread = answer.get("sealed_unread") or 0
@@ -38,16 +38,16 @@ def left_out_notices(count: int) -> list[Notice]:
     return [Notice(text, _("--why TEXT includes them"))] if count else []
 
 
-def masked_notices(rows: Iterable[Mapping[str, Any]]) -> list[Notice]:
+def masked_notices(rows: Iterable[Mapping[str, object]]) -> list[Notice]:
     """Say how many rows are marked, and therefore listed without their content."""
     count = sum(1 for row in rows if row.get("masked"))
     text = _("marked, and shown without their content: {count}").format(count=count)
     return [Notice(text, _("--why TEXT shows it"))] if count else []
 
 
-def cut_sentence(shown: int, total: object, *, counted: bool = False) -> str:
+def cut_sentence(shown: int, total: int | None, *, counted: bool = False) -> str:
     """Return "shown: N of M", or "" if the list is complete. Unless `counted`, the node stopped at COUNTED_MAX."""
-    if not isinstance(total, int) or total <= shown:
+    if total is None or total <= shown:
         return ""
     is_exact = counted or total < COUNTED_MAX
     text = _("shown: {count} of {all}") if is_exact else _("shown: {count} of {all} or more")
@@ -82,7 +82,7 @@ def unheard_nodes(node: Node) -> Sequence[SilentNode]:
     return send(node, StatusRequest()).get("not_heard") or () if node.running else ()
 
 
-def unheard_notices(nodes: Sequence[Mapping[str, Any]], *, is_brief: bool = False) -> list[Notice]:
+def unheard_notices(nodes: Sequence[SilentNode], *, is_brief: bool = False) -> list[Notice]:
     """Say which nodes are not heard from, and since when. With `is_brief`, many nodes share one line."""
     if is_brief and len(nodes) > _UNHEARD_LISTED_MAX:
         names = ", ".join(sorted(node["name"] for node in nodes))

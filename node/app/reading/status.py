@@ -1,16 +1,17 @@
 """Describe the node's state and its problems in sentences."""
 
 from collections.abc import Iterator, Mapping
-from typing import Any
+from typing import Any, cast
 
 from keys.translatable import split_advice
+from node.api.calls.status import StatusAnswer
 from node.requests.status.facts import needs_somebody, status_notices
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.transfers import coming_text
 
 
-def status_notice(answer: Mapping[str, Any], start: str = "hamkor run") -> Notice:
+def status_notice(answer: StatusAnswer, start: str = "hamkor run") -> Notice:
     """Say in one line how the node is. `start` is the command that would start it."""
     owner = answer.get("node")
     if not (owner and owner.get("name")):
@@ -38,16 +39,16 @@ def status_notice(answer: Mapping[str, Any], start: str = "hamkor run") -> Notic
 
 def sentence(answer: Mapping[str, Any], start: str = "hamkor run") -> str:
     """Return `status_notice` as a terminal shows it."""
-    return status_notice(answer, start).with_advice()
+    return status_notice(cast("StatusAnswer", answer), start).with_advice()
 
 
-def links(answer: Mapping[str, Any]) -> tuple[int, int]:
+def links(answer: StatusAnswer) -> tuple[int, int]:
     """Return how many other nodes are linked now, and how many there are."""
     linked = answer["peers"]
     return linked, linked + (answer.get("far") or 0) + len(answer.get("not_heard") or ())
 
 
-def _all_nodes_agree(answer: Mapping[str, Any]) -> bool:
+def _all_nodes_agree(answer: StatusAnswer) -> bool:
     """Return whether every other node's last checkpoint agrees with this node and covers all its entries."""
     checkpoints = answer.get("checkpoints")
     nodes = [row for row in checkpoints["nodes"] if not row["me"]] if checkpoints else []
@@ -61,7 +62,7 @@ def troubles(answer: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
     return ((label, notice.with_advice()) for label, notice in _list_problems(answer))
 
 
-def trouble_notices(answer: Mapping[str, Any]) -> Iterator[Notice]:
+def trouble_notices(answer: StatusAnswer) -> Iterator[Notice]:
     """Yield `troubles` as alarms, each beginning with its label."""
     for label, notice in _list_problems(answer):
         text, advice = split_advice(notice.text)  # `clock_rows` is released as plain text, so it joins the two

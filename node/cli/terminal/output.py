@@ -178,9 +178,9 @@ def table(head: Sequence[str], rows: Sequence[Sequence[object]]) -> None:
         titles = [width if width > cell else 0 for width, cell in zip(widths, cell_widths, strict=True)]
         # Narrow long texts first, then titles that are wider than their cells, and only then times and names.
         candidates = titles if max(widths) <= _TEXT_CHARS and max(titles) > _CELL_CHARS_MIN else widths
-        widths[len(candidates) - 1 - candidates[::-1].index(max(candidates))] -= (
-            1  # the rightmost, as ids and names come first
-        )
+        # Of equally wide columns take the rightmost, because ids and names come first.
+        widest = max(reversed(range(len(candidates))), key=candidates.__getitem__)
+        widths[widest] -= 1
         excess -= 1
 
     def line(row: Sequence[str]) -> str:

@@ -11,6 +11,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
 from ledger.records.field_values import names
+from node.api.calls.rows import EntryView, RecordRow
 from node.api.calls.search import SearchMatch
 from node.cli.terminal.output import bold, hanging, red, room, say_lines, type_shown
 from node.system.clock import wall_ms
@@ -20,13 +21,12 @@ from node.text.i18n import _
 from node.text.record_state import clock_time, days_of, message, sender, state_sentences
 from node.text.summaries import detail_lines, row_marks, row_text
 
-_Row = Mapping[str, Any]
 _TEXT_CHARS_MIN: Final = 30  # in a narrower space, a summary is wrapped, not cut
 _PLACE_CHARS: Final = 24
 _REPORT_CHARS_MAX: Final = 600  # a third of a screen
 
 
-def row_lines(row: _Row, text: str, now_ms: int, indent: int = 0) -> list[str]:
+def row_lines(row: RecordRow, text: str, now_ms: int, indent: int = 0) -> list[str]:
     """Lay out a row: its id, its state in red if it has one, and the whole of `text`."""
     start, text_indent = " " * indent + bold(str(row["short"])) + "  ", indent + 4
     states = state_sentences(row, now_ms)
@@ -38,7 +38,7 @@ def row_lines(row: _Row, text: str, now_ms: int, indent: int = 0) -> list[str]:
     return lines + hanging(" " * text_indent if lines else start, text, text_indent)
 
 
-def step_lines(step: _Row, record: _Row, now_ms: int, indent: int) -> list[str]:
+def step_lines(step: EntryView, record: RecordRow, now_ms: int, indent: int) -> list[str]:
     """Lay out a step on a record: its time, its sender and its whole text."""
     state = "" if step["status"] == "ok" else f"[{_(str(step['status']))}] "
     start = " " * indent + bold(f"{clock_time(step['time_ms'], now_ms)} {sender(step)}") + " "
@@ -51,7 +51,7 @@ def warning_lines(warnings: Sequence[str], indent: int) -> list[str]:
     return [line for text in warnings for line in hanging(" " * indent, text, indent + 2, red)]
 
 
-def report_text(row: _Row) -> str:
+def report_text(row: Mapping[str, Any]) -> str:
     """Return an intelligence report's plates, number and text. It is "" for other records, and in a pipe."""
     fields: Mapping[str, Any] = row.get("fields") or row  # a row of news has these fields among its own keys
     narrative = str(fields.get("narrative") or "")

@@ -3,8 +3,10 @@
 import sys
 from collections.abc import Iterable, Mapping
 from textwrap import wrap
-from typing import TYPE_CHECKING, Any
+from typing import Any, cast
 
+from node.api.calls.records import ShowAnswer
+from node.api.calls.rows import EntryView, Fields, FieldValue, FieldVersion, ProposedChange, SealedAccess
 from node.cli.terminal.output import (
     _STYLES,
     bold,
@@ -36,11 +38,8 @@ from node.text.record_state import (
 )
 from node.text.summaries import printable_fields
 
-if TYPE_CHECKING:
-    from protocol.codec import Value  # it is slow to load
 
-
-def entry_line(entry: Mapping[str, Any]) -> None:
+def entry_line(entry: EntryView) -> None:
     """Print an entry in one line: its id, time, author and type, and the beginning of its content."""
     status = entry.get("status")
     mark = "" if status == "ok" else red(f" [{_(str(status))}]")
@@ -52,7 +51,7 @@ def entry_line(entry: Mapping[str, Any]) -> None:
     say_row(bold(str(entry.get("short"))) + columns + mark + f" {fit(text, max(width, 1))}")
 
 
-def _describe_content(entry: Mapping[str, Any]) -> str:
+def _describe_content(entry: EntryView) -> str:
     """Return what an entry is about for a terminal, and all its values for a pipe."""
     fields = printable_fields(entry)
     values = " ".join(_list_values(fields))
@@ -62,17 +61,21 @@ def _describe_content(entry: Mapping[str, Any]) -> str:
     return short_ids(summary or str(fields.get("narrative") or values))
 
 
-def entry_page(entry: Mapping[str, Any], indent: str = "") -> None:
-    """Print a whole entry; for a record, its current state."""
+def entry_page(entry: ShowAnswer, indent: str = "") -> None:
+    """Print a whole entry; for a record, its current state and its steps."""
+    _print_with_fields(entry, indent)
+    entry_ties(entry, indent)
+    for step in entry.get("steps") or ():
+        say()
+        _print_with_fields(step, indent + "    ")
+    entry_faults(entry, indent)
+
+
+def _print_with_fields(entry: EntryView, indent: str) -> None:
     entry_head(entry, indent)
     for name, value in lines_of(printable_fields(entry), ""):
         text = value.replace("\n", f"\n{indent}    ")  # indented, so that users' lines cannot pass for ours
         say(f"{indent}  {field_shown(name)}: {text}")
-    entry_ties(entry, indent)
-    for step in entry.get("steps") or ():
-        say()
-        entry_page(step, indent + "    ")
-    entry_faults(entry, indent)
 
 
 def entry_head(entry: Mapping[str, Any], indent: str = "") -> None:
@@ -99,9 +102,12 @@ def entry_head(entry: Mapping[str, Any], indent: str = "") -> None:
     if entry.get("marked"):
         say(f"{indent}  " + _("marked {mark}").format(mark=entry["marked"]))
     _print_notices(exposure_notices(entry), indent)
-    if (text := entry_note(entry)) and not (isinstance(entry.get("sealed"), Mapping) and entry.get("fields")):
+    access = entry.get("sealed")
+    is_decrypted = isinstance(access, dict) and entry.get("fields")
+    if (text := entry_note(entry)) and not is_decrypted:
         say(f"{indent}  {text}")
-    _print_readers(entry.get("sealed"), indent)
+    if isinstance(access, dict):
+        _print_readers(cast("SealedAccess", access), indent)
     _print_notices(review_notices(entry), indent)
 
 
@@ -120,33 +126,30 @@ def _print_warning(indent: str, text: str) -> None:
         say(f"{indent}  " + red(part))
 
 
-def entry_ties(entry: Mapping[str, Any], indent: str = "") -> None:
+def entry_ties(entry: ShowAnswer, indent: str = "") -> None:
     """Print a record's conflicts, proposals, links, tags and files."""
     _print_conflicts(entry, indent)
-    for row in entry.get("links") or ():
-        say_row(f"{indent}  → {relation_label(row['relation'])} {row['to'][:12]} ({', '.join(row['by'])})")
-    for row in entry.get("linked_from") or ():
-        if (
-            row["from"] not in [later["id"] for later in entry.get("followed_by") or ()][:1]
-        ):  # that one is in the heading
-            say_row(f"{indent}  ← {row['short']} {relation_label(row['relation'])} {entry['short']}")
+    for link in entry.get("links") or ():
+        say_row(f"{indent}  → {relation_label(link['relation'])} {link['to'][:12]} ({', '.join(link['by'])})")
+    ids_in_heading = [alert["id"] for alert in entry.get("followed_by") or ()][:1]
+    for back_link in entry.get("linked_from") or ():
+        if back_link["from"] not in ids_in_heading:
+            say_row(f"{indent}  ← {back_link['short']} {relation_label(back_link['relation'])} {entry['short']}")
     if entry.get("tags"):
         say(f"{indent}  " + _("tags: {tags}").format(tags=", ".join(entry["tags"])))
-    for row in entry.get("files") or ():
-        line = _("file: {name} ({size} B, here)") if row.get("here") else _("file: {name} ({size} B, not fetched)")
-        if row.get("here", False) is None:  # this account may not read the node's files
+    for file in entry.get("files") or ():
+        line = _("file: {name} ({size} B, here)") if file.get("here") else _("file: {name} ({size} B, not fetched)")
+        if file.get("here", False) is None:  # this account may not read the node's files
             line = _("file: {name} ({size} B)")
-        say_row(f"{indent}  " + line.format(name=row.get("name"), size=row.get("size")))
+        say_row(f"{indent}  " + line.format(name=file.get("name"), size=file.get("size")))
 
 
-def entry_faults(entry: Mapping[str, Any], indent: str = "") -> None:
+def entry_faults(entry: ShowAnswer, indent: str = "") -> None:
     """Print warnings about steps that have no effect, or whose record is missing."""
     _print_notices(fault_notices(entry), indent)
 
 
-def _print_readers(sealed: Any, indent: str) -> None:
-    if not isinstance(sealed, Mapping):
-        return
+def _print_readers(sealed: SealedAccess, indent: str) -> None:
     say(
         f"{indent}  "
         + _("sealed: {who} first named these readers on {time}").format(
@@ -157,7 +160,7 @@ def _print_readers(sealed: Any, indent: str) -> None:
         say_row(f"{indent}  {line}")
 
 
-def _print_conflicts(entry: Mapping[str, Any], indent: str) -> None:
+def _print_conflicts(entry: ShowAnswer, indent: str) -> None:
     for name, versions in (entry.get("conflicts") or {}).items():
         _print_warning(indent, _("{field}: IN CONFLICT").format(field=field_shown(name)))
         for version in versions:
@@ -169,14 +172,14 @@ def _print_conflicts(entry: Mapping[str, Any], indent: str) -> None:
             _print_value(name, value, proposal, indent, removed=value is None)
 
 
-def proposed_values(proposal: Mapping[str, Any]) -> dict[str, Any]:
+def proposed_values(proposal: ProposedChange) -> Fields:
     """Return the fields that a proposal sets. A terminal does not get the words as typed if it gets their value."""
     new_values = proposal["set"]
     typed_words = {f"{name}_as_written" for name in new_values if sys.stdout.isatty()}
     return {name: value for name, value in new_values.items() if name not in typed_words}
 
 
-def _print_value(name: str, value: Any, version: Mapping[str, Any], indent: str, *, removed: bool) -> None:
+def _print_value(name: str, value: FieldValue, version: FieldVersion, indent: str, *, removed: bool) -> None:
     """Print one of a field's competing values, with who set it when."""
     text = _("removed") if removed else value_shown(name, value)
     value, origin = _one_line(text), f"({who_of(version)}, {when(version['time_ms'])}, {version['short']})"
@@ -187,6 +190,6 @@ def _print_value(name: str, value: Any, version: Mapping[str, Any], indent: str,
         say_row(f"{indent}      {value}  {origin}")
 
 
-def _list_values(value: "Value") -> list[str]:
+def _list_values(value: Fields) -> list[str]:
     """Return every plain value inside a nested one, as text."""
     return [text for _name, text in lines_of(value, "")] if value else []

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from node.api.arguments import LIMIT_MAX
+from node.api.calls.rows import SealedCoverage
 from node.app.reading import gaps
 from node.cli.terminal.output import note, print_json
 from node.cli.terminal.prompter import print_notices
@@ -13,7 +14,7 @@ from node.text.i18n import _
 from node.text.notices import Notice
 
 
-def tell_unread(answer: Mapping[str, Any]) -> None:
+def tell_unread(answer: SealedCoverage) -> None:
     print_notices(gaps.unread_notices(answer))
 
 
@@ -21,7 +22,7 @@ def tell_left_out(answer: Mapping[str, Any]) -> None:
     print_notices(gaps.left_out_notices(answer.get("marked_left_out") or 0))
 
 
-def tell_masked(rows: Iterable[Mapping[str, Any]]) -> None:
+def tell_masked(rows: Iterable[Mapping[str, object]]) -> None:
     print_notices(gaps.masked_notices(rows))
 
 

@@ -2,10 +2,15 @@
 
 import sys
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
-from typing import Any, Final
+from collections.abc import Iterator, Sequence
+from typing import Final, cast
 
-from node.app.teamwork.inbox import Gathered, NewsRow, clock_of, lost_sentence, owed_sentence
+from node.api.calls.news import LostStepsRow
+from node.api.calls.rows import EntryView, SummaryRow
+from node.api.calls.search import SearchMatch
+from node.api.calls.seizures import SeizureBrief
+from node.api.calls.teamwork import AlertRow, CustodyStep, ExhibitRow, RfiRow
+from node.app.teamwork.inbox import Gathered, InboxRow, clock_of, lost_sentence, owed_sentence
 from node.cli.terminal.output import bold, hanging, red, room, say, say_lines
 from node.cli.terminal.row_lines import report_text, row_lines, step_lines
 from node.requests.handlers.waiting import pending_gives
@@ -20,7 +25,7 @@ _FIRST_LINES: Final = 20
 _IMPORTED_MIN: Final = 4  # from this many on, the rows of one imported file are shown as one line
 
 
-def news_lines(row: NewsRow, now_ms: int, *, clock: bool = False, named: bool = True) -> list[str]:
+def news_lines(row: InboxRow, now_ms: int, *, clock: bool = False, named: bool = True) -> list[str]:
     """Lay out a record, its new steps, and the command that deals with it.
 
     `clock` adds the time left to answer, and `named` the record's type.
@@ -47,7 +52,7 @@ def news_lines(row: NewsRow, now_ms: int, *, clock: bool = False, named: bool = 
     return lines
 
 
-def _may_answer_back(row: NewsRow) -> bool:
+def _may_answer_back(row: InboxRow) -> bool:
     """Return whether the last step on a question came from the other side."""
     if row["type"] != "rfi" or not row.get("steps"):
         return False
@@ -55,16 +60,16 @@ def _may_answer_back(row: NewsRow) -> bool:
     return bool(row["for_us"] if by_asker else row["ours"] or row["mine"])
 
 
-def seal_text(row: NewsRow) -> str:
+def seal_text(row: InboxRow | ExhibitRow | CustodyStep) -> str:
     """Return the seal and the mass of an exhibit, or of one side of its handover."""
     grams = amount_shown(str(row["net_mass_g"] or "-"))
     return _("seal {seal}, {grams} g").format(seal=row["seal_no"] or "-", grams=grams)
 
 
-def exhibit_lines(row: NewsRow, now_ms: int) -> list[str]:
+def exhibit_lines(row: InboxRow, now_ms: int) -> list[str]:
     """Lay out an exhibit and its pending handovers, with the command to take those in "gives"."""
     lines = row_lines(row, masked_text(row) or f"{row['exhibit_no']}  {row['object']}  {seal_text(row)}", now_ms, 2)
-    pending = pending_gives(row)
+    pending = pending_gives(cast("ExhibitRow", row))
     for give in pending:
         text = _("{time}: {unit} gave it to {taker}; NOT TAKEN YET")
         time = clock_time(give["time_ms"], now_ms)
@@ -74,22 +79,22 @@ def exhibit_lines(row: NewsRow, now_ms: int) -> list[str]:
     return lines
 
 
-def news_line(row: NewsRow, now_ms: int, *, clock: bool = False, named: bool = True) -> str:
+def news_line(row: InboxRow, now_ms: int, *, clock: bool = False, named: bool = True) -> str:
     """Return `news_lines` as a single line, for a pipe."""
     return "  " + "  ".join(line.strip() for line in news_lines(row, now_ms, clock=clock, named=named))
 
 
-def row_text(row: Mapping[str, Any]) -> str:
+def row_text(row: SummaryRow) -> str:
     """Return a record's line. A terminal gets the text of an intelligence report in place of its summary."""
     return report_text(row) or summaries.row_text(row)
 
 
-def step_text(step: NewsRow) -> str:
+def step_text(step: EntryView) -> str:
     """Return the translated name of a step, followed by its fields."""
     return step_sentence(step["type"], step["fields"])
 
 
-def awaited_lines(row: NewsRow, now_ms: int) -> list[str]:
+def awaited_lines(row: AlertRow | RfiRow, now_ms: int) -> list[str]:
     """Lay out an alert or question of ours, and the units that have yet to acknowledge or answer it."""
     text = f"{type_label(row['type'])}: {row_text(row)}"
     lines = row_lines(row, fit(text, room() - len(row["short"]) - 4), now_ms, 2)
@@ -99,18 +104,18 @@ def awaited_lines(row: NewsRow, now_ms: int) -> list[str]:
     return lines
 
 
-def inject_lines(row: NewsRow, now_ms: int) -> list[str]:
+def inject_lines(row: SearchMatch, now_ms: int) -> list[str]:
     """Lay out what the instructor of an exercise tells a team."""
     return row_lines(row, f"{moment(row['time_ms'], now_ms)}  {row['fields'].get('synopsis', '')}", now_ms, 2)
 
 
-def other_blocks(rows: Sequence[NewsRow], now_ms: int) -> Iterator[list[str]]:
+def other_blocks(rows: Sequence[InboxRow], now_ms: int) -> Iterator[list[str]]:
     """Yield the lines of each row.
 
     On a terminal, the rows that were imported from one file are merged into one line.
     """
 
-    def file_of(row: NewsRow) -> tuple[str, str, str] | None:
+    def file_of(row: InboxRow) -> tuple[str, str, str] | None:
         can_merge = all(step["type"] == "retract" for step in row["steps"] or ()) and sys.stdout.isatty()
         return (sender(row), str(row["import_file"]), state_word(row)) if can_merge and row.get("import_file") else None
 
@@ -144,14 +149,14 @@ def pressing_sections(inbox: Gathered) -> list[tuple[str, list[list[str]]]]:
     return [(title, blocks) for title, blocks in sections if blocks]
 
 
-def _format_same_seizures(pairs: Sequence[Sequence[NewsRow]]) -> list[str]:
+def _format_same_seizures(pairs: Sequence[Sequence[SeizureBrief]]) -> list[str]:
     """Say that other units are waiting to hear whether a seizure of theirs is the same as one of ours."""
     units = ", ".join(dict.fromkeys(sender(other_report) for _own_report, other_report in pairs))
     text = _("{units}: the same seizure as yours? Questions: {count}").format(units=units, count=len(pairs))
     return [*hanging("  ", text, 6), " " * 6 + bold("hamkor same")]
 
 
-def _format_lost_steps(row: NewsRow) -> list[str]:
+def _format_lost_steps(row: LostStepsRow) -> list[str]:
     return [*hanging("  ", lost_sentence(row), 6), " " * 6 + bold(f"hamkor erased {row['short']}")]
 
 

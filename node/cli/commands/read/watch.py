@@ -17,7 +17,7 @@ from node.app.core.session import Session
 from node.app.reading.freshness import freshness
 from node.app.reading.reader import open_reading
 from node.app.records.find import with_saved
-from node.app.teamwork.inbox import Gathered, NewsRow, gathered
+from node.app.teamwork.inbox import Gathered, InboxRow, gathered, inbox_row
 from node.cli.parsing.arguments import Parser, add_why, list_of, runs
 from node.cli.terminal.output import alarm, height, note, print_json, say_lines
 from node.cli.views.news_lines import closed_sentence, news_line, news_lines, pressing_sections, say_sections
@@ -72,7 +72,7 @@ def _watch_inbox(session: Session) -> int:
         note(_("Leave this window open: it rings when something comes for you. Ctrl-C stops."))
         if warning := freshness(session, node).warning:
             alarm(warning)
-        status = cast("Any", send(node, StatusRequest()))
+        status = send(node, StatusRequest())
         while True:
             if cursor is None or send(node, NewsRequest(after=cursor, limit=1))["cursor"] != cursor:
                 inbox = gathered(session, node, status)
@@ -84,31 +84,33 @@ def _watch_inbox(session: Session) -> int:
                 if sections or inbox.closed > closed:
                     sys.stderr.write("\a")
                     sys.stderr.flush()
-                cursor, closed = int(str(inbox.answer["cursor"])), inbox.closed
+                cursor, closed = inbox.answer["cursor"], inbox.closed
             time.sleep(_POLL_S)
 
 
 def _drop_printed(inbox: Gathered, printed_ids: set[str]) -> Gathered:
     """Return the inbox without the rows that were printed before, and add the other rows' ids to `printed_ids`."""
 
-    def fresh(rows: list[NewsRow]) -> list[NewsRow]:
-        new_rows = []
-        for row in rows:
-            ids = {entry["id"] for entry in (row, *(row.get("steps") or ()), *row.get("gives", ()))}
-            new_rows += [] if ids <= printed_ids else [row]
-            printed_ids.update(ids)
-        return new_rows
+    def is_new(row: InboxRow) -> bool:
+        ids = {
+            row["id"],
+            *(step["id"] for step in row.get("steps") or ()),
+            *(give["id"] for give in row.get("gives", ())),
+        }
+        was_printed = ids <= printed_ids
+        printed_ids.update(ids)
+        return not was_printed
 
     return replace(
         inbox,
-        happens=fresh(inbox.happens),
-        alerts=fresh(inbox.alerts),
-        answers=fresh(inbox.answers),
-        questions=fresh(inbox.questions),
-        exhibits=fresh(inbox.exhibits),
-        mine=fresh(inbox.mine),
-        others=fresh(inbox.others),
-        watched=[(name, row) for name, row in inbox.watched if fresh([row])],
+        happens=[match for match in inbox.happens if is_new(inbox_row(match))],
+        alerts=[*filter(is_new, inbox.alerts)],
+        answers=[*filter(is_new, inbox.answers)],
+        questions=[*filter(is_new, inbox.questions)],
+        exhibits=[*filter(is_new, inbox.exhibits)],
+        mine=[*filter(is_new, inbox.mine)],
+        others=[*filter(is_new, inbox.others)],
+        watched=[(name, row) for name, row in inbox.watched if is_new(row)],
         awaited=[],
         same=[],
         lost=[],
@@ -117,8 +119,9 @@ def _drop_printed(inbox: Gathered, printed_ids: set[str]) -> Gathered:
 
 def _print_match(session: Session, node: Node, match: SearchMatch) -> None:
     """Print a new record, or the matching steps that were added to a record, as `news` does."""
-    row: Any = dict(match)
+    row = inbox_row(match)
     if match["matched"] and not match.get("masked"):
         record = send(node, ShowRequest(prefix=match["id"], **session.purpose()))
-        row["steps"] = [step for step in (record["steps"] if record else ()) if step["id"] in match["matched"]]
+        steps = record["steps"] if record else []
+        row = inbox_row(match, steps=[step for step in steps if step["id"] in match["matched"]])
     say_lines(news_lines(row, wall_ms()) if sys.stdout.isatty() else [news_line(row, wall_ms())])
