@@ -4,12 +4,13 @@ Saved searches and the last plate name people. After an erasure nobody can tell 
 beforehand which records had the name that was searched for.
 """
 
-from collections.abc import Mapping, Sequence
-from typing import Any, Final
+from collections.abc import Sequence
+from typing import Final
 
 from keys.errors import HamkorError, UsageError
 from keys.mark import mark_path
 from node.api.calls.erasures import GoneRequest
+from node.api.calls.search import SearchMatch
 from node.api.request import send
 from node.app.core.interaction import notify
 from node.app.core.officer_files import officer_of, own_file, read_own, write_own
@@ -25,7 +26,7 @@ _PLATE_SUBJECTS: Final = "plate_about"  # beside "plate" in the officer's file
 _IDS_MAX: Final = 100
 
 
-def note_subjects(session: Session, query: str, hits: Sequence[Mapping[str, Any]]) -> None:
+def note_subjects(session: Session, query: str, matches: Sequence[SearchMatch]) -> None:
     """Note which matches have the name, plate or phone in a query, if it is a saved search or the last plate."""
     if session.past is not None:
         return
@@ -38,7 +39,7 @@ def note_subjects(session: Session, query: str, hits: Sequence[Mapping[str, Any]
     from ledger.search.personal_words import personal_spans  # imported late: most queries are not saved
 
     ids: list[Value] = [
-        match["id"] for match in hits[:_IDS_MAX] if personal_spans(query, [match.get("fields")], prose=False)
+        match["id"] for match in matches[:_IDS_MAX] if personal_spans(query, [match.get("fields")], prose=False)
     ]
     if ids and saved:
         path = home.of_account(_SUBJECTS)
