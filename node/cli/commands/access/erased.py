@@ -1,7 +1,6 @@
 """`hamkor erased`: show who erased a text and why, and which nodes have erased it."""
 
 from collections.abc import Iterable
-from typing import Any
 
 from node.api.calls.erasures import ErasureAnswer
 from node.api.calls.records import ErasureOrderRow, ShowAnswer
@@ -39,10 +38,10 @@ def erased(session: Session, *, id_: str) -> int:
     return status
 
 
-def gone_page(found: Any) -> None:
+def gone_page(found: ShowAnswer) -> None:
     """Print what `show` says of an erased or closed text: its header, and who ordered the erasure."""
     state = found["gone"]["state"]
-    header: ShowAnswer = found | {"status": state, "sealed": None}
+    header: ShowAnswer = {**found, "status": state, "sealed": None}
     if state == "closed":
         header["told"], header["note"] = None, ""
     entry_head(header)
