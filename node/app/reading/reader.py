@@ -5,6 +5,7 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any
 
 from keys.errors import UsageError
+from node.api.calls.rows import SealedCoverage
 from node.api.calls.sealed import UnreadForAnswer, UnreadForRequest
 from node.api.errors import not_understood
 from node.api.request import send
@@ -17,6 +18,7 @@ from node.text.i18n import _
 from protocol.codec import Value
 
 if TYPE_CHECKING:
+    from node.api.calls.search import SearchMatch
     from protocol.frame import Run
 
 
@@ -126,9 +128,9 @@ def agency_titles(node: Node) -> dict[str, str]:
         return {}
 
 
-def fit_text(hit: Mapping[str, Any]) -> str:
+def fit_text(match: "SearchMatch") -> str:
     """Return "matches «words»" for a record that matches only some words of the query."""
-    return _("matches «{words}»").format(words=" ".join(hit["fits"]))
+    return _("matches «{words}»").format(words=" ".join(match["fits"]))
 
 
 def officer_facts(session: Session, node: Node) -> UnreadForAnswer:
@@ -143,7 +145,7 @@ def officer_facts(session: Session, node: Node) -> UnreadForAnswer:
     return send(node, UnreadForRequest(key=officer[1].public, brief=True))
 
 
-def add_awaited(session: Session, node: Node, answer: dict[str, Any]) -> None:
+def add_awaited(session: Session, node: Node, answer: SealedCoverage) -> None:
     """If the officer is waiting for keys, put those in the answer's "keys_awaited" in place of the node's."""
     if answer.get("sealed_unread") and (awaited := officer_facts(session, node).get("awaited")):
         answer["keys_awaited"] = awaited
