@@ -1,24 +1,18 @@
 """The daemon: starts the parts of a node in one trio loop, and stops them.
 
-    driver      the engine between the network, the disk and those who ask (`driver.py`)
-    dialler     links to the nodes that have an address (`node/daemon/links/dialer.py`)
-    census      how large the fleet is (`node/daemon/links/fleet_size.py`); calls on nodes without a link
-    (`node/daemon/links/remote_requests.py`)
-    indexing    the indexer, a process of its own (`node/daemon/indexer/process.py`)
-    own log     what the node writes by itself (`node/daemon/signing/node_writer.py`), keys for newcomers among it
-    (`node/daemon/signing/key_sharing.py`)
-    desk        questions and answers about hits, if the node is at its agency's desk
-    (`node/daemon/signing/hit_desk.py`)
-    roaming     the addresses that it publishes follow its machine (`node/daemon/signing/address_watch.py`)
-    health      what is wrong here, told to linked nodes (`health_watch.py`); what they tell
-    (`node/daemon/links/peer_info.py`)
-    answers     the control socket (`node/daemon/control/server.py`, `node/daemon/control/handlers.py`)
+    driver.py        connects the engine to the network, the disk and local requests
+    health_watch.py  tells connected nodes what is wrong here
+    control/         answers commands on the local socket
+    links/           dials other nodes, counts the fleet and keeps what is known about each peer
+    signing/         writes the node's own entries: addresses, checkpoints, receipts, keys and hit messages
+    files/           transfers and replicates attached files
+    indexer/         the child process that maintains the search index
 
-A part that fails begins anew (`node/daemon/support/supervisor.py`). Only an error in the engine ends the node: its
-state is unknown then.
+A part that fails is restarted (`support/supervisor.py`). Only an error in the engine stops the node, because the
+engine's state is then unknown.
 
-Stopping (SIGTERM, SIGINT, and SIGHUP, which a terminal sends when it is closed): no new requests, the commit under way
-is finished, links are closed, exit 0.
+On SIGTERM, SIGINT or SIGHUP (which a terminal sends when it is closed), the node refuses new requests, finishes the
+current commit, closes its connections and exits with status 0.
 """
 
 import gc
@@ -67,10 +61,10 @@ from node.text.i18n import _
 from node.transport.host import Transport, open_transport
 
 log = logging.getLogger("hamkor")
-_END_S: Final = 3.0  # after that: what a thread may still be at, such as reading the whole index
+_FORCE_EXIT_S: Final = 3.0  # extra time after _STOP_S for a busy thread, such as one that reads the whole index
 _STOP_S: Final = 4.0  # SPEC: stopped within five seconds
-_GC_OBJECTS: Final = 50_000  # new ones before garbage is looked for: a commit makes many, and few in circles
-_STORE_WAIT_S: Final = 10.0  # at the start, for a command that has the store
+_GC_OBJECTS: Final = 50_000  # allocations between garbage collections; a commit makes many objects and few cycles
+_STORE_WAIT_S: Final = 10.0  # how long a starting node waits for a command that has the store open
 
 
 async def run(
@@ -78,16 +72,16 @@ async def run(
 ) -> None:
     """Run the node until it is told to stop. Raises HamkorError when it cannot start.
 
-    Prints one line on standard output once it serves: "ready", its addresses; on a terminal, a sentence.
-    clock_is_right: sign by this machine's clock, whatever the ledger knows.
+    Once it serves, it prints one line: JSON with "ready" and its addresses, or a sentence on a terminal.
+    With `clock_is_right` it signs by this machine's clock even if the ledger contradicts it.
     """
     configure_log(home)
     load_program()
     try:
-        storage, ledger = await _own_ledger(home)
-    except StoreDamagedError:  # LMDB has found it out; where the disk does, a signal comes (`node/home/restart.py`)
+        storage, ledger = await _open_ledger(home)
+    except StoreDamagedError:  # LMDB noticed it; if the disk does, a signal arrives instead (`node/home/restart.py`)
         mark_unreadable(home.store_path)
-        storage, ledger = await _own_ledger(home)
+        storage, ledger = await _open_ledger(home)
     with closing(storage):
         if ledger.awaited:
             log.warning("the store was made anew", extra={"waits_for": "a linked node that has what was in it"})
@@ -96,28 +90,29 @@ async def run(
             raise HomeError(
                 "the store in {path} is of another network than its charter; restore the right one", path=home.path
             )
-        rmtree(home.incoming_path, ignore_errors=True)  # of a command that was killed
-        scrub(home, ledger)  # what the last run could not
+        rmtree(home.incoming_path, ignore_errors=True)  # left by a command that was killed
+        scrub(home, ledger)  # wipe what the last run could not
         projection = Projection(home.search_path)
         driver = Driver(home, ledger, projection, signer, Random(entropy(16)), clock_is_right=clock_is_right)
         driver.own.met = take_met_note(home) and not ledger.awaited  # a stick came while the node was stopped
         gc.collect()
         gc.freeze()  # spares each garbage collection 100,000 permanent objects
         gc.set_threshold(_GC_OBJECTS)
-        end = Timer(_STOP_S + _END_S, _end_at_once)
-        end.daemon = True
+        force_exit_timer = Timer(_STOP_S + _FORCE_EXIT_S, _force_exit)
+        force_exit_timer.daemon = True
         try:
-            await _serve(driver, signer, end)
+            await _serve(driver, signer, force_exit_timer)
         except Exception as error:
             report_failure("the whole node", error)
             raise
         finally:
-            end.cancel()
+            force_exit_timer.cancel()
     log.info("stopped")
 
 
-async def _own_ledger(home: Home) -> tuple[LmdbStorage, Ledger]:
-    storage = await _own_store(home)
+async def _open_ledger(home: Home) -> tuple[LmdbStorage, Ledger]:
+    """Open the home's store, and load the ledger from it."""
+    storage = await _open_store(home)
     try:
         return storage, load_or_renew(home, storage)
     except BaseException:
@@ -125,20 +120,20 @@ async def _own_ledger(home: Home) -> tuple[LmdbStorage, Ledger]:
         raise
 
 
-async def _own_store(home: Home) -> LmdbStorage:
-    """The home's store. A command that was typed before the node serves has it for a moment: that is waited for.
+async def _open_store(home: Home) -> LmdbStorage:
+    """Open the home's store, repairing it if necessary, and wait briefly if a command has it open.
 
-    A service waits as long as systemd lets it, since nobody stands by to start it again.
+    Under systemd it waits as long as systemd allows, since nobody is there to start the node again.
     """
-    give_up = trio.current_time() + _STORE_WAIT_S
+    deadline_s = trio.current_time() + _STORE_WAIT_S
     while True:
         try:
-            if done := mend(home.store_path):
-                log.error("the store was mended", extra={"how": done})
+            if repair := mend(home.store_path):
+                log.error("the store was mended", extra={"how": repair})
                 forget_index(home)
             return home.open_store()
         except HomeError as error:
-            is_late = trio.current_time() > give_up
+            is_late = trio.current_time() > deadline_s
             if is_alive(home) or (is_late and not (is_supervised() and isinstance(error, HomeInUseError))):
                 raise
             if is_late:
@@ -151,7 +146,7 @@ async def _serve(driver: Driver, signer: SigningKey, end: Timer) -> None:
     """Serve until a signal arrives, then start the timer `end`."""
     settings = driver.home.settings
     async with trio.open_nursery() as nursery:
-        with trio.open_signal_receiver(*_ends()) as signals:
+        with trio.open_signal_receiver(*_stop_signals()) as signals:
             group = open_home_to(driver.home)
             await nursery.start(
                 partial(serve_control, driver.home.socket_path, LiveRequests(driver).answer, group=group)
@@ -180,7 +175,7 @@ async def _serve(driver: Driver, signer: SigningKey, end: Timer) -> None:
                     sentence = _("The node is ready. In another window, begin with: hamkor")
                     sys.stdout.write((sentence if sys.stdout.isatty() else ready) + "\n")
                     sys.stdout.flush()
-                except OSError as error:  # it goes to a file on a full disk, or nobody reads it any more
+                except OSError as error:  # the output goes to a full disk, or nobody reads it any more
                     log.warning("not told that the node is ready", extra={"error": str(error)})
                 async for number in signals:
                     log.info("stopping", extra={"signal": signal.Signals(number).name})
@@ -195,7 +190,7 @@ async def _serve(driver: Driver, signer: SigningKey, end: Timer) -> None:
 
 
 def _services(driver: Driver, transport: Transport) -> dict[str, Callable[[], Awaitable[None]]]:
-    """What runs beside the engine once the node listens, by the names that the log gives them."""
+    """Return the tasks that run beside the engine once the node listens, by the names that the log uses for them."""
     roaming = Roaming(driver.home, transport, driver.dialler.online.ring)
     return {
         "dialler": partial(driver.dialler.run, transport),
@@ -222,13 +217,13 @@ def _services(driver: Driver, transport: Transport) -> dict[str, Callable[[], Aw
     }
 
 
-def _ends() -> tuple[signal.Signals, ...]:
-    """The signals that stop the node. Started with `nohup` it goes on when its terminal is closed."""
-    closed = () if signal.getsignal(signal.SIGHUP) is signal.SIG_IGN else (signal.SIGHUP,)
-    return (signal.SIGTERM, signal.SIGINT, *closed)
+def _stop_signals() -> tuple[signal.Signals, ...]:
+    """Return the signals that stop the node. Under `nohup`, closing the terminal does not stop it."""
+    hangup = () if signal.getsignal(signal.SIGHUP) is signal.SIG_IGN else (signal.SIGHUP,)
+    return (signal.SIGTERM, signal.SIGINT, *hangup)
 
 
-def _end_at_once() -> None:
+def _force_exit() -> None:
     """Exit although a thread is still busy. Durable data is safe, as after a power cut."""
     log.warning("stopped", extra={"why": "something would have taken too long"})
     logging.shutdown()

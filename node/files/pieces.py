@@ -4,7 +4,7 @@ from typing import Final
 
 from keys.signing import PublicKey
 
-_PARTS_MAX: Final = 32  # of 256 KiB at the most
+_PARTS_MAX: Final = 32  # each of at most 256 KiB
 
 
 class Parts:
@@ -14,11 +14,11 @@ class Parts:
         self._parts: dict[tuple[PublicKey, bytes], bytearray] = {}
 
     def size(self, peer: PublicKey, known: bytes) -> int:
-        """How much of a chunk has come from that peer."""
+        """Return how many bytes of a chunk have arrived from a peer."""
         return len(self._parts.get((peer, known), b""))
 
     def add(self, peer: PublicKey, known: bytes, start: int, whole_bytes: int, content: bytes) -> bytes | None:
-        """Add a piece; the chunk, once it is whole. What does not join is passed over."""
+        """Add a piece, and return the chunk once it is complete. A piece that leaves a gap is ignored."""
         part = self._parts.setdefault((peer, known), bytearray())
         if start <= len(part) < start + len(content):
             part += content[len(part) - start :]
@@ -29,5 +29,5 @@ class Parts:
         return None
 
     def clear(self) -> None:
-        """Forget all of it."""
+        """Forget all partial chunks."""
         self._parts.clear()

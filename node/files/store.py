@@ -1,8 +1,8 @@
-"""Attached files: kept in chunks named by their hashes, fetched from whoever has them (SPEC.md 9.4).
+"""Stores attached files in chunks named by their hashes, and fetches them from whoever has them (SPEC.md 9.4).
 
-A file is cut into chunks of 256 KiB; its **list** is the hashes of the chunks one after another, and is kept as a
-chunk too. An attachment names the hash of the list. So each piece is checked by itself, a cut loses at most one,
-and what two files share is kept once.
+A file is cut into chunks of 256 KiB. Its **list** is the hashes of those chunks in order, and is stored as a chunk too.
+An attachment names the hash of the list. So each chunk can be verified alone, a broken link loses at most one, and
+chunks that two files share are stored once.
 """
 
 import os
@@ -28,48 +28,51 @@ from protocol.sealed_file import PIECE_BYTES_MAX, open_piece, seal_piece
 
 _PINNED: Final = "pinned"  # holds an empty folder for each pinned file, named by the hash of its list
 _STEPS: Final = "sealed"  # holds an empty folder LIST-STEP for each sealed step that is known to attach a file
-_SPARE_BYTES: Final = 2 << 30  # twice the room at which entries begin to be rationed
-_NOTE: Final = re.compile("([0-9a-f]{64})-([0-9a-f]{64})")
+_SPARE_BYTES: Final = 2 << 30  # twice the free space at which entries begin to be rationed
+_STEP_FOLDER_NAME: Final = re.compile("([0-9a-f]{64})-([0-9a-f]{64})")
 _CHUNKS_MAX: Final = FILE_BYTES_MAX // CHUNK_BYTES_MAX
-_ASKED_MAX: Final = 4  # chunks asked for at a time from one peer: 1 MiB under way
-_ASKED_FAST_MAX: Final = 16  # the same of a peer whose chunks come within _QUICK_S, so that the link never idles
-_QUICK_S: Final = 0.1  # so long an alert may wait behind the chunks beyond _ASKED_MAX
+_ASKED_MAX: Final = 4  # outstanding requests to one peer, which is 1 MiB in flight
+_ASKED_FAST_MAX: Final = 16  # for a peer whose chunks arrive within _QUICK_S, so that the link never idles
+_QUICK_S: Final = 0.1  # how long an alert may wait behind the chunks beyond _ASKED_MAX
 _ASKS_PER_S: Final = 500  # per peer: 125 MB/s, a quarter of the rate at which it would end the link
-UNDER_WAY_MAX: Final = 32  # chunks asked for, or come and not yet on disk: 8 MiB of memory, however large the files
-SAVED_TOGETHER: Final = UNDER_WAY_MAX // 2  # chunks that the disk gets at once; the other half comes meanwhile
+UNDER_WAY_MAX: Final = 32  # chunks requested or not yet saved, which is 8 MiB of memory for files of any size
+SAVED_TOGETHER: Final = UNDER_WAY_MAX // 2  # chunks written at once; the other half arrives meanwhile
 _WANTED_MAX: Final = 16_384  # files that are wanted at a time; one that nobody has costs about 300 bytes
-_LOOKED_MAX: Final = 2 * UNDER_WAY_MAX  # files looked at in one step: some of them can always be asked for, or rest
+_SCANNED_MAX: Final = (
+    2 * UNDER_WAY_MAX
+)  # files checked in one step; some of them can always be requested or put to rest
 ANSWER_WAIT_S: Final = 10.0  # without an answer, and without anything else coming from that peer
-_ANSWER_MAX_S: Final = 3600.0  # for an answer, whatever else comes: entries go before files
-_FLOW_BYTES: Final = 256  # that come in ANSWER_WAIT_S from a peer whose answer may be on its way: 0.2 kbit/s
+_ANSWER_MAX_S: Final = 3600.0  # the longest wait for an answer even if other data arrives, since entries go first
+_FLOW_BYTES: Final = 256  # bytes per ANSWER_WAIT_S (0.2 kbit/s) that show that an answer may be on its way
 LACK_WAIT_S: Final = 20.0  # before a peer that does not have a chunk is asked for it again
-_REST_S: Final = (1.0, 300.0)  # before a file that nobody has is looked at again: at first, and at most
-DISK_WAIT_S: Final = 30.0  # before more is asked for when the disk took nothing
-SERVE_QUEUE_BYTES_MAX: Final = CHUNK_BYTES_MAX  # waits for a peer: no chunk is added, so that an alert is not held up
+_REST_S: Final = (1.0, 300.0)  # the first and the longest pause before a file that nobody has is tried again
+DISK_WAIT_S: Final = 30.0  # before more is requested after a failed write
+# no chunk is added to a queue this long, so that an alert is not delayed
+SERVE_QUEUE_BYTES_MAX: Final = CHUNK_BYTES_MAX
 
 
 class FileStore:
-    """The chunks in one folder. Two processes may use it at once: a chunk appears whole or not at all."""
+    """The chunks in one folder. Two processes may use it at once, since a chunk appears complete or not at all."""
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
 
     def path(self, known: bytes) -> Path:
-        """The path of a chunk."""
-        return Path(self._name(known))
+        """Return the path at which the chunk with this hash is stored."""
+        return Path(self._path_text(known))
 
-    def _name(self, known: bytes) -> str:
-        digits = known.hex()
-        return f"{self._folder}/{digits[:2]}/{digits[2:]}"  # a Path costs more than the look at the disk
+    def _path_text(self, chunk_hash: bytes) -> str:
+        digits = chunk_hash.hex()
+        return f"{self._folder}/{digits[:2]}/{digits[2:]}"  # building a Path costs more than the disk access
 
     def has(self, known: bytes) -> bool:
-        """Whether a chunk is here. It is checked when it is read."""
-        return os.path.exists(self._name(known))  # noqa: PTH110  where a folder may not be read, Path's raises
+        """Return whether the chunk with this hash is stored. Its content is verified only when it is read."""
+        return os.path.exists(self._path_text(known))  # noqa: PTH110  where a folder may not be read, Path's raises
 
     def read(self, known: bytes) -> bytes | None:
-        """A chunk, or None where it is not here, or damaged: then it is dropped, to be fetched again."""
+        """Return a chunk, or None if it is missing or damaged. A damaged one is deleted, to be fetched again."""
         try:
-            with open(self._name(known), "rb", buffering=0) as file:  # noqa: PTH123
+            with open(self._path_text(known), "rb", buffering=0) as file:  # noqa: PTH123
                 content = file.readall()
         except OSError:
             return None
@@ -80,24 +83,25 @@ class FileStore:
         return None
 
     def save(self, content: bytes, known: bytes | None = None) -> bytes:
-        """Keep a chunk; returns its hash: `known`, where that was checked. Raises LocalError when the disk refuses."""
+        """Store a chunk and return its hash. Pass `known` if the hash is already verified. Raises LocalError."""
         known = known or sha256(content).digest()
         self.save_all({known: content})
         return known
 
     def save_all(self, chunks: Mapping[bytes, bytes]) -> None:
-        """Keep up to SAVED_TOGETHER chunks, by their checked hashes. Raises LocalError when the disk refuses any."""
+        """Store up to SAVED_TOGETHER chunks, keyed by their verified hashes. Raises LocalError if a write fails."""
         try:
-            replace_files({self._name(known): content for known, content in chunks.items()})
+            replace_files({self._path_text(chunk_hash): content for chunk_hash, content in chunks.items()})
         except OSError as error:
             raise LocalError("{path} cannot be written: {strerror}", path=self._folder, strerror=error) from None
 
     def add_file(self, path: Path, key: bytes | None = None) -> tuple[bytes, int, bytes]:
-        """Keep a file; returns (hash of its list, size, SHA-256 of it). Memory: 4 MiB. Raises LocalError.
+        """Store a file, and return (the hash of its list, its size, its SHA-256). Uses 4 MiB of memory.
 
-        key: encrypts the stored chunks (`protocol/sealed_file.py`); size and SHA-256 are of the file itself.
+        With `key`, the stored chunks are encrypted (`protocol/sealed_file.py`); the size and SHA-256 are still those of
+        the file itself. Raises LocalError.
         """
-        whole, size, chunks, unsaved = sha256(), 0, list[bytes](), dict[bytes, bytes]()
+        file_hash, size, chunks, unsaved = sha256(), 0, list[bytes](), dict[bytes, bytes]()
         try:
             with path.open("rb") as file:
                 while content := file.read(CHUNK_BYTES_MAX if key is None else PIECE_BYTES_MAX):
@@ -108,7 +112,7 @@ class FileStore:
                             path=path,
                             file_bytes_max=FILE_BYTES_MAX >> 20,
                         )
-                    whole.update(content)
+                    file_hash.update(content)
                     chunk = content if key is None else seal_piece(key, len(chunks), content)
                     chunks.append(sha256(chunk).digest())
                     unsaved[chunks[-1]] = chunk
@@ -121,12 +125,13 @@ class FileStore:
         list_hash = self.save(b"".join(chunks))
         if key is not None:
             self.pin(list_hash)
-        return list_hash, size, whole.digest()
+        return list_hash, size, file_hash.digest()
 
     def pin(self, list_hash: bytes) -> None:
-        """Let `drop` spare a sealed file that was attached here. Raises LocalError.
+        """Protect a sealed file that was attached here from `drop`. Raises LocalError.
 
-        No plain step names it. So any reader could delete it by attaching its chunks elsewhere and erasing that step.
+        No unencrypted step names such a file. Without the pin, any reader could delete it by attaching its chunks
+        elsewhere and erasing that step.
         """
         path = self._folder / _PINNED / list_hash.hex()
         try:
@@ -135,20 +140,20 @@ class FileStore:
             raise LocalError("{path} cannot be written: {strerror}", path=path, strerror=error) from None
 
     def pinned(self) -> set[bytes]:
-        """The lists of the sealed files that were attached here."""
+        """Return the list hashes of the sealed files that were attached here."""
         return {bytes.fromhex(path.name) for path in (self._folder / _PINNED).glob("[0-9a-f]" * 64)}
 
     def unpin(self, list_hash: bytes) -> None:
-        """The sealed step that attached this file is erased."""
+        """Remove a file's pin, because the sealed step that attached it was erased."""
         with suppress(FileNotFoundError):  # it was attached at another node
             (self._folder / _PINNED / list_hash.hex()).rmdir()
 
     def is_pinned(self, list_hash: bytes) -> bool:
-        """See `pin`."""
+        """Return whether this sealed file was attached here, and so is protected from `drop`."""
         return (self._folder / _PINNED / list_hash.hex()).exists()
 
     def note_step(self, list_hash: bytes, step: bytes) -> None:
-        """Note the id of a sealed step that attaches a file, for nodes that cannot open it. Raises LocalError."""
+        """Record the id of a sealed step that attaches a file, for nodes that cannot decrypt it. Raises LocalError."""
         path = self._folder / _STEPS / f"{list_hash.hex()}-{step.hex()}"
         try:
             owned_folder(path)
@@ -156,23 +161,23 @@ class FileStore:
             raise LocalError("{path} cannot be written: {strerror}", path=path, strerror=error) from None
 
     def steps(self) -> dict[bytes, set[EntryId]]:
-        """The noted steps of each sealed file."""
-        found: dict[bytes, set[EntryId]] = {}
+        """Return the recorded steps of each sealed file."""
+        steps: dict[bytes, set[EntryId]] = {}
         for path in (self._folder / _STEPS).glob("*"):
-            if names := _NOTE.fullmatch(path.name):
-                found.setdefault(bytes.fromhex(names[1]), set()).add(EntryId(bytes.fromhex(names[2])))
-        return found
+            if names := _STEP_FOLDER_NAME.fullmatch(path.name):
+                steps.setdefault(bytes.fromhex(names[1]), set()).add(EntryId(bytes.fromhex(names[2])))
+        return steps
 
     def steps_version(self) -> object:
-        """A value that changes when `steps` does. Cost: one call of the system."""
+        """Return a value that changes whenever the result of `steps` does. Costs one system call."""
         try:
-            found = (self._folder / _STEPS).stat()
+            folder_stat = (self._folder / _STEPS).stat()
         except OSError:
             return None
-        return found.st_mtime_ns, found.st_nlink
+        return folder_stat.st_mtime_ns, folder_stat.st_nlink
 
     def forget_steps(self, files: Iterable[bytes]) -> None:
-        """Delete the notes of these files."""
+        """Delete the recorded steps of these files."""
         steps = self.steps()
         for list_hash in files:
             for step in steps.get(list_hash, ()):
@@ -180,63 +185,72 @@ class FileStore:
                     (self._folder / _STEPS / f"{list_hash.hex()}-{step.hex()}").rmdir()
 
     def missing(self, list_hash: bytes) -> list[bytes]:
-        """The chunks that are not here: the list itself while that is missing. Raises FormatError on a bad list."""
+        """Return the hashes of a file's missing chunks, or of the list if that is missing. Raises FormatError."""
         listed = self.read(list_hash)
         if listed is None:
             return [list_hash]
-        return [known for known in dict.fromkeys(_hashes(listed)) if not self.has(known)]
+        return [chunk_hash for chunk_hash in dict.fromkeys(_split_hashes(listed)) if not self.has(chunk_hash)]
 
     def drop(self, gone: Iterable[bytes], kept: Iterable[bytes]) -> None:
-        """Delete the files of these lists, except the chunks that kept files share."""
+        """Delete the files in `gone`, except the chunks that they share with files in `kept` or with pinned files."""
         kept = {*kept, *self.pinned()}
-        chunks = {known for listed in gone for known in (listed, *self._chunks(listed))}
-        for known in chunks.difference(kept, *map(self._chunks, kept)):
-            self.path(known).unlink(missing_ok=True)
-            self._holder_path(known).unlink(missing_ok=True)
+        chunks = {chunk_hash for listed in gone for chunk_hash in (listed, *self._listed_chunks(listed))}
+        for chunk_hash in chunks.difference(kept, *map(self._listed_chunks, kept)):
+            self.path(chunk_hash).unlink(missing_ok=True)
+            self._holder_path(chunk_hash).unlink(missing_ok=True)
         if chunks:
             self.sweep()
 
     def sweep(self) -> None:
-        """Delete the chunks that a killed process was writing. Cost: lists all chunks, 1 us each."""
+        """Delete the partial chunks that a killed process left. This lists all chunks, at 1 us each."""
         for folder in self._folder.glob("??"):
             with suppress(OSError):  # the next sweep tries again
                 for name in filter(is_abandoned, os.listdir(folder)):  # noqa: PTH208  a Path costs more than the list
                     (folder / name).unlink()
 
     def chunk_sizes(self, list_hash: bytes) -> dict[bytes, int]:
-        """The size of a file's list, and then of each chunk; empty unless all are here."""
+        """Return the sizes of a file's list and of each chunk, by hash. The result is empty if any is missing."""
         try:
-            return {known: self.path(known).stat().st_size for known in (list_hash, *self._chunks(list_hash))}
+            return {
+                chunk_hash: self.path(chunk_hash).stat().st_size
+                for chunk_hash in (list_hash, *self._listed_chunks(list_hash))
+            }
         except OSError:
             return {}
 
     def holder(self, list_hash: bytes) -> PublicKey | None:
-        """Another node that was seen to have all of a file."""
+        """Return another node that is known to have the complete file, or None."""
         try:
             return PublicKey(self._holder_path(list_hash).read_bytes())
         except OSError:
             return None
 
     def note_holder(self, list_hash: bytes, node: PublicKey, *, is_coming: bool = False) -> None:
-        """See `holder`. is_coming: the file is still to be fetched. Raises OSError."""
-        if is_coming or self.has(list_hash):  # else it was erased meanwhile
+        """Record that `node` has the complete file. `is_coming` means that we have yet to fetch it. Raises OSError."""
+        if is_coming or self.has(list_hash):  # otherwise it was erased meanwhile
             owned_folder(self._holder_path(list_hash).parent)
             replace_file(self._holder_path(list_hash), node)
 
     def _holder_path(self, list_hash: bytes) -> Path:
-        return self._folder.parent / "file-holders" / list_hash.hex()  # beside: a backup may go to another node
+        # outside files/, whose backup may go to another node
+        return self._folder.parent / "file-holders" / list_hash.hex()
 
     def has_room(self) -> bool:
-        """Whether the disk can spare room for files that nobody has asked for. Raises OSError."""
+        """Return whether the disk has space to spare for files that nobody has asked for. Raises OSError."""
         disk = disk_usage(self._folder if self._folder.exists() else self._folder.parent)
         return disk.free >= min(_SPARE_BYTES, disk.total // 10)
 
-    def _chunks(self, list_hash: bytes) -> list[bytes]:
+    def _listed_chunks(self, list_hash: bytes) -> list[bytes]:
+        """Return the chunk hashes in a file's list, or none if the list is missing or malformed."""
         listed = self.read(list_hash)
-        return [] if listed is None or len(listed) % 32 else [listed[at : at + 32] for at in range(0, len(listed), 32)]
+        return (
+            []
+            if listed is None or len(listed) % 32
+            else [listed[offset : offset + 32] for offset in range(0, len(listed), 32)]
+        )
 
     def is_whole(self, list_hash: bytes) -> bool:
-        """Whether all of a file is here; False if its list is malformed."""
+        """Return whether all chunks of a file are stored. A malformed list gives False."""
         try:
             return not self.missing(list_hash)
         except FormatError:
@@ -245,9 +259,9 @@ class FileStore:
     def write_out(
         self, list_hash: bytes, whole: bytes, path: Path, *, mode: int = 0o666, key: bytes | None = None
     ) -> int:
-        """Write a file that is here to `path`, checked by its SHA-256; returns its size. Raises LocalError.
+        """Write a stored file to the new file `path`, verify its SHA-256 `whole`, and return its size.
 
-        mode: the umask applies. key: as for `add_file`; raises FormatError if it is the wrong one.
+        The umask applies to `mode`. `key` is as for `add_file`, and a wrong one raises FormatError. Raises LocalError.
         """
         if os.path.lexists(path):
             raise LocalError("{path} exists already; nothing was changed", path=path)
@@ -260,10 +274,13 @@ class FileStore:
             raise LocalError("{path} cannot be written: {strerror}", path=path, strerror=error) from None
 
     def pieces(self, list_hash: bytes, whole: bytes, name: str, key: bytes | None) -> Iterator[bytes]:
-        """The content of a file that is here. Raises LocalError, after the last piece too: use none before that."""
+        """Yield the content of a stored file.
+
+        Use none of it until the end, since a wrong hash raises LocalError there.
+        """
         listed, check = self.read(list_hash), sha256()
-        for number, known in enumerate(_hashes(listed or b"")):
-            content = self.read(known)
+        for number, chunk_hash in enumerate(_split_hashes(listed or b"")):
+            content = self.read(chunk_hash)
             if content is None:
                 raise LocalError("a part of {name} is damaged here; fetch it again", name=name)
             content = content if key is None else open_piece(key, number, content)
@@ -274,7 +291,7 @@ class FileStore:
 
 
 def is_file(path: Path, size: int, whole: bytes) -> bool:
-    """Whether an ordinary file of that size and SHA-256 is at `path`."""
+    """Return whether `path` is a regular file with this size and the SHA-256 `whole`."""
     try:
         if path.is_symlink() or not path.is_file() or path.stat().st_size != size:
             return False
@@ -284,62 +301,66 @@ def is_file(path: Path, size: int, whole: bytes) -> bool:
         return False
 
 
-def _hashes(listed: bytes) -> Iterator[bytes]:
+def _split_hashes(listed: bytes) -> Iterator[bytes]:
+    """Split a list of chunks into its 32-byte hashes. Raises FormatError if it is malformed or too long."""
     if len(listed) % 32 or len(listed) > 32 * _CHUNKS_MAX:
         raise FormatError("a list of chunks is up to 256 hashes of 32 bytes")
-    return (listed[at : at + 32] for at in range(0, len(listed), 32))
+    return (listed[offset : offset + 32] for offset in range(0, len(listed), 32))
 
 
 @dataclass(slots=True)
-class _Peer:
+class _PeerRequests:
     """One peer's open requests, in order, and the chunks that it lacks. Times are expiry times."""
 
-    asked: dict[bytes, tuple[float, float]] = field(default_factory=dict)  # until when it may answer; and at the most
-    late: dict[bytes, None] = field(default_factory=dict)  # no longer waited for, and taken if it comes all the same
+    asked: dict[bytes, tuple[float, float]] = field(default_factory=dict)  # chunk -> (deadline, final deadline)
+    late: dict[bytes, None] = field(default_factory=dict)  # timed out, but still accepted if they arrive
     lacks: dict[bytes, float] = field(default_factory=dict)
-    received: int = 0  # bytes from it, when that last was _FLOW_BYTES more
+    received: int = 0  # its byte count when that last grew by _FLOW_BYTES
     asks_left: float = _ASKS_PER_S
     counted_s: float = 0.0
-    window: int = _ASKED_MAX  # chunks that it may be asked for at a time
-    is_busy: bool = False  # it owed enough when this round of asking began
+    window: int = _ASKED_MAX  # the most requests that may be outstanding
+    is_busy: bool = False  # it had enough outstanding requests when this round began
 
     def has_room(self, now_s: float) -> bool:
-        """Whether it may be asked for something now."""
+        """Return whether another request may be sent to this peer now."""
         self.asks_left = min(_ASKS_PER_S, self.asks_left + (now_s - self.counted_s) * _ASKS_PER_S)
         self.counted_s = now_s
         return not self.is_busy and len(self.asked) < self.window and self.asks_left >= 1
 
     def owes_enough(self) -> bool:
-        """Whether to ask for nothing more yet. A wide window is refilled by halves: that costs both sides less."""
+        """Return whether enough requests are outstanding. A wide window is refilled by halves, which is cheaper."""
         return len(self.asked) >= max(self.window // 2 + 1, _ASKED_MAX)
 
-    def pace(self, known: bytes, now_s: float) -> None:
-        """A whole chunk has come: widen the window by one if it came quickly, else halve it."""
-        is_quick = known in self.asked and now_s - (self.asked[known][1] - _ANSWER_MAX_S) <= _QUICK_S
+    def pace(self, chunk_hash: bytes, now_s: float) -> None:
+        """Adjust the window after a full chunk has arrived: widen it by one if it came quickly, else halve it."""
+        is_quick = chunk_hash in self.asked and now_s - (self.asked[chunk_hash][1] - _ANSWER_MAX_S) <= _QUICK_S
         self.window = min(self.window + 1, _ASKED_FAST_MAX) if is_quick else max(self.window // 2, _ASKED_MAX)
 
-    def answers(self, known: bytes) -> bool:
-        """Note an answer; True if it was requested. Answers come in order, so earlier requests were skipped."""
-        if known in self.asked:
+    def answers(self, chunk_hash: bytes) -> bool:
+        """Record an answer, and return whether it was requested.
+
+        Answers come in order, so earlier requests are lost.
+        """
+        if chunk_hash in self.asked:
             for passed in list(self.asked):
                 self.give_up(passed)
-                if passed == known:
+                if passed == chunk_hash:
                     break
-        found = known in self.late
-        self.late.pop(known, None)
-        return found
+        was_requested = chunk_hash in self.late
+        self.late.pop(chunk_hash, None)
+        return was_requested
 
-    def give_up(self, known: bytes) -> None:
-        """Wait for that answer no longer."""
-        del self.asked[known]
-        self.late[known] = None
+    def give_up(self, chunk_hash: bytes) -> None:
+        """Stop waiting for a chunk, but still accept it if it arrives."""
+        del self.asked[chunk_hash]
+        self.late[chunk_hash] = None
         while len(self.late) > UNDER_WAY_MAX:
             del self.late[next(iter(self.late))]
 
 
 @dataclass(slots=True)
-class _Wanted:
-    """A file that is to come."""
+class _WantedFile:
+    """The fetch state of one wanted file."""
 
     chunks_max: int
     missing: dict[bytes, None] | None = None  # None: to be looked up
@@ -347,14 +368,15 @@ class _Wanted:
 
 
 class Exchange:
-    """Fetches files from peers. The caller reports events, and it asks through `send_get`. It reads no clock.
+    """Decides which chunks to request from which peers. The caller reports events and the time.
 
-    A chunk is **asked** of one peer, then it is being **saved**, then it is in the store; at most UNDER_WAY_MAX are
-    asked for or being saved. So each comes once, and a slow disk holds the peers back instead of filling the memory.
+    A chunk is **asked** of one peer through `send_get`, then **saved**, and is then in the store. At most UNDER_WAY_MAX
+    are in the first two states. So each arrives once, and a slow disk slows the peers down instead of filling the
+    memory.
 
-    received: how many bytes have ever come from a peer: while more come, its answer may be on its way over a slow link.
-    rng: gives the order of a file's chunks, so that nodes that fetch it at the same time have something for each other.
-    queues: whether a peer keeps requests that it cannot answer at once; one of version 0.1 drops them.
+    `received` returns the total bytes from a peer; while that grows, its answer may be on its way over a slow link.
+    `rng` shuffles a file's chunks, so that nodes that fetch it at the same time have something for each other. `queues`
+    says whether a peer keeps requests that it cannot answer at once; version 0.1 drops them.
     """
 
     def __init__(
@@ -370,17 +392,17 @@ class Exchange:
         self._received = received
         self._rng = rng
         self._queues = queues
-        self._peers: dict[PublicKey, _Peer] = {}
-        self._wanted: OrderedDict[bytes, _Wanted] = OrderedDict()  # by the hashes of their lists; the first first
-        self._resting: dict[bytes, _Wanted] = {}  # that no peer has now; the longest first
+        self._peers: dict[PublicKey, _PeerRequests] = {}
+        self._wanted: OrderedDict[bytes, _WantedFile] = OrderedDict()  # by list hash, in order of priority
+        self._resting: dict[bytes, _WantedFile] = {}  # files that no peer has now, oldest first
         self._rests: list[tuple[float, bytes]] = []  # a heap by end of rest; stale items are skipped
         self._saving: set[bytes] = set()
         self._disk_rests_until = 0.0
 
     def fetch(self, list_hash: bytes) -> tuple[int, int]:
-        """Want a file, before all others; returns (chunks that are missing, chunks in all).
+        """Fetch a file before all others, and return (missing chunks, total chunks).
 
-        While the list is missing it is the one that is counted. Raises FormatError on a bad list.
+        While the list is missing, it counts as the only chunk. Raises FormatError on a malformed list.
         """
         missing = self._store.missing(list_hash)
         if missing:
@@ -402,42 +424,46 @@ class Exchange:
                     del self._resting[next(iter(self._resting))]
                 else:
                     self._wanted.popitem()
-            self._wanted[list_hash] = _Wanted(-(-size_max // CHUNK_BYTES_MAX))
+            self._wanted[list_hash] = _WantedFile(-(-size_max // CHUNK_BYTES_MAX))
 
     @property
     def busy(self) -> bool:
-        """Whether anything is wanted."""
+        """Whether any file is wanted."""
         return bool(self._wanted or self._resting)
 
     @property
     def is_saturated(self) -> bool:
-        """Whether every peer owes enough, so that `ask` would send nothing."""
+        """Whether every peer has enough outstanding requests, so that `ask` would send nothing."""
         return bool(self._peers) and all(peer.owes_enough() for peer in self._peers.values())
 
     def unheld(self) -> list[bytes]:
-        """The wanted files that the linked peers did not have when they were last asked."""
-        return [*self._resting, *(known for known, wanted in self._wanted.items() if wanted.rest_s > _REST_S[0])]
+        """Return the wanted files that the connected peers did not have when they were last asked."""
+        return [
+            *self._resting,
+            *(list_hash for list_hash, wanted in self._wanted.items() if wanted.rest_s > _REST_S[0]),
+        ]
 
     def is_resting(self, list_hash: bytes) -> bool:
-        """Whether a file is wanted, and no linked peer has the rest of it."""
+        """Return whether a file is wanted but no connected peer has its missing chunks."""
         return list_hash in self._resting
 
     def ask(self, peers: Iterable[PublicKey], now_s: float) -> None:
         """Request the missing chunks, spread over the linked peers."""
-        self._look_at_peers(list(peers), now_s)
-        for known in [known for known in self._saving if self._store.has(known)]:
-            self._saving.discard(known)
-            for wanted in islice(self._wanted.values(), _LOOKED_MAX):
+        self._refresh_peers(list(peers), now_s)
+        for chunk_hash in [chunk_hash for chunk_hash in self._saving if self._store.has(chunk_hash)]:
+            self._saving.discard(chunk_hash)
+            for wanted in islice(self._wanted.values(), _SCANNED_MAX):
                 if wanted.missing:
-                    wanted.missing.pop(known, None)
+                    wanted.missing.pop(chunk_hash, None)
         under_way = self._saving.union(*(peer.asked for peer in self._peers.values()))
-        for list_hash, wanted in list(islice(self._wanted.items(), _LOOKED_MAX)):
+        for list_hash, wanted in list(islice(self._wanted.items(), _SCANNED_MAX)):
             if not self._has_room(under_way, now_s) or now_s < self._disk_rests_until:
                 return
-            self._ask_for(list_hash, wanted, under_way, now_s)
+            self._request_file(list_hash, wanted, under_way, now_s)
 
-    def _look_at_peers(self, linked: list[PublicKey], now_s: float) -> None:
-        if not self._peers.keys() >= set(linked):  # somebody new may have what nobody had
+    def _refresh_peers(self, linked: list[PublicKey], now_s: float) -> None:
+        """Update the set of peers, expire their overdue requests, and wake the files whose pause is over."""
+        if not self._peers.keys() >= set(linked):  # a new peer may have what nobody had
             self._rests = [(now_s, list_hash) for list_hash in self._resting]
             for wanted in self._resting.values():
                 wanted.rest_s = _REST_S[0]
@@ -445,47 +471,51 @@ class Exchange:
             _, list_hash = heappop(self._rests)
             if list_hash in self._resting:
                 self._wanted[list_hash] = self._resting.pop(list_hash)
-        self._peers = {key: self._peers.get(key) or _Peer() for key in linked}
+        self._peers = {key: self._peers.get(key) or _PeerRequests() for key in linked}
         for key, peer in self._peers.items():
             received = self._received(key)
             if received - peer.received >= _FLOW_BYTES:
                 peer.received = received
-                peer.asked = {known: (now_s + ANSWER_WAIT_S, most) for known, (_, most) in peer.asked.items()}
-            for known in [known for known, times in peer.asked.items() if min(times) < now_s]:
-                peer.give_up(known)  # to be requested again from any free peer
-            peer.lacks = {known: until for known, until in peer.lacks.items() if until > now_s}
+                peer.asked = {
+                    chunk_hash: (now_s + ANSWER_WAIT_S, final_deadline)
+                    for chunk_hash, (_, final_deadline) in peer.asked.items()
+                }
+            for chunk_hash in [chunk_hash for chunk_hash, times in peer.asked.items() if min(times) < now_s]:
+                peer.give_up(chunk_hash)  # to be requested again from any free peer
+            peer.lacks = {chunk_hash: until for chunk_hash, until in peer.lacks.items() if until > now_s}
             peer.is_busy = peer.owes_enough()
 
     def _has_room(self, under_way: set[bytes], now_s: float) -> bool:
-        """Whether anything more may be asked of anybody."""
+        """Return whether another request may be sent to any peer."""
         return len(under_way) < UNDER_WAY_MAX and any(peer.has_room(now_s) for peer in self._peers.values())
 
-    def _ask_for(self, list_hash: bytes, wanted: _Wanted, under_way: set[bytes], now_s: float) -> None:
+    def _request_file(self, list_hash: bytes, wanted: _WantedFile, under_way: set[bytes], now_s: float) -> None:
+        """Request the missing chunks of one file, and pause the file if no peer has any of them."""
         if not wanted.missing:
-            wanted.missing = self._look_up(list_hash, wanted.chunks_max)
+            wanted.missing = self._find_missing(list_hash, wanted.chunks_max)
         if not wanted.missing:
             del self._wanted[list_hash]
             return
-        comes = False
-        for known in list(wanted.missing):
-            if known in under_way:
-                comes = True
+        is_progressing = False
+        for chunk_hash in list(wanted.missing):
+            if chunk_hash in under_way:
+                is_progressing = True
             elif not self._has_room(under_way, now_s):
                 return
-            elif self._store.has(known):
-                del wanted.missing[known]
-                comes = True
-            elif self._ask_one(known, now_s):
-                under_way.add(known)
-                comes = True
-        if not comes:
+            elif self._store.has(chunk_hash):
+                del wanted.missing[chunk_hash]
+                is_progressing = True
+            elif self._request_chunk(chunk_hash, now_s):
+                under_way.add(chunk_hash)
+                is_progressing = True
+        if not is_progressing:
             wanted.missing = None
             self._resting[list_hash] = self._wanted.pop(list_hash)
             heappush(self._rests, (now_s + wanted.rest_s, list_hash))
             wanted.rest_s = min(2 * wanted.rest_s, _REST_S[1])
 
-    def _look_up(self, list_hash: bytes, chunks_max: int) -> dict[bytes, None]:
-        """A file's missing chunks; none if its list is malformed or too long."""
+    def _find_missing(self, list_hash: bytes, chunks_max: int) -> dict[bytes, None]:
+        """Return a file's missing chunks in random order, or none if its list is malformed or too long."""
         try:
             missing = self._store.missing(list_hash)
         except FormatError:
@@ -496,26 +526,29 @@ class Exchange:
             self._rng.shuffle(missing)
         return dict.fromkeys(missing)
 
-    def _ask_one(self, known: bytes, now_s: float) -> bool:
-        room = [item for item in self._peers.items() if item[1].has_room(now_s) and known not in item[1].lacks]
-        for key, peer in sorted(room, key=lambda item: (known in item[1].late, len(item[1].asked))):
-            if self._send_get(key, known):
-                peer.asked[known] = now_s + ANSWER_WAIT_S, now_s + _ANSWER_MAX_S
+    def _request_chunk(self, chunk_hash: bytes, now_s: float) -> bool:
+        """Request a chunk from the least busy peer that may have it. Return whether a request was sent."""
+        candidates = [
+            item for item in self._peers.items() if item[1].has_room(now_s) and chunk_hash not in item[1].lacks
+        ]
+        for key, peer in sorted(candidates, key=lambda item: (chunk_hash in item[1].late, len(item[1].asked))):
+            if self._send_get(key, chunk_hash):
+                peer.asked[chunk_hash] = now_s + ANSWER_WAIT_S, now_s + _ANSWER_MAX_S
                 peer.asks_left -= 1
                 return True
         return False
 
     def expects(self, key: PublicKey) -> bool:
-        """Whether that peer owes any chunk."""
+        """Return whether any request to this peer is outstanding."""
         return key in self._peers and bool(self._peers[key].asked)
 
     def waits_for(self, key: PublicKey, known: bytes) -> bool:
-        """Whether that peer was asked for that chunk."""
+        """Return whether this chunk was requested from this peer and is still accepted."""
         peer = self._peers.get(key)
         return peer is not None and (known in peer.asked or known in peer.late)
 
     def brought(self, key: PublicKey, known: bytes, content: bytes | None, now_s: float) -> bool:
-        """Whether to save a received chunk: not if it is unrequested, has the wrong hash, or is already here."""
+        """Record a peer's answer, and return whether to save the chunk: it must be requested, intact and new."""
         peer = self._peers.get(key)
         if peer is None:
             return False
@@ -542,10 +575,10 @@ class Exchange:
             wanted.missing = None
 
     def forget(self, key: PublicKey) -> None:
-        """The link to a peer is gone, and with it whatever it was asked."""
+        """Forget a disconnected peer and its outstanding requests."""
         self._peers.pop(key, None)
 
     def not_saved(self, known: bytes, now_s: float) -> None:
-        """The disk did not take a chunk: nothing is asked for until it may have room again."""
+        """Record that a chunk could not be written, and pause all requests until the disk may have space again."""
         self._saving.discard(known)
         self._disk_rests_until = now_s + DISK_WAIT_S

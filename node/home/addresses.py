@@ -1,7 +1,7 @@
-"""Where other nodes find this one: where `announce` says, else where it listens.
+"""Works out the addresses at which other nodes find this one: `announce` if it is set, else where it listens.
 
-A node that listens on every interface is found at the addresses that its machine has at that moment. They are never
-kept in the settings.
+A node that listens on every interface is found at the addresses that its machine has at the moment. Those are never
+saved in the settings.
 """
 
 from collections.abc import Sequence
@@ -21,7 +21,7 @@ EVERY_INTERFACE: Final = ("0.0.0.0", "::")  # noqa: S104
 
 
 def address_of(host: str, port: int) -> str:
-    """The address of a node as its settings have it, without its id."""
+    """Return the multiaddr for a host and port, without a peer id."""
     try:
         kind = f"ip{ip_address(host).version}"
     except ValueError:
@@ -30,7 +30,7 @@ def address_of(host: str, port: int) -> str:
 
 
 def host_and_port(address: str) -> tuple[str, int]:
-    """The parts of "/ip4/192.0.2.7/tcp/4090", with or without an id after it. Raises UsageError."""
+    """Return the host and port of "/ip4/192.0.2.7/tcp/4090", with or without a peer id. Raises UsageError."""
     match address.split("/"):
         case ["", _, host, "tcp", port, *_] if port.isascii() and port.isdigit() and int(port[:6]) < 1 << 16:
             return host, int(port[:6])
@@ -39,7 +39,7 @@ def host_and_port(address: str) -> tuple[str, int]:
 
 
 def as_typed(address: str) -> str:
-    """An address as people say and type it: "192.0.2.7", "192.0.2.7:4091", "2001:db8::7", "[2001:db8::7]:4091"."""
+    """Return an address as people type it: "192.0.2.7", "192.0.2.7:4091", "2001:db8::7" or "[2001:db8::7]:4091"."""
     host, port = host_and_port(address)
     if port == PORT:
         return host
@@ -47,20 +47,20 @@ def as_typed(address: str) -> str:
 
 
 def reachable_at(listen: Sequence[str], hosts: Sequence[str]) -> list[str]:
-    """The addresses that others can dial, for a node that listens on `listen` at a machine that has `hosts`."""
+    """Return the addresses that others can dial, for a node that listens on `listen` on a machine that has `hosts`."""
     bound = [host_and_port(address) for address in listen]
     places = [(host, port) for host, port in bound if host not in EVERY_INTERFACE]
-    places += [(host, port) for host in hosts for every, port in bound if every == EVERY_INTERFACE[":" in host]]
+    places += [(host, port) for host in hosts for wildcard, port in bound if wildcard == EVERY_INTERFACE[":" in host]]
     return list(dict.fromkeys(address_of(host, port) for host, port in places if port))[:ADDRESSES_MAX]
 
 
 def listening_host(host: str) -> str:
-    """Where to listen so as to be reached at an IPv4 address: there, or on every interface if it is a router's."""
+    """Return where to listen to be reached at an IPv4 address: that address, or 0.0.0.0 if it is a router's."""
     return host if ip_address(host).is_loopback or host in machine_hosts() else EVERY_INTERFACE[0]
 
 
 def announced(home: Home, hosts: Sequence[str]) -> tuple[str, ...]:
-    """`announce` of the settings; nothing where it is the machine's first address and the machine has left that."""
+    """Return the `announce` setting, or nothing if it only names an address that this machine had and has lost."""
     announce = home.settings.announce
     if len(announce) == 1 and announce[0] == _first_address(home) and host_and_port(announce[0])[0] not in hosts:
         return ()
@@ -68,10 +68,10 @@ def announced(home: Home, hosts: Sequence[str]) -> tuple[str, ...]:
 
 
 def note_first_address(home: Home, hosts: Sequence[str]) -> None:
-    """Note that `announce` only repeats an address of this machine, where it does. Raises OSError, HamkorError.
+    """Record that `announce` only repeats an address of this machine, if it does. Raises OSError or HamkorError.
 
-    The released `found` and `setup` wrote the address of the first day there, and into the card. After a move nothing
-    but this note tells it from the address of a router, which must stay.
+    Released versions of `found` and `setup` wrote the machine's first address there and into the card. After a move,
+    only this record distinguishes it from the address of a router, which must stay.
     """
     announce = home.settings.announce
     if len(announce) != 1 or announce[0] == _first_address(home) or not home.card_path.exists():
@@ -83,6 +83,7 @@ def note_first_address(home: Home, hosts: Sequence[str]) -> None:
 
 
 def _first_address(home: Home) -> str:
+    """Return the address that `note_first_address` recorded, or ""."""
     with suppress(OSError, HamkorError):
         return read_bounded(home.first_address_path, CARD_BYTES_MAX).decode("ascii", "replace")
     return ""

@@ -11,25 +11,25 @@ from protocol.codec import Value
 
 
 def load_unlinked(home: Home) -> frozenset[str]:
-    """Their codes. Raises LocalError where the file cannot be read: no link is opened by a mistake."""
+    """Return the codes of the blocked agencies. An unreadable file raises LocalError, so that no block is missed."""
     try:
-        found = json.loads(home.unlinked_path.read_text(encoding="utf-8"))
+        codes = json.loads(home.unlinked_path.read_text(encoding="utf-8"))
     except FileNotFoundError:
         return frozenset()
     except (OSError, ValueError) as error:
         raise LocalError("{path} cannot be read: {error}", path=home.unlinked_path, error=error) from None
-    return frozenset(map(str, found if isinstance(found, list) else ()))
+    return frozenset(map(str, codes if isinstance(codes, list) else ()))
 
 
 def set_unlinked(home: Home, ledger: Ledger, request: Mapping[str, Value]) -> frozenset[str]:
-    """Add the agency in a request to them, or with "undo" take it away; returns them all. Durable."""
-    agency, known = str(request.get("agency")), load_unlinked(home)
-    if agency not in ledger.authority.agencies | known:
+    """Block the agency in `request`, or unblock it with "undo". Save the list durably, and return it."""
+    agency, blocked = str(request.get("agency")), load_unlinked(home)
+    if agency not in ledger.authority.agencies | blocked:
         names = ", ".join(sorted(ledger.authority.agencies))
         raise UsageError("there is no agency {name}; the agencies are {names}", name=repr(agency), names=names)
-    found = known - {agency} if request.get("undo") else known | {agency}
+    updated = blocked - {agency} if request.get("undo") else blocked | {agency}
     try:
-        replace_file(home.unlinked_path, (json.dumps(sorted(found)) + "\n").encode())
+        replace_file(home.unlinked_path, (json.dumps(sorted(updated)) + "\n").encode())
     except OSError as error:
         raise StorageError("{path} cannot be written: {error}", path=home.unlinked_path, error=error) from None
-    return found
+    return updated

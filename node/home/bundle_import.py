@@ -5,8 +5,8 @@ and adds nothing. So once another writer has waited PATIENCE_NS, the import is u
 The next attempt skips, by their hashes, the frames that added nothing. If useful frames were undone, it gets twice the
 time, so the import always finishes.
 
-A frame may stand before what it needs: a certificate, or the cutoff that endorses its branch. So the file is read in
-rounds, each of which offers again what the last one left out, until nothing more comes in (SPEC.md 8.2).
+A frame may come before what it needs, such as a certificate or the cutoff that endorses its branch. So the file is read
+in rounds, each of which offers again what the last one left out, until nothing more is admitted (SPEC.md 8.2).
 """
 
 import os
@@ -30,8 +30,8 @@ from protocol.message import Frame
 DAMAGED: Final = noted("this file was damaged on its way, which says nothing about anybody: get it again")
 PATIENCE_NS: Final = 300_000_000
 _STORE_PER_BUNDLE: Final = 3  # bytes of store that a byte of a bundle may take, indices and spare pages included
-_ROUNDS_MAX: Final = 64  # else a log in reverse order would cost the square of its frames
-_PASSED_MAX: Final = 1 << 18  # frames that are remembered
+_ROUNDS_MAX: Final = 64  # without a limit, a log in reverse order would cost the square of its frames
+_USELESS_FRAMES_MAX: Final = 1 << 18  # frames that are remembered
 
 
 class MadeWayError(BusyError):
@@ -39,7 +39,10 @@ class MadeWayError(BusyError):
 
 
 class Import:
-    """One bundle, over all attempts. waits: whether somebody else waits; stops: whether the node is to end."""
+    """The import of one bundle, over all its attempts.
+
+    `waits` returns whether another writer is waiting, and `stops` whether the node is stopping.
+    """
 
     def __init__(
         self, path: str, waits: Callable[[], bool] = lambda: False, stops: Callable[[], bool] = lambda: False
@@ -48,38 +51,38 @@ class Import:
         self._waits = waits
         self._stops = stops
         self._patience_ns = PATIENCE_NS
-        self._waiting_ns: int | None = None  # since when somebody waits
-        # (round, hash of a frame that brought nothing) -> its index in the file, and what became of it
-        self._passed: dict[tuple[int, bytes], tuple[int, Outcome]] = {}
-        self._last = Outcome()  # of the item that was offered last
-        self._brought = False  # anything, in this attempt
+        self._waiting_ns: int | None = None  # since when another writer has been waiting
+        # (round, hash of a frame that added nothing) -> (its index in the file, its outcome)
+        self._useless_frames: dict[tuple[int, bytes], tuple[int, Outcome]] = {}
+        self._last = Outcome()  # the outcome of the item that was offered last
+        self._has_added = False  # whether this attempt has added anything
 
     def commit(self, ledger: Ledger) -> CommitResult:
-        """Take it in; the caller applies the result.
+        """Make one attempt to store the bundle in one transaction. The caller applies the result.
 
-        Raises LocalError when the file cannot be read, MadeWayError, BusyError where the node ends, and RemoteError or
-        StorageError; nothing was changed then.
+        Raises LocalError if the file cannot be read, MadeWayError if it yielded to another writer, BusyError if the
+        node is stopping, and RemoteError or StorageError. Nothing is changed in those cases.
         """
-        self._waiting_ns, self._brought = None, False
-        left = Outcome()
+        self._waiting_ns, self._has_added = None, False
+        left_out = Outcome()
         with open_file(self._path) as file:
             ledger.storage.reserve(_STORE_PER_BUNDLE * os.fstat(file.fileno()).st_size)
             try:
-                result = ledger.commit_whole(self._rounds(file, ledger.network_id, left), self._note)
+                result = ledger.commit_whole(self._rounds(file, ledger.network_id, left_out), self._record_outcome)
             except RemoteError as error:
-                if is_bundle(file) and is_damaged(file):  # the same error, where it was found, and what it means
+                if is_bundle(file) and is_damaged(file):  # add to the error what it means for the user
                     error.args = (told("{damaged} ({found})", damaged=told(DAMAGED), found=error.told),)
                 raise
-        whole = result.outcomes[0]  # it lists the runs of all rounds, of which some came in later
-        whole.duplicates, whole.diverged = left.duplicates, left.diverged
-        whole.set_aside, whole.more_aside = left.set_aside, left.more_aside
+        total = result.outcomes[0]  # it lists the runs of all rounds, some of which were admitted later
+        total.duplicates, total.diverged = left_out.duplicates, left_out.diverged
+        total.set_aside, total.more_aside = left_out.set_aside, left_out.more_aside
         return result
 
-    def _rounds(self, file: BinaryIO, network_id: bytes, left: Outcome) -> Iterator[Offered]:
-        """The items to offer. left: receives what was held before, and what the last round left out."""
-        is_open = bytearray()  # for each item: whether some of it may still come in
-        for number in range(_ROUNDS_MAX):
-            left.set_aside, left.more_aside, left.diverged = [], Counter(), []
+    def _rounds(self, file: BinaryIO, network_id: bytes, left_out: Outcome) -> Iterator[Offered]:
+        """Yield the bundle's items round by round. `left_out` collects duplicates and what the last round left out."""
+        is_open = bytearray()  # for each item, whether part of it may still be admitted
+        for round_number in range(_ROUNDS_MAX):
+            left_out.set_aside, left_out.more_aside, left_out.diverged = [], Counter(), []
             waiting = again = False
             file.seek(0)
             for index, message in enumerate(read_bundle(file, network_id)):
@@ -88,53 +91,60 @@ class Import:
                 if not is_open[index]:
                     continue
                 item = message.frame if isinstance(message, Frame) else message
-                outcome = yield from self._offer(item, number, index)
-                left.duplicates += 0 if number else outcome.duplicates
-                left.add_left_out(outcome)
-                has_branch = outcome.forks and isinstance(message, Frame)  # only the proof was kept of it
+                outcome = yield from self._offer(item, round_number, index)
+                left_out.duplicates += 0 if round_number else outcome.duplicates
+                left_out.add_left_out(outcome)
+                has_branch = outcome.forks and isinstance(message, Frame)  # only the fork proof was stored
                 is_open[index] = bool(outcome.set_aside or outcome.more_aside or outcome.diverged or has_branch)
                 waiting = waiting or bool(is_open[index])
-                again = again or (waiting and _brings(outcome))
-            if not again and (number or "gap" not in left.aside()):  # the first round has not split frames
+                again = again or (waiting and _adds_something(outcome))
+            if not again and (round_number or "gap" not in left_out.aside()):  # the first round has not split frames
                 return
 
-    def _offer(self, item: Offered, number: int, index: int) -> Generator[Offered, None, Outcome]:
-        """Offer an item in a round, unless it is known to bring nothing there; returns what became of it."""
-        name = number, sha256(item).digest() if isinstance(item, bytes) else b""
-        if name in self._passed and self._passed[name][0] <= index:  # an earlier copy of it may bring something
+    def _offer(self, item: Offered, round_number: int, index: int) -> Generator[Offered, None, Outcome]:
+        """Yield an item to the ledger, unless an earlier attempt showed that it adds nothing. Return its outcome."""
+        name = round_number, sha256(item).digest() if isinstance(item, bytes) else b""
+        if (
+            name in self._useless_frames and self._useless_frames[name][0] <= index
+        ):  # an earlier copy of it may add something
             self._waiting_ns = None  # each attempt gets further than the last
-            self._end_with_node()
-            return self._passed[name][1]
+            self._check_stopping()
+            return self._useless_frames[name][1]
         outcome = self._last = Outcome()
-        if number and isinstance(item, bytes):  # run by run: a fork within a frame puts off all of that frame
+        if round_number and isinstance(item, bytes):  # run by run, since a fork within a frame defers the whole frame
             yield from ((run,) for run in decode_frame(item))
         else:
             yield item
-        self._brought = self._brought or _brings(outcome) or bool(outcome.diverged)
-        if not (_brings(outcome) or outcome.diverged) and isinstance(item, bytes) and len(self._passed) < _PASSED_MAX:
-            self._passed[name] = index, Outcome(duplicates=outcome.duplicates, more_aside=outcome.aside())
-        self._make_way()
+        self._has_added = self._has_added or _adds_something(outcome) or bool(outcome.diverged)
+        if (
+            not (_adds_something(outcome) or outcome.diverged)
+            and isinstance(item, bytes)
+            and len(self._useless_frames) < _USELESS_FRAMES_MAX
+        ):
+            self._useless_frames[name] = index, Outcome(duplicates=outcome.duplicates, more_aside=outcome.aside())
+        self._yield_if_waited_for()
         return outcome
 
-    def _note(self, _item: Offered, outcome: Outcome) -> None:
+    def _record_outcome(self, _item: Offered, outcome: Outcome) -> None:
         self._last.add(outcome)
 
-    def _end_with_node(self) -> None:
+    def _check_stopping(self) -> None:
         if self._stops():
             raise BusyError("the node is stopping; try again when it runs")
 
-    def _make_way(self) -> None:
-        self._end_with_node()
+    def _yield_if_waited_for(self) -> None:
+        """Raise MadeWayError if another writer has waited too long, and BusyError if the node is stopping."""
+        self._check_stopping()
         if not self._waits():
             self._waiting_ns = None
         elif self._waiting_ns is None:
             self._waiting_ns = now().mono_ns
         elif now().mono_ns - self._waiting_ns > self._patience_ns:
-            self._patience_ns *= 2 if self._brought else 1
+            self._patience_ns *= 2 if self._has_added else 1
             raise MadeWayError("somebody waited; the import begins anew")
 
 
-def _brings(outcome: Outcome) -> bool:
+def _adds_something(outcome: Outcome) -> bool:
     return bool(outcome.new or outcome.late or outcome.forks or outcome.beside)
 
 

@@ -1,8 +1,8 @@
-"""The parts of a running node that have failed, so that `status` never wrongly reports all as well.
+"""Lists the failed parts of a running node, so that `status` never wrongly reports that all is well.
 
-Parts: "disk", on which nothing can be written; "store", which was made anew; "index", the process that keeps the search
-index; "own log", what the node signs (addresses, receipts, checkpoints, who read what); "peers", the addresses to dial.
-What ends the whole node needs no telling here.
+The parts are "disk" (not writable), "store" (lost and being refilled), "index" (the process that keeps the search
+index), "own log" (what the node signs: addresses, receipts, checkpoints and readings) and "peers" (the addresses to
+dial). A failure that stops the whole node needs no report here.
 """
 
 from collections.abc import Sequence
@@ -27,30 +27,33 @@ _FORKED = noted("the log of this node's key is forked: make a new key (hamkor re
 def unwell(
     index: str, signing: str, addresses: Sequence[str] = (), *, disk: str = "", awaited: bool = False
 ) -> list[Value]:
-    """The failed parts, with reasons. A reason of "" means that the part works. addresses: invalid ones to dial.
+    """Return a row for each failed part, with its reason in English ("why") and in translatable form ("told").
 
-    awaited: a lost store is still being refilled. "told" is "why" in translatable form.
+    An empty reason means that the part works. `addresses` are the invalid ones in the settings, and `awaited` means
+    that a lost store is still being refilled.
     """
     parts = [("disk", disk), ("store", _AWAITED if awaited else ""), ("index", index), ("own log", signing)]
-    parts += [("peers", told("{address} in the settings is no address of a node", address=one)) for one in addresses]
+    parts += [
+        ("peers", told("{address} in the settings is no address of a node", address=address)) for address in addresses
+    ]
     return [{"part": part, "why": str(why), "told": cast("Value", parted(why))} for part, why in parts if why]
 
 
 def has_passphrase(home: Home) -> bool:
-    """Whether the node's key has a passphrase. Without one, the disk alone opens the node's sealed entries."""
+    """Return whether the node's key has a passphrase. Without one, the disk alone decrypts its sealed entries."""
     try:
         return read_cost(home.key_path) != COSTS["none"]
-    except KeyFileError:  # it was taken away while the node runs
+    except KeyFileError:  # the key file was removed while the node runs
         return False
 
 
 def may_be_swapped(home: Home) -> bool:
-    """Whether swap may put this node's sealed texts on its disk in plain, although its key has a passphrase."""
+    """Return whether swap may write this node's decrypted texts to the disk, although its key has a passphrase."""
     return has_passphrase(home) and is_swapped()
 
 
 def why_silent(home: Home, ledger: Ledger, me: PublicKey | None) -> str:
-    """Why the node's own key may sign nothing here, or "". Changes nothing. Cost: reading the mark."""
+    """Return why the node's own key may not sign, or "" if it may. This only reads the ledger and the mark."""
     standing = ledger.authority.of(me) if me is not None else None
     if me is None or standing is None or home.past is not None:
         return ""  # not certified yet, which is reported separately

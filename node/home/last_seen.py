@@ -1,4 +1,4 @@
-"""Which nodes are not heard from now, and since when. Kept in the home, so that a restart does not forget."""
+"""Records in the home when each node was last heard, so that a restart does not forget it."""
 
 import json
 from collections.abc import Container, Mapping
@@ -17,24 +17,24 @@ _CUT_OFF_MS: Final = 86_400_000  # a team may be out of reach for a shift, or a 
 
 
 def load_heard(home: Home) -> dict[PublicKey, int]:
-    """When each node was last heard, ms; empty where that was never kept, or cannot be read."""
+    """Return when each node was last heard, in milliseconds. A missing or unreadable file gives an empty result."""
     try:
-        found = json.loads(home.heard_path.read_text(encoding="utf-8"))
-        return {PublicKey(bytes.fromhex(key)): int(at) for key, at in found.items()}
+        saved = json.loads(home.heard_path.read_text(encoding="utf-8"))
+        return {PublicKey(bytes.fromhex(key)): int(time_ms) for key, time_ms in saved.items()}
     except (OSError, ValueError, AttributeError, TypeError):
-        return {}  # then it says "never", which is less than was known and not wrong
+        return {}  # the nodes are then shown as never heard
 
 
 def save_heard(home: Home, heard: Mapping[PublicKey, int]) -> None:
-    """Keep it. Raises OSError."""
-    text = json.dumps({key.hex(): at for key, at in sorted(heard.items())})
+    """Save when each node was last heard. Raises OSError."""
+    text = json.dumps({key.hex(): time_ms for key, time_ms in sorted(heard.items())})
     replace_file(home.heard_path, (text + "\n").encode())
 
 
 def absent_nodes(
     ledger: Ledger, me: PublicKey | None, heard: Mapping[PublicKey, int], linked: Container[PublicKey] = ()
 ) -> list[Value]:
-    """Certified nodes whose key was not ended, without a link now, and when they were last heard (None: never)."""
+    """Return the other certified nodes that are not in `linked`, each with when it was last heard or None."""
     return [
         {"name": standing.name, "unit": standing.unit, "heard_ms": heard.get(key)}
         for key, standing in sorted(ledger.authority.standings.items())
@@ -45,19 +45,20 @@ def absent_nodes(
 def cut_off_ms(
     ledger: Ledger, me: PublicKey, heard: Mapping[PublicKey, int], unlinked: Container[str], now_ms: int
 ) -> int | None:
-    """When a node that has no link last had one, if that is a day ago; None also if there is nobody to link with.
+    """Return when this node last had a connection, if that is at least a day ago and there is a node to connect to.
 
-    One that never had a link counts from when both it and another node were certified. unlinked: agencies it refuses.
+    For a node that never had one, the time counts from when both it and another node were certified. `unlinked` holds
+    the agencies that it refuses.
     """
     authority = ledger.authority
-    nodes = {key: one for key, one in authority.standings.items() if authority.is_node(key)}
-    others = [key for key, one in nodes.items() if key != me and one.agency not in unlinked]
+    nodes = {key: standing for key, standing in authority.standings.items() if authority.is_node(key)}
+    others = [key for key, standing in nodes.items() if key != me and standing.agency not in unlinked]
     if not others or me not in nodes:
         return None
 
     def certified_ms(key: PublicKey) -> int:
         act, entry = nodes[key].act, None
-        with suppress(DamagedError):  # `status` tells of that
+        with suppress(DamagedError):  # `status` reports the damage
             entry = None if act is None else ledger.entry(act)
         return now_ms if entry is None else time_of(entry)
 

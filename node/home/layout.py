@@ -1,4 +1,4 @@
-"""A node's home: the one folder that holds everything it has.
+"""A node's home: the folder that holds all of its data.
 
 hamkor.toml     settings, commented, edited by hand
 charter         the charter file, as signed
@@ -10,7 +10,7 @@ hellos.json     what other nodes last said of their programs and troubles; may b
 usage.json      what the links have carried this month; may be deleted
 outbox.json     how much of what was written here other nodes have confirmed
 stick-words     what other nodes last said on sticks that they hold; may be deleted
-told            officers who were told, at this machine, that every agency reads what is written in plain
+told            officers who were told, at this machine, that every agency reads what is not sealed
 as-of/          what nodes held at checkpoints that were asked for; may be deleted
 consultations.journal   who was shown marked records, until it is in the node's log
 files/          attached files in chunks named by their hashes; in files/sealed, which entry attaches a sealed one
@@ -113,13 +113,13 @@ class Settings:
     links: int = 0
 
     def store_bytes_max(self) -> int | None:
-        """The bound on the store in bytes, or None."""
+        """Return the size limit of the store in bytes, or None if there is none."""
         return self.store_mib_max * _MIB if self.store_mib_max else None
 
 
 @dataclass(frozen=True, slots=True)
 class Past:
-    """Marks a home as a view of the past (`hamkor as-of`): of which home, and at what time."""
+    """Marks a home as a view of the past (`hamkor as-of`), naming the real home and the time."""
 
     of: Path
     time_ms: int
@@ -127,21 +127,19 @@ class Past:
 
 @dataclass(frozen=True, slots=True)
 class Home:
-    """The paths in a home, and what its settings say."""
+    """The paths in a home, and its settings."""
 
     path: Path
     settings: Settings = field(default_factory=Settings)
-    past: Past | None = None  # where it is a copy of a moment, for reading only
-    exercise: str = ""  # the network's name, where that was founded for one
+    past: Past | None = None  # set if this is a read-only copy of a past state
+    exercise: str = ""  # the network's name, if it was founded for an exercise
 
     @property
     def settings_path(self) -> Path:
-        """The settings."""
         return self.path / SETTINGS
 
     @property
     def charter_path(self) -> Path:
-        """The charter file."""
         return self.path / "charter"
 
     @property
@@ -160,12 +158,12 @@ class Home:
         return mark_path(self.key_path)
 
     def open_mark(self, key: PublicKey) -> Mark:
-        """The high-water mark of the node's key, read. Raises MarkError."""
+        """Read the high-water mark of the node's key. Raises MarkError."""
         return Mark.open(self.mark_path, key, of_node=True)
 
     @property
     def first_address_path(self) -> Path:
-        """What `announce` said while the machine itself had that address: see `node.home.addresses`."""
+        """The file that records an `announce` value that was the machine's own address (`node.home.addresses`)."""
         return self.path / "first-address"
 
     @property
@@ -174,7 +172,7 @@ class Home:
         return self.path / "store"
 
     def open_store(self, *, readonly: bool = False) -> "LmdbStorage":
-        """The store, opened; see `open_lmdb`."""
+        """Open the ledger's store with the size limit from the settings. See `open_lmdb`."""
         from ledger.storage.lmdb_store import open_lmdb  # most commands ask the daemon, and need no database
 
         bound = self.settings.store_bytes_max()
@@ -182,55 +180,55 @@ class Home:
 
     @property
     def search_path(self) -> Path:
-        """The search projection."""
+        """The SQLite file of the search index."""
         return self.path / "search.db"
 
     @property
     def own_path(self) -> Path:
-        """The folder of the home itself, also where this is a moment of it."""
+        """The folder of the real home, even if this is a view of its past."""
         return self.past.of if self.past is not None else self.path
 
     @property
     def searches_path(self) -> Path:
-        """The saved searches."""
+        """The file of this account's saved searches."""
         return self.of_account("searches.json")
 
     @property
     def told_path(self) -> Path:
-        """The file of officers who were warned that every agency reads plain records."""
+        """The file of officers who were warned that every agency reads unsealed records."""
         return self.of_account("told")
 
     def of_account(self, name: str) -> Path:
-        """A file in the home; where that is another account's, which lets this one use the node, in this one's own."""
+        """Return the path of a per-account file: in the home, or in this account's folder if another owns the home."""
         try:
-            others = os.geteuid() not in (0, self.own_path.stat().st_uid)
+            belongs_to_other = os.geteuid() not in (0, self.own_path.stat().st_uid)
         except OSError:
-            others = False
-        return account_folder() / f".hamkor-{name}" if others else self.own_path / name
+            belongs_to_other = False
+        return account_folder() / f".hamkor-{name}" if belongs_to_other else self.own_path / name
 
     @property
     def pasts_path(self) -> Path:
-        """Copies of moments of the past, each a folder named by its checkpoint; may be deleted."""
+        """The folder of cached past states, each named by its checkpoint. It may be deleted."""
         return self.path / "as-of"
 
     @property
     def heard_path(self) -> Path:
-        """When other nodes were last heard."""
+        """The file that records when other nodes were last heard."""
         return self.path / "heard.json"
 
     @property
     def hellos_path(self) -> Path:
-        """What other nodes said of themselves when they were last linked."""
+        """The file that records what other nodes said about themselves when they were last connected."""
         return self.path / "hellos.json"
 
     @property
     def usage_path(self) -> Path:
-        """What the links have carried this month."""
+        """The file that records this month's traffic on each link."""
         return self.path / "usage.json"
 
     @property
     def unlinked_path(self) -> Path:
-        """The agencies with whose nodes there are no links."""
+        """The file that lists the agencies whose nodes may not connect."""
         return self.path / "unlinked.json"
 
     @property
@@ -240,12 +238,12 @@ class Home:
 
     @property
     def files_path(self) -> Path:
-        """Attached files, in chunks."""
+        """The folder of attached files, stored in chunks."""
         return self.path / "files"
 
     @property
     def incoming_path(self) -> Path:
-        """A bundle on its way to the running node."""
+        """The folder in which a bundle waits to be imported by the running node."""
         return self.path / "incoming"
 
     @property
@@ -255,7 +253,7 @@ class Home:
 
     @property
     def met_path(self) -> Path:
-        """There if a stick reached the node while it was stopped."""
+        """A marker file that exists if the node synced with a stick while it was stopped."""
         return self.path / "stick-met"
 
     @property
@@ -269,13 +267,13 @@ class Home:
         return self.path / "hamkor.log"
 
     def charter(self) -> "Charter":
-        """The verified charter. Raises HomeError where there is none; FormatError or AdmissionError on a bad one."""
+        """Return the verified charter. Raises HomeError if it is missing, FormatError or AdmissionError if invalid."""
         from protocol.charter import decode_charter_file, verify_charter  # not above: `find` needs no charter
 
         return verify_charter(decode_charter_file(self.charter_file()))
 
     def charter_file(self) -> bytes:
-        """The charter file's bytes."""
+        """Return the bytes of the charter file. Raises HomeError if it is missing."""
         try:
             return read_bounded(self.charter_path, CHARTER_BYTES_MAX)
         except FileNotFoundError:
@@ -285,37 +283,37 @@ class Home:
 
 
 def peer_id(key: PublicKey) -> str:
-    """The libp2p peer id of a node's key, as text: the part after /p2p/ in its addresses."""
+    """Return the libp2p peer id of a node's key as text, which is the part after /p2p/ in its addresses."""
     import base58  # not above: few commands name a peer
 
     return base58.b58encode(b"\x00\x24\x08\x01\x12\x20" + key).decode()
 
 
 def whole_address(address: str, key: PublicKey) -> str:
-    """A dialable address of node `key`: adds the peer id if it is missing."""
+    """Return `address` with the peer id of node `key` added, unless it already has one."""
     return address if "/p2p/" in address else f"{address}/p2p/{peer_id(key)}"
 
 
 def dialable(settings: Settings, key: PublicKey) -> tuple[str, ...]:
-    """The addresses that others can dial, as far as the settings tell: no "any" interface, no port 0."""
-    named = settings.announce or settings.listen
-    useful = [address for address in named if not address.startswith(("/ip4/0.0.0.0/", "/ip6/::/"))]
-    return tuple(whole_address(address, key) for address in useful if not address.endswith("/tcp/0"))
+    """Return the addresses in the settings that others can dial, which excludes wildcard hosts and port 0."""
+    configured = settings.announce or settings.listen
+    specific = [address for address in configured if not address.startswith(("/ip4/0.0.0.0/", "/ip6/::/"))]
+    return tuple(whole_address(address, key) for address in specific if not address.endswith("/tcp/0"))
 
 
 @dataclass(frozen=True, slots=True)
 class FoundHome:
-    """Where a command's home is. of_machine: nobody named it, and it is that of the package's service."""
+    """The location of a command's home. `of_machine` means that it defaulted to that of the installed service."""
 
     path: Path
     of_machine: bool = False
 
 
 def find_home(named: Path | None, *, new: bool = False) -> FoundHome:
-    """The home that is named, else that of HAMKOR_HOME, else ~/.hamkor if it exists, else the machine's if that does.
+    """Choose the home: `named`, else HAMKOR_HOME, else ~/.hamkor if it exists, else the machine's if that exists.
 
-    new: a node is to be made there. An account that may not make the machine's node makes its own.
-    Raises LocalError where the account has no home directory, and needs one.
+    `new` means that a node is to be created there; an account that may not create the machine's node gets its own.
+    Raises LocalError if the account needs a home directory and has none.
     """
     if chosen := named or os.environ.get("HAMKOR_HOME"):
         return FoundHome(Path(chosen))
@@ -326,7 +324,7 @@ def find_home(named: Path | None, *, new: bool = False) -> FoundHome:
 
 
 def open_home(path: Path) -> Home:
-    """The home at `path`. Raises HomeError when it is none or its settings are wrong."""
+    """Open the home at `path` and read its settings. Raises HomeError if it is not a home or they are invalid."""
     try:
         text = decoded(read_bounded(path / SETTINGS, _MIB))
     except FileNotFoundError:
@@ -335,7 +333,7 @@ def open_home(path: Path) -> Home:
         raise HomeError("{path} is not a hamkor home: make one with hamkor init, or give --home", path=path) from None
     except OSError as error:
         if isinstance(error, PermissionError):
-            with suppress(OSError):  # the folders above it are closed, too
+            with suppress(OSError):  # the folders above it may be closed too
                 raise not_served(path) from None
         raise HomeError("{path} cannot be read: {strerror}", path=path / SETTINGS, strerror=error) from None
     refuse_foreign_links(path)
@@ -345,17 +343,18 @@ def open_home(path: Path) -> Home:
         values = tomllib.loads(text)
     except tomllib.TOMLDecodeError as error:
         raise HomeError("{path} is not valid TOML: {error}", path=path / SETTINGS, error=error) from None
-    around = path.resolve().parent
-    if around == Home(around.parent).pasts_path and (around.parent / SETTINGS).exists():  # none reads it unnoticed
+    parent = path.resolve().parent
+    # so that nobody reads it by mistake
+    if parent == Home(parent.parent).pasts_path and (parent.parent / SETTINGS).exists():
         raise HomeError("{path} is a copy of a node's past state; read it with: hamkor as-of", path=path)
-    home = Home(path, _settings(values, path / SETTINGS))
-    exercise = _exercise(home)
-    go_by(around / CLOCK_FILE if exercise else None)
+    home = Home(path, _parse_settings(values, path / SETTINGS))
+    exercise = _exercise_name(home)
+    go_by(parent / CLOCK_FILE if exercise else None)
     return replace(home, exercise=exercise)
 
 
-def _exercise(home: Home) -> str:
-    """The network's name if it is an exercise; else "", even if the charter is unreadable."""
+def _exercise_name(home: Home) -> str:
+    """Return the network's name if it is an exercise. Otherwise, or if the charter is unreadable, return ""."""
     try:
         file = read_bounded(home.charter_path, CHARTER_BYTES_MAX)
         if EXERCISE.encode() not in file:
@@ -368,15 +367,16 @@ def _exercise(home: Home) -> str:
 
 
 def create_home(path: Path, charter_file: bytes, settings: Settings) -> Home:
-    """Make a new home, mode 0700. Raises HomeError when there is one already or the folder cannot be made.
+    """Create a home with mode 0700. Raises HomeError if there already is one, or the folder cannot be created.
 
-    A folder that was made for it, and lets a group through, is a home for that group.
+    If the folder exists and gives a group access, the home is shared with that group.
     """
     try:
         owned_folder(path)
         settings = settings if settings.group else replace(settings, group=group_of(path))
         home = Home(path, settings)
-        if not settings.group and not any(path.iterdir()):  # a folder that was made for it, perhaps open to all
+        # an empty folder that was prepared for it may be open to all
+        if not settings.group and not any(path.iterdir()):
             path.chmod(0o700)
         if (path / SETTINGS).exists():
             raise HomeError("{path} is a hamkor home already; nothing was changed", path=path)
@@ -388,12 +388,12 @@ def create_home(path: Path, charter_file: bytes, settings: Settings) -> Home:
 
 
 def write_settings(home: Home) -> None:
-    """Write `home.settings` with the comments that explain them; replaces the file in one step, durably."""
+    """Write `home.settings` with explanatory comments, replacing the file atomically and durably."""
     values = home.settings
     text = _TEMPLATE.format(
-        listen=_toml(values.listen),
-        announce=_toml(values.announce),
-        peers=_toml(values.peers),
+        listen=_toml_list(values.listen),
+        announce=_toml_list(values.announce),
+        peers=_toml_list(values.peers),
         links=f"links = {values.links}" if values.links else "# links = 1",
         store_mib_max=values.store_mib_max,
         fetch_kib_max=values.fetch_kib_max,
@@ -406,12 +406,12 @@ def write_settings(home: Home) -> None:
 
 
 def _is_shared(home: Home) -> bool:
-    """Whether the home is open to the group of its settings, whose accounts must read those and the charter."""
+    """Return whether the home is open to the group in its settings, which must then read the settings and charter."""
     return bool(home.settings.group) and group_of(home.path) == home.settings.group
 
 
 def read_bounded(path: Path, size_max: int) -> bytes:
-    """The file's bytes. Raises OSError, and HomeError when it is larger than `size_max`."""
+    """Return a file's bytes. Raises OSError, and HomeError if it is larger than `size_max`."""
     with path.open("rb") as file:
         raw = file.read(size_max + 1)
     if len(raw) > size_max:
@@ -421,54 +421,60 @@ def read_bounded(path: Path, size_max: int) -> bytes:
     return raw
 
 
-def _toml(values: Sequence[str]) -> str:
+def _toml_list(values: Sequence[str]) -> str:
+    """Format strings as a TOML array."""
     quoted = ['"' + value.replace("\\", "\\\\").replace('"', '\\"') + '"' for value in values]
     return "[" + ", ".join(quoted) + "]"
 
 
-def _settings(values: Mapping[str, object], path: Path) -> Settings:
-    known = Settings.__dataclass_fields__
+def _parse_settings(values: Mapping[str, object], path: Path) -> Settings:
+    """Validate the values read from hamkor.toml, and return them as Settings. Raises HomeError."""
+    setting_names = Settings.__dataclass_fields__
     for name in values:
-        if name not in known:
+        if name not in setting_names:
             raise HomeError(
                 "{path}: unknown setting {name}; known are {known}",
                 path=path,
                 name=repr(name),
-                known=", ".join(sorted(known)),
+                known=", ".join(sorted(setting_names)),
             )
     default = Settings()
     return Settings(
-        listen=_texts(values, "listen", default.listen, path),
-        announce=_texts(values, "announce", default.announce, path),
-        peers=_texts(values, "peers", default.peers, path),
-        links=_number(values, "links", default.links, (0, 256), path),
-        store_mib_max=_number(values, "store_mib_max", default.store_mib_max, (0, 1 << 24), path),
-        fetch_kib_max=_number(values, "fetch_kib_max", default.fetch_kib_max, (0, 64 * 1024), path),
-        sync_interval_s=_number(values, "sync_interval_s", default.sync_interval_s, (1, 86_400), path),
-        checkpoint_s=_number(values, "checkpoint_s", default.checkpoint_s, (0, 86_400), path),
-        log_level=_word(values, "log_level", default.log_level, ("debug", "info", "warning", "error"), path),
-        group=_group(values, default.group, path),
+        listen=_address_list_setting(values, "listen", default.listen, path),
+        announce=_address_list_setting(values, "announce", default.announce, path),
+        peers=_address_list_setting(values, "peers", default.peers, path),
+        links=_number_setting(values, "links", default.links, (0, 256), path),
+        store_mib_max=_number_setting(values, "store_mib_max", default.store_mib_max, (0, 1 << 24), path),
+        fetch_kib_max=_number_setting(values, "fetch_kib_max", default.fetch_kib_max, (0, 64 * 1024), path),
+        sync_interval_s=_number_setting(values, "sync_interval_s", default.sync_interval_s, (1, 86_400), path),
+        checkpoint_s=_number_setting(values, "checkpoint_s", default.checkpoint_s, (0, 86_400), path),
+        log_level=_choice_setting(values, "log_level", default.log_level, ("debug", "info", "warning", "error"), path),
+        group=_group_setting(values, default.group, path),
     )
 
 
-def _texts(values: Mapping[str, object], name: str, default: tuple[str, ...], path: Path) -> tuple[str, ...]:
+def _address_list_setting(
+    values: Mapping[str, object], name: str, default: tuple[str, ...], path: Path
+) -> tuple[str, ...]:
+    """Return the setting `name` as a tuple of addresses. Raises HomeError if it is anything else."""
     value = values.get(name, default)
-    if not isinstance(value, (list, tuple)) or not all(isinstance(item, str) for item in value):
+    if not isinstance(value, (list, tuple)) or not all(isinstance(address, str) for address in value):
         raise HomeError(
             '{path}: {name} must be a list of addresses, such as ["/ip4/0.0.0.0/tcp/4090"]', path=path, name=name
         )
-    for item in value:
-        if not item.startswith("/") or len(item.encode()) > ADDRESS_BYTES_MAX:
+    for address in value:
+        if not address.startswith("/") or len(address.encode()) > ADDRESS_BYTES_MAX:
             raise HomeError(
                 "{path}: {name} holds {item}; an address looks like /ip4/192.0.2.7/tcp/4090",
                 path=path,
                 name=name,
-                item=repr(item[:80]),
+                item=repr(address[:80]),
             )
     return tuple(value)
 
 
-def _number(values: Mapping[str, object], name: str, default: int, bounds: tuple[int, int], path: Path) -> int:
+def _number_setting(values: Mapping[str, object], name: str, default: int, bounds: tuple[int, int], path: Path) -> int:
+    """Return the setting `name` as an integer within `bounds`. Raises HomeError if it is anything else."""
     value = values.get(name, default)
     if type(value) is not int or not bounds[0] <= value <= bounds[1]:
         raise HomeError(
@@ -481,16 +487,17 @@ def _number(values: Mapping[str, object], name: str, default: int, bounds: tuple
     return value
 
 
-def _word(values: Mapping[str, object], name: str, default: str, allowed: tuple[str, ...], path: Path) -> str:
-    found = values.get(name, default)
-    if not isinstance(found, str) or found not in allowed:
+def _choice_setting(values: Mapping[str, object], name: str, default: str, allowed: tuple[str, ...], path: Path) -> str:
+    """Return the setting `name`, which must be one of `allowed`. Raises HomeError otherwise."""
+    choice = values.get(name, default)
+    if not isinstance(choice, str) or choice not in allowed:
         raise HomeError("{path}: {name} must be one of {allowed}", path=path, name=name, allowed=", ".join(allowed))
-    return found
+    return choice
 
 
 @contextmanager
 def socket_address(path: Path) -> Iterator[str]:
-    """An address for binding or connecting to `path`, however long. Raises OSError if its folder is missing."""
+    """Yield an address for the Unix socket at `path`, even if the path is too long for one. Raises OSError."""
     if len(os.fsencode(path)) <= SOCKET_PATH_BYTES_MAX:
         yield str(path)
         return
@@ -501,20 +508,21 @@ def socket_address(path: Path) -> Iterator[str]:
         os.close(folder)
 
 
-def _group(values: Mapping[str, object], default: str, path: Path) -> str:
-    found = values.get("group", default)
-    if not isinstance(found, str) or (found and _GROUP.fullmatch(found) is None):
+def _group_setting(values: Mapping[str, object], default: str, path: Path) -> str:
+    """Return the `group` setting. Raises HomeError if it is not a valid group name."""
+    group = values.get("group", default)
+    if not isinstance(group, str) or (group and _GROUP.fullmatch(group) is None):
         raise HomeError("{path}: group must be the name of a group of this machine", path=path)
-    return found
+    return group
 
 
 def is_closed(home: Home) -> bool:
-    """Whether this account may ask the node, and is let through its folder, and does not see the files in it."""
+    """Return whether this account can enter the home to reach the node, but cannot list its files."""
     return home.path.is_dir() and not os.access(home.path, os.R_OK, effective_ids=True)
 
 
 def is_alive(home: Home) -> bool:
-    """Whether a daemon listens in this home."""
+    """Return whether a daemon is listening in this home."""
     with suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as stream:
         stream.settimeout(CONNECT_WAIT_S)
         with socket_address(home.socket_path) as address:

@@ -18,24 +18,24 @@ from node.home.layout import Home
 
 
 def is_gone(home: Home) -> bool:
-    """Whether there is no store in a home that once had one, or nothing in its file."""
+    """Return whether the home's store file is missing or empty."""
     file = home.store_path / "data.mdb"
     return not file.is_file() or not file.stat().st_size
 
 
 def is_awaited(home: Home) -> bool:
-    """Whether the store was recreated and is not yet known to be complete."""
-    return _sign(home).exists()
+    """Return whether the store was recreated and is not yet known to be complete."""
+    return _marker_path(home).exists()
 
 
 def load_or_renew(home: Home, storage: Storage) -> Ledger:
-    """The ledger in a home's store; a new one where that is empty."""
+    """Load the ledger from a home's store. If the store is empty, start a new ledger that peers will refill."""
     with storage.read() as view:
         is_empty = view.get("meta", b"format") is None
     if is_empty:
         forget_index(home)
     if is_empty and not is_awaited(home):
-        create_file(_sign(home), b"")
+        create_file(_marker_path(home), b"")
     if not is_empty:
         measure_anew(storage)
     ledger = create(storage, home.charter_file()) if is_empty else load(storage)
@@ -44,7 +44,7 @@ def load_or_renew(home: Home, storage: Storage) -> Ledger:
 
 
 def renew(home: Home) -> bool:
-    """Recreate a home's store if it is gone; True if it was."""
+    """Recreate a home's store if it is missing, and return whether it was."""
     if not is_gone(home):
         return False
     with closing(home.open_store()) as storage:
@@ -65,13 +65,13 @@ def forget_index(home: Home) -> None:
 
 def complete(home: Home) -> None:
     """Mark the refilled store as complete. Raises OSError."""
-    _sign(home).unlink(missing_ok=True)
+    _marker_path(home).unlink(missing_ok=True)
 
 
 def known_before(home: Home, given: frozenset[PublicKey]) -> frozenset[PublicKey]:
-    """The nodes that may link while nothing certifies them here; given: those of the settings."""
+    """Return the nodes that may connect while the store is refilled: those in `given`, and those heard before."""
     return given | load_heard(home).keys()
 
 
-def _sign(home: Home) -> Path:
+def _marker_path(home: Home) -> Path:
     return home.store_path / "awaited"

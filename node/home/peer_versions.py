@@ -1,6 +1,6 @@
-"""What each node said of itself when it was last linked. Kept in the home, so that a restart does not forget.
+"""Saves in the home what each node said about itself when it was last connected.
 
-A node's log cannot say that it went back to version 0.1, which writes no `version` entry, nor that its disk is full.
+A node's log cannot say that its disk is full, or that it went back to version 0.1, which writes no `version` entry.
 """
 
 import json
@@ -18,14 +18,14 @@ from protocol.version import Version, version_of
 
 @dataclass(frozen=True, slots=True)
 class LastHello:
-    """said: on the link. logged: what the node's log stated then; once that states another, the log is newer."""
+    """A node's last hello (`said`), and the version in its log at that time. A later change in the log overrides it."""
 
     said: Version
     logged: Version
 
 
 def programs(ledger: Ledger, hellos: Mapping[PublicKey, LastHello]) -> dict[PublicKey, Version]:
-    """What each certified node runs, by its log or its last hello, whichever is newer."""
+    """Return the version that each certified node runs, from its log or its last hello, whichever is newer."""
     return {
         key: hellos[key].said if key in hellos and hellos[key].logged == logged else logged
         for key, logged in versions(ledger).items()
@@ -33,15 +33,15 @@ def programs(ledger: Ledger, hellos: Mapping[PublicKey, LastHello]) -> dict[Publ
 
 
 def load_hellos(home: Home) -> dict[PublicKey, LastHello]:
-    """Empty where none were kept, or they cannot be read: then the logs alone tell."""
+    """Return the saved hellos. A missing or unreadable file gives none, and then only the logs are used."""
     try:
-        kept = json.loads(home.hellos_path.read_text(encoding="utf-8"))
-        return {PublicKey(bytes.fromhex(key)): LastHello(*map(version_of, pair)) for key, pair in kept.items()}
+        saved = json.loads(home.hellos_path.read_text(encoding="utf-8"))
+        return {PublicKey(bytes.fromhex(key)): LastHello(*map(version_of, pair)) for key, pair in saved.items()}
     except (OSError, ValueError, AttributeError, TypeError, FormatError):
         return {}
 
 
 def save_hellos(home: Home, hellos: Mapping[PublicKey, LastHello]) -> None:
-    """Keep them. Raises OSError."""
-    text = json.dumps({key.hex(): [one.said.value(), one.logged.value()] for key, one in sorted(hellos.items())})
+    """Save the hellos in the home. Raises OSError."""
+    text = json.dumps({key.hex(): [hello.said.value(), hello.logged.value()] for key, hello in sorted(hellos.items())})
     replace_file(home.hellos_path, (text + "\n").encode())

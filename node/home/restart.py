@@ -23,32 +23,32 @@ from node.text.i18n import _
 if TYPE_CHECKING:
     from node.home.layout import Home
 
-UNREADABLE: Final = "unreadable"  # a file in the store: `store_repair.py` is to look at it
+UNREADABLE: Final = "unreadable"  # a marker file in the store's folder, which asks `store_repair.py` to repair it
 SIGNALS: Final = (signal.SIGBUS, signal.SIGABRT)
-_TIMES: Final = "HAMKOR_BEGUN_AGAIN"  # how often, and when first, seconds since 1970
-_TIMES_MAX: Final = 5  # within an hour: then something else is wrong
+_RESTARTS_VARIABLE: Final = "HAMKOR_BEGUN_AGAIN"  # holds the count, and the time of the first in seconds since 1970
+_RESTARTS_MAX: Final = 5  # within an hour; more means that something else is wrong
 _HOUR_S: Final = 3600
 _Handler: Final = ctypes.CFUNCTYPE(None, ctypes.c_int)
 _installed: list[Callable[[], None]] = []
-_kept: list[object] = []  # what C calls must not go away
+_c_handlers: list[object] = []  # keeps the callback alive while C may call it
 
 
 def mark_unreadable(path: Path) -> None:
-    """Have the store in a folder mended before it is opened again. Safe where nearly nothing is. Raises OSError."""
+    """Mark the store in a folder for repair before it is next opened. Safe in a signal handler. Raises OSError."""
     os.close(os.open(path / UNREADABLE, os.O_WRONLY | os.O_CREAT | os.O_CLOEXEC, 0o600))
 
 
 def begin_again_where_unreadable(home: "Home", secret: bytes, options: Sequence[str]) -> None:
     """Make this process restart if the store turns out to be unreadable.
 
-    secret: the passphrase of the node's key, empty where it has none; options: those of `hamkor run`.
+    `secret` is the passphrase of the node's key, or empty if it has none. `options` are those of `hamkor run`.
     """
-    _installed[:] = [lambda: _begin_again(home, secret, options)]
-    _catch()
+    _installed[:] = [lambda: _restart_node(home, secret, options)]
+    _install_signal_handlers()
 
 
 def end_where_unreadable(store: Callable[[], Path | None]) -> None:
-    """Make a command exit with advice if its store is unreadable. store: gives the store's folder, if any."""
+    """Make a command exit with advice if its store is unreadable. `store` returns the store's folder, if any."""
 
     def end() -> None:
         path = store()
@@ -62,33 +62,34 @@ def end_where_unreadable(store: Callable[[], Path | None]) -> None:
         os._exit(StorageError.exit_code)
 
     _installed[:] = [end]
-    _catch()
+    _install_signal_handlers()
 
 
-def _catch() -> None:
-    _kept[:] = [_Handler(lambda _number: begin_again())]
+def _install_signal_handlers() -> None:
+    _c_handlers[:] = [_Handler(lambda _number: begin_again())]
     for number in SIGNALS:
-        ctypes.CDLL(None).signal(int(number), _kept[0])
+        ctypes.CDLL(None).signal(int(number), _c_handlers[0])
 
 
 def begin_again() -> None:
-    """Do it; returns where it cannot be done, or was done too often."""
+    """Run the installed restart or exit action. If that is impossible, restore the default signal handling."""
     for begin in _installed:
         begin()
     for number in SIGNALS:
         signal.signal(number, signal.SIG_DFL)
 
 
-def _begin_again(home: "Home", secret: bytes, options: Sequence[str]) -> None:
+def _restart_node(home: "Home", secret: bytes, options: Sequence[str]) -> None:
+    """Log the failure, mark the store for repair, and re-execute `hamkor run` unless that was done too often."""
     now_s = wall_ms() // 1000
-    times, since_s = (int(part) for part in os.environ.get(_TIMES, f"0 {now_s}").split())
-    times, since_s = (0, now_s) if now_s - since_s > _HOUR_S else (times, since_s)
-    again = times < _TIMES_MAX
+    restarts, since_s = (int(part) for part in os.environ.get(_RESTARTS_VARIABLE, f"0 {now_s}").split())
+    restarts, since_s = (0, now_s) if now_s - since_s > _HOUR_S else (restarts, since_s)
+    will_restart = restarts < _RESTARTS_MAX
     line = {
         "time": time.strftime("%Y-%m-%dT%H:%M:%S%z"),
         "level": "error",
         "event": "the disk does not give back a part of the store",
-        "begins_again": again,
+        "begins_again": will_restart,
     }
     with suppress(OSError):
         file = os.open(home.log_path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o600)
@@ -96,16 +97,16 @@ def _begin_again(home: "Home", secret: bytes, options: Sequence[str]) -> None:
         os.close(file)
     with suppress(OSError):
         mark_unreadable(home.store_path)
-    if not again:
+    if not will_restart:
         return
-    os.environ[_TIMES] = f"{times + 1} {since_s}"
-    words = ["--home", str(home.path.resolve()), "run", *options]
+    os.environ[_RESTARTS_VARIABLE] = f"{restarts + 1} {since_s}"
+    arguments = ["--home", str(home.path.resolve()), "run", *options]
     if secret:
         reading, writing = os.pipe()
         os.set_inheritable(reading, True)  # noqa: FBT003  # it takes no name
         os.write(writing, secret + b"\n")
         os.close(writing)
-        words += ["--passphrase-fd", str(reading)]
-    command, environment = python("node.cli", *words)
+        arguments += ["--passphrase-fd", str(reading)]
+    command, environment = python("node.cli", *arguments)
     signal.pthread_sigmask(signal.SIG_UNBLOCK, SIGNALS)
     os.execve(command[0], command, environment)  # noqa: S606  # this very program

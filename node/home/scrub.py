@@ -13,35 +13,37 @@ from node.home.store_repair import PUT_ASIDE
 
 
 def scrub(home: Home, ledger: Ledger, files_go: Callable[[set[bytes]], object] = lambda _: None) -> bool:
-    """Wipe erased texts; True if none are left. The search index follows by itself. Raises StorageError.
+    """Wipe erased texts from the disk, and return True if none are left. Raises StorageError.
 
-    files_go: called with the lists of the files that are about to be deleted.
+    `files_go` is called with the list hashes of the files that are about to be deleted. The search index follows by
+    itself.
     """
 
-    def drop(gone: set[bytes], kept: set[bytes]) -> None:
-        files_go(gone)
+    def drop(erased: set[bytes], remaining: set[bytes]) -> None:
+        files_go(erased)
         store = FileStore(home.files_path)
-        store.drop(gone, kept)
-        store.forget_steps([file for file in gone if not store.is_pinned(file)])  # no offer outlasts a plain erasure
+        store.drop(erased, remaining)
+        # an unsealed erasure also ends any offer
+        store.forget_steps([file for file in erased if not store.is_pinned(file)])
         drop_copies(home)
 
     return ledger.scrub(drop)
 
 
 def drop_sealed_files(home: Home, ledger: Ledger, files: Sequence[bytes]) -> None:
-    """Delete the files of these lists, which steps attached that were sealed and are erased. Cost: 1 us an entry."""
+    """Delete these files, which erased sealed steps had attached, unless another step does. Costs 1 us an entry."""
     if files:
         store = FileStore(home.files_path)
-        kept = store.steps().keys() - set(erased_files(store, ledger))
-        gone = set(files) - kept
-        for list_hash in gone:
+        still_attached = store.steps().keys() - set(erased_files(store, ledger))
+        to_delete = set(files) - still_attached
+        for list_hash in to_delete:
             store.unpin(list_hash)
-        store.drop(gone, ledger.attached() | kept)
-        store.forget_steps(gone)
+        store.drop(to_delete, ledger.attached() | still_attached)
+        store.forget_steps(to_delete)
 
 
 def erased_files(store: FileStore, ledger: Ledger) -> list[bytes]:
-    """The sealed files whose noted steps are all erased. Raises StorageError."""
+    """Return the sealed files whose recorded steps are all erased. Raises StorageError."""
     with ledger.storage.read() as view:
         return [file for file, steps in store.steps().items() if all(is_erased(view, step) for step in steps)]
 
@@ -53,9 +55,9 @@ def drop_copies(home: Home) -> None:
     """
     try:
         (home.store_path / PUT_ASIDE).unlink(missing_ok=True)
-        home.intake_path.unlink(missing_ok=True)  # where `hamkor stick` was killed
-        for copy in [path for path in home.pasts_path.glob("*") if path.is_dir()]:  # those that are not whole yet, too
-            with suppress(FileNotFoundError):  # somebody else deletes it, too
+        home.intake_path.unlink(missing_ok=True)  # left if `hamkor stick` was killed
+        for copy in [path for path in home.pasts_path.glob("*") if path.is_dir()]:  # including incomplete ones
+            with suppress(FileNotFoundError):  # another process may be deleting it too
                 rmtree(copy)
     except OSError as error:
         raise StorageError(

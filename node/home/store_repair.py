@@ -26,31 +26,32 @@ from node.home.restart import UNREADABLE
 from protocol.codec import pack
 
 PUT_ASIDE: Final = "data.mdb.unreadable"  # in the folder of the store
-_PART: Final = 1 << 20
-_AT_ONCE: Final = 1000  # pairs of a table, each up to some 10 KB
-_IDS_AT_ONCE: Final = 50_000
-_IN_PART: Final = frozenset({"blocks", "rows-new", "forks", "branches"})  # of which a part is worth having
-_PAGE: Final = 4096  # what a disk fails to read at the least
+_COPY_BYTES: Final = 1 << 20
+_PAIRS_PER_BATCH: Final = 1000  # each pair takes up to about 10 KB
+_IDS_PER_BATCH: Final = 50_000
+_USEFUL_IF_PARTIAL: Final = frozenset({"blocks", "rows-new", "forks", "branches"})  # tables
+_PAGE: Final = 4096  # the smallest unit that a disk fails to read
 _META: Final = Struct("=16xII16xI92xQQ")  # of LMDB's first two pages: magic, version, page size, last page, transaction
 _MAGIC: Final = 0xBEEFC0DE
 
 
 def mend(path: Path) -> Literal["", "mended", "lost"]:
-    """Mend the store in a folder, if it is marked; "lost": too little could be read, and it is put aside.
+    """Repair the store in a folder if it is marked as unreadable. Return "mended", "lost", or "" if not marked.
 
-    Needs as much room as the store takes. Raises StorageError, and HomeError when another process has the store.
+    "lost" means that too little could be read, and that the file was set aside. The repair needs as much free space as
+    the store takes. Raises StorageError, and HomeError if another process has the store open.
     """
     if not (path / UNREADABLE).exists():
         return ""
     with owned(path):
         folder = path / "mending"
-        rmtree(folder, ignore_errors=True)  # of one that was interrupted
+        rmtree(folder, ignore_errors=True)  # left by an interrupted repair
         try:
             owned_folder(folder / "old")
             _copy_readable(path / "data.mdb", folder / "old" / "data.mdb")
-            whole = _rescue(folder / "old", folder / "new")
-            (path / "lock.mdb").unlink(missing_ok=True)  # it says how far its data file has come
-            if whole:
+            is_rescued = _rescue(folder / "old", folder / "new")
+            (path / "lock.mdb").unlink(missing_ok=True)  # it records the state of the old data file
+            if is_rescued:
                 (folder / "new" / "data.mdb").replace(path / "data.mdb")
             else:
                 (path / "data.mdb").replace(path / PUT_ASIDE)
@@ -64,36 +65,37 @@ def mend(path: Path) -> Literal["", "mended", "lost"]:
             ) from None
         finally:
             rmtree(folder, ignore_errors=True)
-    return "mended" if whole else "lost"
+    return "mended" if is_rescued else "lost"
 
 
 def _copy_readable(source: Path, target: Path) -> None:
-    """Copy LMDB's file, with zeros for what cannot be read, and as long as it should be."""
+    """Copy LMDB's file with zeros in place of unreadable parts, and extend the copy to its expected length."""
     with source.open("rb") as file, target.open("wb") as out:
         size = os.fstat(file.fileno()).st_size
-        for at in range(0, size, _PART):
-            out.write(b"".join(_read(file.fileno(), at, min(_PART, size - at))))
+        for offset in range(0, size, _COPY_BYTES):
+            out.write(b"".join(_read_or_zeros(file.fileno(), offset, min(_COPY_BYTES, size - offset))))
         out.flush()
-        out.truncate(max(size, _size_bytes(target)))
+        out.truncate(max(size, _expected_size(target)))
 
 
-def _read(file: int, at: int, size: int) -> Iterator[bytes]:
+def _read_or_zeros(file: int, offset: int, size: int) -> Iterator[bytes]:
+    """Yield `size` bytes of a file from `offset`, with zeros in place of each unreadable page."""
     try:
-        yield os.pread(file, size, at).ljust(size, b"\x00")
+        yield os.pread(file, size, offset).ljust(size, b"\x00")
     except OSError:
         if size <= _PAGE:
             yield bytes(size)
             return
-        for start in range(at, at + size, _PAGE):
-            yield from _read(file, start, min(_PAGE, at + size - start))
+        for start in range(offset, offset + size, _PAGE):
+            yield from _read_or_zeros(file, start, min(_PAGE, offset + size - start))
 
 
-def _size_bytes(path: Path) -> int:
-    """How long the file should be, as its first pages say."""
+def _expected_size(path: Path) -> int:
+    """Return the length that an LMDB file should have according to its first two pages."""
     sizes = [0]
     with path.open("rb") as file:
-        for at in (0, _PAGE):
-            raw = os.pread(file.fileno(), _META.size, at)
+        for offset in (0, _PAGE):
+            raw = os.pread(file.fileno(), _META.size, offset)
             if len(raw) == _META.size:
                 magic, _version, page, last, _transaction = _META.unpack(raw)
                 sizes += [(last + 1) * page] if magic == _MAGIC else []
@@ -101,18 +103,23 @@ def _size_bytes(path: Path) -> int:
 
 
 def _rescue(old: Path, new: Path) -> bool:
-    """Write what can be read into a new store. Each step is a process: LMDB ends one that meets a page of zeros."""
+    """Copy what is readable into a new store, and return whether that is enough to use.
+
+    Each step runs in a child process, because LMDB kills a process that meets a page of zeros.
+    """
     for name in KEPT_NAMES:
-        if not _in_a_child(partial(_take, old, new, name, _AT_ONCE)):
-            if name not in _IN_PART:
+        if not _succeeds_in_child(partial(_copy_table, old, new, name, _PAIRS_PER_BATCH)):
+            if name not in _USEFUL_IF_PARTIAL:
                 return False
-            _in_a_child(partial(_take, old, new, name, 1))  # up to the page that is gone, and then back to it
-            _in_a_child(partial(_take, old, new, name, 1, backwards=True))
-    return _in_a_child(partial(_join, new))
+            _succeeds_in_child(
+                partial(_copy_table, old, new, name, 1)
+            )  # forwards to the lost page, then backwards to it
+            _succeeds_in_child(partial(_copy_table, old, new, name, 1, backwards=True))
+    return _succeeds_in_child(partial(_rebuild_ids_and_gaps, new))
 
 
-def _in_a_child(step: Callable[[], None]) -> bool:
-    """Whether a step ends well in a process of its own."""
+def _succeeds_in_child(step: Callable[[], None]) -> bool:
+    """Run `step` in a forked process, and return whether it succeeded."""
     child = os.fork()
     if child:
         return os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) == 0
@@ -127,34 +134,38 @@ def _in_a_child(step: Callable[[], None]) -> bool:
         os._exit(status)
 
 
-def _take(old: Path, new: Path, name: str, at_once: int, *, backwards: bool = False) -> None:
+def _copy_table(old: Path, new: Path, name: str, at_once: int, *, backwards: bool = False) -> None:
+    """Copy one table from the old store to the new one, `at_once` pairs per transaction."""
     with closing(open_lmdb(old, readonly=True)) as source, closing(open_lmdb(new)) as target, source.read() as view:
         target.take_from(view, name, at_once, backwards=backwards)
 
 
-def _join(new: Path) -> None:
-    """Make table ids from the rows, and a damaged block of each stretch of rows that is not here."""
+def _rebuild_ids_and_gaps(new: Path) -> None:
+    """Rebuild the table of ids from the rows, and mark each run of missing rows as a damaged block.
+
+    Raises StorageError if fewer than half of the rows remain, or if the acts cannot be loaded.
+    """
     with closing(open_lmdb(new)) as storage:
         with storage.read() as view:
             logs = [decode_log(key, raw) for key, raw in view.scan("logs")]
             rows = Undamaged(view)
-            gaps, ids, found = [], [], 0
+            gaps, ids, row_count = [], [], 0
             for log in sorted(logs, key=lambda log: log.number):
-                due = 0
+                next_seq = 0
                 for place, value in rows.scan("rows", PLACE.pack(log.number, 0), PLACE.pack(log.number, log.held)):
                     seq = PLACE.unpack(place)[1]
-                    if seq > due and not rows.has_lost(PLACE.pack(log.number, due)):
-                        gaps.append((log.number, due, seq))
+                    if seq > next_seq and not rows.has_lost(PLACE.pack(log.number, next_seq)):
+                        gaps.append((log.number, next_seq, seq))
                     ids.append((value[:32], place))
-                    due, found = seq + 1, found + 1
-                if due < log.held and not rows.has_lost(PLACE.pack(log.number, due)):
-                    gaps.append((log.number, due, log.held))
-        if 2 * found < sum(log.held for log in logs):
+                    next_seq, row_count = seq + 1, row_count + 1
+                if next_seq < log.held and not rows.has_lost(PLACE.pack(log.number, next_seq)):
+                    gaps.append((log.number, next_seq, log.held))
+        if 2 * row_count < sum(log.held for log in logs):
             raise StorageError("too little of the store in {path} can be read", path=new)
-        for start in range(0, len(ids), _IDS_AT_ONCE):
+        for start in range(0, len(ids), _IDS_PER_BATCH):
             with storage.write() as txn:
-                txn.put_many("ids", ids[start : start + _IDS_AT_ONCE])
+                txn.put_many("ids", ids[start : start + _IDS_PER_BATCH])
         with storage.write() as txn:
             for number, first, end in gaps:
                 txn.put("blocks", PLACE.pack(number, first), pack([PLACE.pack(number, end - 1), b""]))
-        load(storage)  # without its acts nobody knows what counts
+        load(storage)  # without its acts, no entry can be judged

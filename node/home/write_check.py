@@ -6,26 +6,29 @@ from typing import Final
 
 from node.text.i18n import noted
 
-ROOM_MIN: Final = 1024 * 1024  # bytes without which neither an entry nor the mark of its key is surely written
+ROOM_MIN: Final = 1024 * 1024  # the free bytes needed to be sure of writing an entry and the mark of its key
 _READ_ONLY: Final = noted("the disk of this home can only be read: nothing can be written here")
 _FULL: Final = noted("the disk of this home is full: nothing can be written here until there is room on it")
 
 
 def why_closed(folder: Path) -> str:
-    """Why nothing can be written into a home now, or "". Cost: one call of the system."""
+    """Return why nothing can be written in a folder now, or "" if it is writable. Usually costs one system call."""
     try:
         disk = os.statvfs(folder)
     except OSError:
-        return ""  # whoever opens it is told
+        return ""  # the error is reported when the home is opened
     if disk.f_flag & os.ST_RDONLY:
         return _READ_ONLY
     if not disk.f_blocks or disk.f_bavail * disk.f_frsize >= ROOM_MIN:
         return ""
-    return "" if _has_room(folder) else _FULL
+    return "" if _can_allocate(folder) else _FULL
 
 
-def _has_room(folder: Path) -> bool:
-    """Whether the room can be had all the same: some is kept for root. The file system alone knows how much."""
+def _can_allocate(folder: Path) -> bool:
+    """Return whether ROOM_MIN bytes can be allocated after all.
+
+    Only the file system knows what it reserves for root.
+    """
     try:
         file = os.open(folder, os.O_TMPFILE | os.O_WRONLY, 0o600)
     except OSError:
@@ -40,5 +43,5 @@ def _has_room(folder: Path) -> bool:
 
 
 def is_read_only(folder: Path) -> bool:
-    """Whether a folder is on a disk that can only be read."""
+    """Return whether a folder is on a read-only file system."""
     return why_closed(folder) == _READ_ONLY

@@ -54,8 +54,8 @@ def write_deb(folder: Path, out: Path, version: str, machine: str) -> Path:
         size_kib = sum(-(-file.stat().st_size // 1024) for file in files)
         (root / "DEBIAN/control").write_text(control(version, machine, size_kib), "utf-8")
         (root / "DEBIAN/md5sums").write_text("".join(_sum_line(file, root) for file in files), "utf-8")
-        for one in (root, *filter(Path.is_dir, root.rglob("*"))):
-            one.chmod(0o755)
+        for directory in (root, *filter(Path.is_dir, root.rglob("*"))):
+            directory.chmod(0o755)
         for name in ("control", "md5sums"):
             (root / "DEBIAN" / name).chmod(0o644)
         subprocess.run(["dpkg-deb", "--root-owner-group", "--build", root, path], check=True, stdout=subprocess.DEVNULL)

@@ -83,10 +83,10 @@ def uninstall(prefix: Path) -> None:
 
 def path_advice(prefix: Path) -> str:
     """Return what the user must do so that typing `hamkor` runs this installation, or "" if it does already."""
-    found, command = which("hamkor"), prefix / _COMMAND
-    if found is not None and Path(found).resolve() == command.resolve():
+    on_path, command = which("hamkor"), prefix / _COMMAND
+    if on_path is not None and Path(on_path).resolve() == command.resolve():
         return ""
-    problem = f"{command.parent} is not on your PATH" if found is None else f"{found} comes first on your PATH"
+    problem = f"{command.parent} is not on your PATH" if on_path is None else f"{on_path} comes first on your PATH"
     return f'{problem}. Run this, and add it to ~/.profile:\n  export PATH="{command.parent}:$PATH"\n'
 
 

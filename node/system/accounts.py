@@ -8,12 +8,12 @@ from typing import Final
 
 from keys.errors import HomeError, LocalError
 
-HOME: Final = Path("/var/lib/hamkor")  # of the node that the package's service runs
-_LETS_THROUGH: Final = 0o710  # the mode of a folder that is open to a group, and not to be listed by it
+HOME: Final = Path("/var/lib/hamkor")  # the home of the node that the package's service runs
+_GROUP_TRAVERSE_MODE: Final = 0o710  # a folder that its group may enter but not list
 
 
 def account_folder() -> Path:
-    """This account's home directory. Raises LocalError if it has none, as in many containers."""
+    """Return this account's home directory. Raises LocalError if it has none, as in many containers."""
     try:
         return Path.home()
     except RuntimeError:
@@ -23,17 +23,17 @@ def account_folder() -> Path:
 
 
 def own_home() -> Path:
-    """Where this account keeps a node of its own. Raises LocalError if it has no home directory."""
+    """Return where this account keeps a node of its own. Raises LocalError if it has no home directory."""
     return account_folder() / ".hamkor"
 
 
 def machine_home() -> Path | None:
-    """The home of the package's service, with or without a node in it; None where the machine has none."""
+    """Return the home folder of the package's service, even if it has no node yet, or None if it does not exist."""
     return HOME if HOME.is_dir() else None
 
 
 def is_machine_home(path: Path) -> bool:
-    """Whether this is that home, under whatever name."""
+    """Return whether `path` is the home of the package's service, under any name."""
     try:
         return path.samefile(HOME)
     except OSError:
@@ -41,7 +41,7 @@ def is_machine_home(path: Path) -> bool:
 
 
 def has_own_home() -> bool:
-    """Whether `own_home` exists. A link to a disk that is not mounted does."""
+    """Return whether `own_home` exists. A link to a disk that is not mounted counts as existing."""
     try:
         return os.path.lexists(own_home())
     except LocalError:
@@ -49,7 +49,7 @@ def has_own_home() -> bool:
 
 
 def account_name(uid: int) -> str:
-    """The name of an account at this machine, its number where it has none."""
+    """Return the name of a local account, or "uid N" if it has none."""
     try:
         return pwd.getpwuid(uid).pw_name
     except KeyError:
@@ -57,16 +57,16 @@ def account_name(uid: int) -> str:
 
 
 def group_of(path: Path) -> str:
-    """The group that a folder lets through, or "". Raises OSError."""
-    found = path.stat()
+    """Return the group that may enter a folder without listing it, or "" if there is none. Raises OSError."""
+    folder_stat = path.stat()
     try:
-        return grp.getgrgid(found.st_gid).gr_name if found.st_mode & 0o777 == _LETS_THROUGH else ""
+        return grp.getgrgid(folder_stat.st_gid).gr_name if folder_stat.st_mode & 0o777 == _GROUP_TRAVERSE_MODE else ""
     except KeyError:
         return ""
 
 
 def not_served(path: Path) -> HomeError:
-    """The error for an account without access to a home; it says whom to ask. Raises OSError."""
+    """Return the error for an account without access to a home, which says whom to ask. Raises OSError."""
     owner, group = account_name(path.stat().st_uid), group_of(path)
     if not group:
         return HomeError("the node in {path} is for the account {owner} alone", path=path, owner=owner)

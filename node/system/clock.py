@@ -1,4 +1,4 @@
-"""The only place that reads a clock. Also has the waits between retries.
+"""The only module that reads a clock. It also defines the waits between retries.
 
 The nodes of an exercise use a clock that the instructor sets, in a file beside their homes (`set_clock`). It dates
 everything written and shown. Timers always use this machine's time.
@@ -22,19 +22,19 @@ CLOCK_FILE: Final = "clock"  # beside the homes of an exercise's nodes
 
 @dataclass(frozen=True, slots=True)
 class Pace:
-    """A clock that showed `shown_ms` at machine time `real_ms`, and runs `speed` times as fast; 0: stopped."""
+    """A clock that showed `shown_ms` at machine time `real_ms`, and runs `speed` times as fast (0 is stopped)."""
 
     real_ms: int
     shown_ms: int
     speed: float = 1.0
 
     def at(self, real_ms: int) -> int:
-        """The time that it shows at machine time `real_ms`."""
+        """Return the time that this clock shows at machine time `real_ms`."""
         return self.shown_ms + int(max(0, real_ms - self.real_ms) * self.speed)
 
 
-class _Chosen:
-    """The clock of this process: the machine's, or that of a file, read again whenever it was written."""
+class _ExerciseClock:
+    """The clock file that this process follows, if any, and its last content. It is reread when it changes."""
 
     path: Path | None = None
     version: tuple[int, int] | None = None  # of the file that was read last
@@ -42,9 +42,9 @@ class _Chosen:
 
 
 def go_by(path: Path | None) -> None:
-    """Go by the clock in a file from now on; None: by the machine's."""
-    if path != _Chosen.path:
-        _Chosen.path, _Chosen.version, _Chosen.pace = path, None, None
+    """Follow the exercise clock in the file `path` from now on, or the machine's clock if `path` is None."""
+    if path != _ExerciseClock.path:
+        _ExerciseClock.path, _ExerciseClock.version, _ExerciseClock.pace = path, None, None
 
 
 def set_clock(path: Path, pace: Pace) -> None:
@@ -53,40 +53,43 @@ def set_clock(path: Path, pace: Pace) -> None:
 
 
 def now() -> "Now":
-    """Both clocks at this moment."""
+    """Return the current monotonic and wall-clock time."""
     from node.engine.events import Now  # not above: the client reads the time, and needs no engine
 
     return Now(mono_ns=time.monotonic_ns(), wall_ms=wall_ms())
 
 
 def mono_ns() -> int:
-    """The clock for waiting, without loading the engine as `now` does."""
+    """Return the monotonic time in nanoseconds. Unlike `now`, this does not import the engine."""
     return time.monotonic_ns()
 
 
 def wall_ms() -> int:
-    """Milliseconds since the Unix epoch, for dates in entries and on screen."""
+    """Return the milliseconds since the Unix epoch, by the exercise clock if one is set. Used for all dates."""
     real_ms = machine_ms()
-    pace = None if _Chosen.path is None else _pace(_Chosen.path)
+    pace = None if _ExerciseClock.path is None else _read_pace(_ExerciseClock.path)
     return real_ms if pace is None else pace.at(real_ms)
 
 
 def machine_ms() -> int:
-    """The same by this machine's clock, whatever clock is gone by."""
+    """Return the milliseconds since the Unix epoch by this machine's clock, even during an exercise."""
     return time.time_ns() // 1_000_000
 
 
-def _pace(path: Path) -> Pace | None:
-    """The clock in the file. One that cannot be read now leaves it as it was read last."""
+def _read_pace(path: Path) -> Pace | None:
+    """Return the clock in the file, or the last one read if the file is unreadable now."""
     with suppress(OSError, ValueError, TypeError):
-        found = path.stat()
-        version = found.st_mtime_ns, found.st_ino  # two settings within one tick of the clock differ in their inodes
-        if version != _Chosen.version:
-            _Chosen.pace = Pace(**json.loads(path.read_bytes()))
-            _Chosen.version = version
-    return _Chosen.pace
+        file_stat = path.stat()
+        version = (
+            file_stat.st_mtime_ns,
+            file_stat.st_ino,
+        )  # two settings within one tick of the clock differ in their inodes
+        if version != _ExerciseClock.version:
+            _ExerciseClock.pace = Pace(**json.loads(path.read_bytes()))
+            _ExerciseClock.version = version
+    return _ExerciseClock.pace
 
 
 def retry_wait_s(failures: int) -> int:
-    """The seconds to wait before the next try, after this many failures."""
+    """Return the seconds to wait before the next attempt, after this many failures."""
     return RETRY_WAIT_S[min(failures, len(RETRY_WAIT_S) - 1)]

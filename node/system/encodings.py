@@ -1,21 +1,23 @@
-"""Text as people and their programs save it: with a byte order mark, as UTF-16 from Notepad, in Windows' Cyrillic."""
+"""Detects the encodings in which people save text: UTF-8, UTF-16 from Notepad, and Windows' Cyrillic code page."""
 
 import codecs
 import re
 from collections.abc import Iterable
 from typing import Final
 
-_MARKS: Final = (  # the longer first: UTF-32 begins as UTF-16 does
+_MARKS: Final = (  # longer marks first, because UTF-32 begins like UTF-16
     (codecs.BOM_UTF8, "utf-8-sig"),
     (codecs.BOM_UTF32_LE, "utf-32"),
     (codecs.BOM_UTF32_BE, "utf-32"),
     (codecs.BOM_UTF16_LE, "utf-16"),
     (codecs.BOM_UTF16_BE, "utf-16"),
 )
-_LOOKED_AT: Final = 4096  # bytes
+_SAMPLE_BYTES: Final = 4096
 _CYRILLIC: Final = "cp1251"
-_READ: Final = re.compile(r"[А-Яа-яЁёЎўЄєІіЇїҐґ№«»“”„‘’–—…°§±·\u00a0]")  # what Windows-1251 is used for here
-_READ_MIN: Final = 0.9  # of the letters beyond ASCII
+_EXPECTED_CYRILLIC: Final = re.compile(
+    r"[А-Яа-яЁёЎўЄєІіЇїҐґ№«»“”„‘’–—…°§±·\u00a0]"
+)  # what Windows-1251 is used for here
+_EXPECTED_SHARE_MIN: Final = 0.9  # of the letters beyond ASCII
 
 
 def encoding_of(parts: Iterable[bytes]) -> str | None:
@@ -25,13 +27,15 @@ def encoding_of(parts: Iterable[bytes]) -> str | None:
     Windows-1251.
     """
     decoder = codecs.getincrementaldecoder("utf-8")()
-    first, other = True, 0
-    read = 0
+    first, non_ascii_count = True, 0
+    cyrillic_count = 0
     valid = True
     for part in parts:
         if first:
             first = False
-            marked = next((name for mark, name in _MARKS if part.startswith(mark)), None) or _zeros(part[:_LOOKED_AT])
+            marked = next((name for mark, name in _MARKS if part.startswith(mark)), None) or _detect_unmarked_utf16(
+                part[:_SAMPLE_BYTES]
+            )
             if marked:
                 return marked
         if b"\x00" in part:
@@ -42,20 +46,20 @@ def encoding_of(parts: Iterable[bytes]) -> str | None:
                 continue
             except UnicodeDecodeError:
                 valid = False
-        beyond = re.sub(rb"[\x00-\x7f]+", b"", part).decode(_CYRILLIC, "replace")
-        other += len(beyond)
-        read += len(_READ.findall(beyond))
+        non_ascii = re.sub(rb"[\x00-\x7f]+", b"", part).decode(_CYRILLIC, "replace")
+        non_ascii_count += len(non_ascii)
+        cyrillic_count += len(_EXPECTED_CYRILLIC.findall(non_ascii))
     if valid:
         try:
             decoder.decode(b"", final=True)
         except UnicodeDecodeError:
             return None
         return "utf-8"
-    return _CYRILLIC if read >= _READ_MIN * other else None
+    return _CYRILLIC if cyrillic_count >= _EXPECTED_SHARE_MIN * non_ascii_count else None
 
 
-def _zeros(start: bytes) -> str | None:
-    """UTF-16 without a mark: every other byte of ASCII letters is zero."""
+def _detect_unmarked_utf16(start: bytes) -> str | None:
+    """Return the UTF-16 variant if every other byte is mostly zero, as for ASCII letters, and otherwise None."""
     pairs = len(start) // 2
     if pairs and start[1::2].count(0) > pairs // 3 and not start[::2].count(0):
         return "utf-16-le"
@@ -65,6 +69,6 @@ def _zeros(start: bytes) -> str | None:
 
 
 def decoded(raw: bytes) -> str | None:
-    """The text in some bytes, or None where they are none."""
+    """Decode bytes in their detected encoding, or return None if they are not text."""
     encoding = encoding_of([raw])
     return None if encoding is None else raw.decode(encoding, "replace" if encoding == _CYRILLIC else "strict")

@@ -1,4 +1,4 @@
-"""Keeps root from writing through a link that a home's owner has put there, and so from lending them its rights."""
+"""Stops root from writing through a symbolic link that a home's owner has planted to gain root's rights."""
 
 import os
 from collections.abc import Iterator
@@ -8,16 +8,16 @@ from typing import Final
 
 from keys.errors import HomeError
 
-_DEPTH: Final = 2  # of folders: deeper down a file is made anew or replaced by renaming
+_DEPTH: Final = 2  # folder levels; deeper files are always created fresh or replaced by renaming
 
 
 def refuse_foreign_links(home: Path) -> None:
-    """As root, raise HomeError if another account's link in a home leads to what is not that account's."""
+    """As root, raise HomeError if a home has another account's link to something that the account does not own."""
     if os.geteuid() == 0:
-        for link in _links(home, _DEPTH):
+        for link in _find_symlinks(home, _DEPTH):
             target = Path(os.path.realpath(link))
-            with suppress(OSError):  # it has gone meanwhile
-                owner = next(one for one in (target, *target.parents) if one.exists()).stat().st_uid
+            with suppress(OSError):  # it was removed meanwhile
+                owner = next(ancestor for ancestor in (target, *target.parents) if ancestor.exists()).stat().st_uid
                 if link.lstat().st_uid not in (0, owner):
                     raise HomeError(
                         "{path} leads to {target}, which is not its owner's; root does not follow it: remove the link",
@@ -26,10 +26,11 @@ def refuse_foreign_links(home: Path) -> None:
                     )
 
 
-def _links(folder: Path, depth: int) -> Iterator[Path]:
-    with suppress(OSError), os.scandir(folder) as entries:  # who opens the home tells what is wrong with it
+def _find_symlinks(folder: Path, depth: int) -> Iterator[Path]:
+    """Yield the symbolic links in a folder, down to `depth` levels."""
+    with suppress(OSError), os.scandir(folder) as entries:  # errors are reported when the home is opened
         for entry in entries:
             if entry.is_symlink():
                 yield Path(entry.path)
             if depth > 1 and entry.is_dir():
-                yield from _links(Path(entry.path), depth - 1)
+                yield from _find_symlinks(Path(entry.path), depth - 1)

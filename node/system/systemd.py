@@ -1,4 +1,4 @@
-"""The node as a service of systemd: what systemd is told and hands over, and what an administrator types.
+"""Runs the node as a systemd service: status messages, the passphrase credential, and commands for administrators.
 
 The unit is `node/package/debian/hamkor.service`. One that an administrator has written gets the same treatment.
 """
@@ -18,12 +18,12 @@ _STATUS_CHARS_MAX: Final = 900  # systemd drops a message of over 4096 bytes
 
 
 def is_service_home(path: Path) -> bool:
-    """Whether the package's service runs the node in this home, or would."""
+    """Return whether the package's service runs the node in this home, or would if it were started."""
     return is_machine_home(path) and UNIT.exists() and BOOTED.is_dir()
 
 
 def is_supervised() -> bool:
-    """Whether systemd has started this process, and waits to hear that it serves."""
+    """Return whether systemd started this process and expects status messages from it."""
     return bool(os.environ.get("NOTIFY_SOCKET"))
 
 
@@ -40,23 +40,23 @@ def tell_systemd(status: str, *states: str) -> None:
 
 
 def passphrase_file() -> Path | None:
-    """The file in which systemd hands this process the passphrase of the node's key, if it does."""
+    """Return the file in which systemd passes the passphrase of the node's key, or None if it passes none."""
     folder = os.environ.get("CREDENTIALS_DIRECTORY")
     return Path(folder, _CREDENTIAL) if folder and os.path.lexists(Path(folder, _CREDENTIAL)) else None
 
 
 def start_command(home: Path) -> str:
-    """The command that starts the stopped node of a home."""
+    """Return the command that starts the stopped node of a home."""
     return systemctl_line("start") if is_service_home(home) else "hamkor run"
 
 
 def systemctl_line(verb: str) -> str:
-    """The command that does something to the service, as this person must type it."""
+    """Return the `systemctl` command for the service as this user must type it, with sudo if needed."""
     return f"{_sudo()}systemctl {verb} hamkor"
 
 
 def passphrase_lines() -> list[str]:
-    """The command that asks for the node's passphrase and stores it for systemd, in lines that fit a terminal."""
+    """Return the command that stores the node's passphrase for systemd, in lines that fit a terminal."""
     # One shell for both halves: sudo within a pipe would compete with the question for the terminal.
     return [
         f"{_sudo()}sh -c 'systemd-ask-password |",

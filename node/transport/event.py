@@ -1,4 +1,4 @@
-"""A transport's events, and its limits on peers and strangers."""
+"""The events that a transport reports, and its limits on peers and on unauthenticated connections."""
 
 from dataclasses import dataclass, field
 from typing import TypeAlias
@@ -9,24 +9,24 @@ from keys.signing import PublicKey
 
 @dataclass(frozen=True, slots=True)
 class TransportLimits:
-    """Limits on peers and strangers. Nodes with different limits still work together."""
+    """Limits on peers and on unauthenticated connections. Nodes with different limits still work together."""
 
     message_bytes_max: int = 2 * 1024 * 1024  # protocol.limits.MESSAGE_BYTES_MAX and room to grow
     queue_bytes_max: int = 8 * 1024 * 1024  # outgoing, per peer: a slower peer is dropped and syncs later
     window_bytes: int = 4 * 1024 * 1024  # received and unread, per peer: 80 MB/s at 50 ms
-    unread_bytes_max: int = 8 * 1024 * 1024  # the same from a peer that ignores its window: then it is dropped
+    unread_bytes_max: int = 8 * 1024 * 1024  # a peer that ignores its window is dropped at this size
     events_max: int = 16  # unread events; each may hold a message of message_bytes_max
-    peers_max: int = 512  # links; the engine makes room before that
+    peers_max: int = 512  # connections; the engine closes some before this is reached
     strangers_max: int = 256  # TCP connections that have not proved a key; the oldest goes first
-    dial_timeout_s: float = 15.0  # TCP, handshake and the peer's word
-    upgrade_timeout_s: float = 5.0  # a stranger's handshake, and a stream's choice of protocol
-    probe_timeout_s: float = 3.0  # a link that does not answer for so long gives way to a new connection
-    handshake_s_max: float = 60.0  # a dial or a handshake, as long as something comes: at 2.4 kbit/s it may take 15 s
+    dial_timeout_s: float = 15.0  # for TCP, the handshake and the peer's confirmation
+    upgrade_timeout_s: float = 5.0  # for an inbound handshake, and for a stream's choice of protocol
+    probe_timeout_s: float = 3.0  # a link that is silent this long is replaced by a new connection
+    handshake_s_max: float = 60.0  # for a dial or handshake while data arrives; at 2.4 kbit/s it may take 15 s
 
 
 @dataclass(frozen=True, slots=True)
 class Up:
-    """A link to this peer exists."""
+    """The event that a peer has connected."""
 
     peer: PublicKey
     inbound: bool
@@ -36,7 +36,7 @@ class Up:
 
 @dataclass(frozen=True, slots=True)
 class Got:
-    """A message came."""
+    """The event that a message has arrived from a peer."""
 
     peer: PublicKey
     message: bytes
@@ -44,24 +44,24 @@ class Got:
 
 @dataclass(frozen=True, slots=True)
 class Down:
-    """The link to this peer has ended."""
+    """The event that the connection to a peer has ended."""
 
     peer: PublicKey
     reason: str
-    packet_bytes: int = field(default=0, compare=False)  # that its connection carried in all, both ways
+    packet_bytes: int = field(default=0, compare=False)  # the connection's total, in both directions
 
 
 @dataclass(frozen=True, slots=True)
 class Refused:
-    """A connection was refused. peer: None if it proved no key. These events may be dropped: use them to count."""
+    """The event that a connection was refused. `peer` is None if it proved no key. These events may be dropped."""
 
     peer: PublicKey | None
     reason: str
-    host: str = field(default="", compare=False)  # from which it came; empty where we dialled
+    host: str = field(default="", compare=False)  # where it came from; empty if we dialled
 
 
 Event: TypeAlias = Up | Got | Down | Refused
 
 
 class DialError(RemoteError):
-    """An address could not be reached, or who answers there is not the node it names."""
+    """An address could not be reached, or the machine that answers is not the node that the address names."""

@@ -1,26 +1,26 @@
-"""What hamkor takes from py-libp2p, made safe. Nothing else in the program imports libp2p or multiaddr.
+"""The parts of py-libp2p that hamkor uses, with workarounds. No other module imports libp2p or multiaddr.
 
-Taken: the Noise handshake, the Yamux multiplexer, multistream-select, peer ids, multiaddrs; on the wire a node is
-an ordinary libp2p peer over TCP. Left out: libp2p's host and swarm. Of the faults met in 0.8.1 most live there
-(one bad stream handler ends the host, deaf after 250 connections, failed dials remembered for 60 s and a stale
-first address for ever, 250 ms before every connect, SO_REUSEPORT that hides a port in use, closes that wait on a
-full socket, TLS and plaintext accepted unless told otherwise), and a node that keeps one stream per peer needs
-none of it.
+hamkor uses the Noise handshake, the Yamux multiplexer, multistream-select, peer ids and multiaddrs, so on the wire a
+node is an ordinary libp2p peer over TCP. It does not use libp2p's host and swarm. A node that keeps one stream per peer
+does not need them, and most of the faults in 0.8.1 are there: one bad stream handler ends the host; it stops accepting
+after 250 connections; it remembers failed dials for 60 s and a stale first address forever; it waits 250 ms before
+every connect; SO_REUSEPORT hides a port that is in use; closing waits on a full socket; and it accepts TLS and
+plaintext by default.
 
 What remains needs these workarounds. Each has its test in tests/node/transport/test_libp2p_patches.py.
 
-    fix                      why it is there, and when it may go
+    workaround               why it is needed; when it can be removed
     check_version            the subclasses below rely on internals of 0.8.1; goes when they all go
     RawStream.read           libp2p's read_exactly gives up after 101 partial reads; when it loops until EOF
     RawStream.drop           libp2p's closes write first and wait; when there is a close that never blocks
     GatedNoise               no hook says whom to admit; when Noise takes one
     BoundedYamux (control)   the read loop stops while it writes a pong into a full socket, and two such loops
-                             stop each other for ever; when replies are queued
+                             block each other forever; when replies are queued
     BoundedYamux (unread)    a peer that overruns its window is only warned; when that closes the connection
     Stream.read (window)     every read sends a window update and may double the window, up to 16 MiB; when updates
                              wait for half a window
     Stream.read (rest)       what came just before the connection closed is thrown away; when it can still be read
-    Stream.write (stall)     a window shut for 5 s is an error that loses count of what was sent; when it waits
+    Stream.write (stall)     a window closed for 5 s is an error that loses count of what was sent; when it waits
     Turn                     a message takes ten locks, nearly always free, each a turn of the event loop, and so does a
                              write: half of what a short message costs; when it takes none
     Secured, _Frames         a short message passes fourteen coroutines and as many lines of log that nobody reads, in
@@ -31,8 +31,8 @@ What remains needs these workarounds. Each has its test in tests/node/transport/
     propose, agree           its dialler waits for the answer to each of the two lines of multistream-select, three
                              times in a connection: six round trips. Where only one protocol is offered there is
                              nothing to wait for: what follows is sent at once, and the answer, which can only be the
-                             same two lines, is read before anything else; when it negotiates lazily. Of hamkor's
-                             own stream the dialler waits: an older node may answer that it knows only `/hamkor/1`
+                             same two lines, is read before anything else; when it negotiates lazily. For hamkor's
+                             own stream the dialler does wait: an older node may answer that it knows only `/hamkor/1`
 """
 
 import logging
@@ -70,17 +70,21 @@ from keys.errors import LocalError, RemoteError
 from keys.signing import PublicKey
 
 LIBP2P_VERSION = "0.8.1"
-CHUNK_BYTES = 65_507  # one write: with its Yamux header exactly one Noise message; a byte more makes two
+CHUNK_BYTES = 65_507  # one write; with its Yamux header this fills exactly one Noise message
 _NOISE_MESSAGE_BYTES = 65_537  # length prefix included: the most that is ever read from a socket in one piece
-_RECEIVE_BYTES = (16 * 1024, 128 * 1024)  # asked of the kernel at a time: mostly, and where it had all of that
+_RECEIVE_BYTES = (16 * 1024, 128 * 1024)  # the read size: normally, and after a read that filled the buffer
 _LENGTH_BYTES = 2  # before each Noise message
-_RTT_S_MAX = 3.0  # a longer one is a queue
+_RTT_S_MAX = 3.0  # a longer round trip means queueing, not distance
 _TCP_INFO, _SIOCOUTQ = 11, 0x5411  # of Linux
-_TOLD = ("=Q", 120), ("=I", 148), ("=Q", 160)  # in struct tcp_info: bytes acknowledged, shortest round trip, rate
-_RECEIVED_AT, _SENT_AT = 128, 200  # there, too: bytes received, and the packets each way; bytes sent (Linux 4.19)
+_TCP_INFO_FIELDS = (
+    ("=Q", 120),
+    ("=I", 148),
+    ("=Q", 160),
+)  # in struct tcp_info: bytes acknowledged, shortest round trip, rate
+_RECEIVED_AT, _SENT_AT = 128, 200  # also in tcp_info: bytes received, packets each way, bytes sent (Linux 4.19)
 _HEADER_BYTES = 52, 72  # of IPv4 or IPv6, and TCP with timestamps
 _HEADER = Struct(YAMUX_HEADER_FORMAT)
-_BODY_S = 60.0  # for the rest of a frame that has begun
+_BODY_S = 60.0  # the time allowed for the rest of a frame that has begun
 _CONTROL_FRAMES_MAX = 4096  # unsent pongs, resets, window updates: 48 KiB; an honest peer leaves a few
 _ED25519_PREFIX = bytes.fromhex("002408011220")  # peer id = this and the 32 bytes of the key
 _STREAM_ERRORS = (MuxedStreamError, IOException, trio.BrokenResourceError)
@@ -88,15 +92,15 @@ _log = logging.getLogger("hamkor.libp2p")
 
 
 class LostError(RemoteError):
-    """A connection ended, or must end: the text says why."""
+    """A connection ended or must end. The message says why."""
 
 
 class GoneError(LostError):
-    """The other side closed the connection, or it was not needed. Not a fault."""
+    """The other side closed the connection, or it was not needed. This is not a fault."""
 
 
 class NotAllowedError(RemoteError):
-    """The peer proved its key, and that key is not admitted."""
+    """The peer proved its key, but that key is not admitted."""
 
     def __init__(self, peer: PublicKey) -> None:
         super().__init__("not certified")
@@ -104,7 +108,7 @@ class NotAllowedError(RemoteError):
 
 
 def check_version(version: str = libp2p.__version__) -> None:
-    """Raises LocalError unless libp2p is the release that these workarounds were made for."""
+    """Raise LocalError unless libp2p is the release that these workarounds were written for."""
     if version != LIBP2P_VERSION:
         raise LocalError(
             "libp2p {version} is installed, hamkor needs exactly {libp2p_version}: install it with `pip "
@@ -121,7 +125,7 @@ class _Forward(logging.Handler):
 
 
 def forward_logs() -> None:
-    """Send what libp2p's loggers say, from WARNING up, to the logger `hamkor.libp2p`, and nowhere else."""
+    """Route libp2p's warnings and errors to the logger `hamkor.libp2p`, and nowhere else."""
     source = logging.getLogger("libp2p")
     source.handlers[:] = [_Forward()]
     source.propagate = False
@@ -136,7 +140,7 @@ forward_logs()
 
 @dataclass(frozen=True, slots=True)
 class DialTarget:
-    """A dialable address, taken apart."""
+    """The parts of an address that can be dialled."""
 
     peer: PublicKey
     host: str
@@ -144,24 +148,25 @@ class DialTarget:
 
 
 def parse_listen(address: str) -> tuple[str, int]:
-    """Host and port of "/ip4/.../tcp/..." or "/ip6/.../tcp/...". Raises ValueError."""
-    parts = _parts(address)
+    """Return the host and port of "/ip4/.../tcp/..." or "/ip6/.../tcp/...". Raises ValueError."""
+    parts = _split_multiaddr(address)
     if [name for name, _ in parts] not in (["ip4", "tcp"], ["ip6", "tcp"]):
         raise ValueError(f"{address!r} is not of the form /ip4/0.0.0.0/tcp/4001")
     return parts[0][1], int(parts[1][1])
 
 
-@lru_cache(4096)  # an address costs 0.3 ms, and all are looked at twice a second
+@lru_cache(4096)  # parsing takes 0.3 ms, and all addresses are checked twice a second
 def parse_target(address: str) -> DialTarget:
     """Parse "/ip4|ip6|dns|dns4|dns6/HOST/tcp/PORT/p2p/ID" for dialling. Raises ValueError."""
-    parts = _parts(address)
+    parts = _split_multiaddr(address)
     names = [name for name, _ in parts]
     if names[1:] != ["tcp", "p2p"] or names[0] not in ("ip4", "ip6", "dns", "dns4", "dns6"):
         raise ValueError(f"{address!r} is not of the form /ip4/192.0.2.1/tcp/4001/p2p/ID")
     return DialTarget(key_of(ID.from_base58(parts[2][1])), parts[0][1], int(parts[1][1]))
 
 
-def _parts(address: str) -> list[tuple[str, str]]:
+def _split_multiaddr(address: str) -> list[tuple[str, str]]:
+    """Return the (protocol, value) pairs of a multiaddr. Raises ValueError."""
     try:
         return [(str(protocol.name), str(value)) for protocol, value in Multiaddr(address).items()]
     except Exception as error:  # the library raises its own and a few others
@@ -169,12 +174,12 @@ def _parts(address: str) -> list[tuple[str, str]]:
 
 
 def peer_name(key: PublicKey) -> str:
-    """The libp2p peer id of `key`, as text: the part after /p2p/."""
+    """Return the libp2p peer id of `key` as text, which is the part after /p2p/ in an address."""
     return str(ID(_ED25519_PREFIX + key).to_base58())
 
 
 def key_of(peer_id: ID) -> PublicKey:
-    """The Ed25519 key that a peer id holds. Raises ValueError for ids of other kinds."""
+    """Return the Ed25519 key that a peer id contains. Raises ValueError for other kinds of id."""
     raw = peer_id.to_bytes()
     if len(raw) != len(_ED25519_PREFIX) + 32 or not raw.startswith(_ED25519_PREFIX):
         raise ValueError("the peer id is not that of an Ed25519 key")
@@ -185,40 +190,40 @@ def key_of(peer_id: ID) -> PublicKey:
 class FlowMeter:
     """A link's measured speed and backlog."""
 
-    waiting_bytes: int = 0  # sent, and not yet at the other machine
-    rate: int = 0  # bytes a second that it took lately; 0: not known
+    waiting_bytes: int = 0  # sent, but not yet acknowledged by the other machine
+    rate: int = 0  # the recent delivery rate in bytes a second; 0 if unknown
     rtt_s: float = 0.0  # the shortest round trip
-    taken_bytes: int = 0  # that ever reached the other machine
-    packet_bytes: int = 0  # of all IP packets so far, both ways
+    taken_bytes: int = 0  # the total that has reached the other machine
+    packet_bytes: int = 0  # the total of all IP packets, in both directions
 
 
 class RawStream(ReadWriteCloser):  # type: ignore[misc]  # libp2p is not type-checked
-    """A TCP connection as libp2p wants it, with whole reads and a close that never waits."""
+    """A TCP connection with libp2p's interface, whose reads are complete and whose close never waits."""
 
     def __init__(self, stream: trio.SocketStream) -> None:
         self._stream = stream
         self._buffer = bytearray()
-        self.received = 0  # bytes, ever
-        self.ended = False  # by the other side
+        self.received = 0  # total bytes
+        self.ended = False  # the other side has closed it
         self._arrived = trio.Event()
-        self._full = False  # the kernel had as much as was asked for: there may be more
-        self._first = b""  # sent in front of the next write
-        self._agreeing = ""  # on this protocol, before anything else is read
+        self._full = False  # the last read filled its buffer, so more may be waiting
+        self._pending_proposal = b""  # sent in front of the next write
+        self._proposed_protocol = ""  # its confirmation is read before anything else
         self._rtt_s = _RTT_S_MAX
-        self._patience: tuple[trio.CancelScope, float, float] | None = None
+        self._sliding_deadline: tuple[trio.CancelScope, float, float] | None = None
 
     def be_patient(self, scope: trio.CancelScope, quiet_s: float, most_s: float) -> None:
-        """Put off the scope's deadline by `quiet_s` whenever something comes, up to `most_s` from now."""
-        self._patience = scope, quiet_s, trio.current_time() + most_s
+        """Extend the scope's deadline to `quiet_s` after each arrival of data, but not beyond `most_s` from now."""
+        self._sliding_deadline = scope, quiet_s, trio.current_time() + most_s
 
     def propose(self, protocol: str) -> None:
-        """Choose a protocol without waiting: `propose` and `agree` below, at the next write and the next read."""
-        self._first, self._agreeing = propose(protocol), protocol
+        """Propose a protocol without waiting. It is sent with the next write, and confirmed at the next read."""
+        self._pending_proposal, self._proposed_protocol = propose(protocol), protocol
 
     async def read(self, n: int | None = None) -> bytes:
-        """Exactly n bytes. Raises ConnectionClosedError at the end, or when n is more than Noise ever needs."""
-        if self._agreeing:
-            protocol, self._agreeing = self._agreeing, ""
+        """Read exactly n bytes. Raises ConnectionClosedError at the end, or if n is more than Noise ever needs."""
+        if self._proposed_protocol:
+            protocol, self._proposed_protocol = self._proposed_protocol, ""
             await agree(self, protocol)
         size = 1 if n is None else n
         if size > _NOISE_MESSAGE_BYTES:
@@ -227,39 +232,39 @@ class RawStream(ReadWriteCloser):  # type: ignore[misc]  # libp2p is not type-ch
             await self._receive()
         if n is None:
             size = len(self._buffer)
-        taken = bytes(memoryview(self._buffer)[:size])
+        chunk = bytes(memoryview(self._buffer)[:size])
         del self._buffer[:size]
-        return taken
+        return chunk
 
     async def messages(self) -> list[bytes]:
-        """All Noise messages that have come, as they are: at least one. Raises ConnectionClosedError at the end."""
-        found: list[bytes] = []
+        """Return all complete Noise messages received, still encrypted; at least one. Raises ConnectionClosedError."""
+        messages: list[bytes] = []
         buffer = self._buffer
-        while not found:
+        while not messages:
             start = 0
             with memoryview(buffer) as view:
                 while (first := start + _LENGTH_BYTES) <= len(view):
                     end = first + int.from_bytes(view[start:first], "big")
                     if end > len(view):
                         break
-                    found.append(bytes(view[first:end]))
+                    messages.append(bytes(view[first:end]))
                     start = end
             del buffer[:start]
-            if not found:
+            if not messages:
                 await self._receive()
-        return found
+        return messages
 
     async def _receive(self) -> None:
-        """Wait for more and add it to the buffer."""
+        """Wait for more data, and add it to the buffer."""
         try:
             if self._full:
                 await trio.lowlevel.checkpoint()
-            elif self._stream.socket.fileno() >= 0:  # trio would wait for ever on a closed socket
+            elif self._stream.socket.fileno() >= 0:  # trio would wait forever on a closed socket
                 await trio.lowlevel.wait_readable(self._stream.socket)
             size = _RECEIVE_BYTES[self._full]
             try:
                 part = os.read(self._stream.socket.fileno(), size)
-            except BlockingIOError:  # it was all there was
+            except BlockingIOError:  # the last read got everything
                 self._full = False
                 return
         except (trio.BrokenResourceError, trio.ClosedResourceError, OSError) as error:
@@ -270,8 +275,8 @@ class RawStream(ReadWriteCloser):  # type: ignore[misc]  # libp2p is not type-ch
             raise ConnectionClosedError("closed by the peer")
         self._full = len(part) == size
         self.received += len(part)
-        if self._patience is not None:
-            scope, quiet_s, end_s = self._patience
+        if self._sliding_deadline is not None:
+            scope, quiet_s, end_s = self._sliding_deadline
             scope.deadline = max(scope.deadline, min(trio.current_time() + quiet_s, end_s))
         self._arrived.set()
         self._arrived = trio.Event()
@@ -283,9 +288,9 @@ class RawStream(ReadWriteCloser):  # type: ignore[misc]  # libp2p is not type-ch
             await self._arrived.wait()
 
     async def write(self, data: bytes) -> None:
-        """Send all of it; waits while the other side does not take it, and otherwise not at all."""
-        if self._first:
-            data, self._first = self._first + data, b""
+        """Send all of `data`. This waits only while the socket's buffer is full."""
+        if self._pending_proposal:
+            data, self._pending_proposal = self._pending_proposal + data, b""
         try:
             try:
                 sent = os.write(self._stream.socket.fileno(), data)
@@ -298,39 +303,44 @@ class RawStream(ReadWriteCloser):  # type: ignore[misc]  # libp2p is not type-ch
             raise ConnectionClosedError("connection lost") from error
 
     def flow(self) -> FlowMeter:
-        """The connection's speed and backlog; all zero if the system is not Linux."""
+        """Return the connection's speed and backlog. All values are zero on systems other than Linux."""
         try:
-            told = self._stream.socket.getsockopt(IPPROTO_TCP, _TCP_INFO, 208)
+            tcp_info = self._stream.socket.getsockopt(IPPROTO_TCP, _TCP_INFO, 208)
             waiting = int.from_bytes(ioctl(self._stream.socket.fileno(), _SIOCOUTQ, bytes(4)), sys.byteorder)
         except OSError:
             return FlowMeter()
-        if len(told) < 168:
+        if len(tcp_info) < 168:
             return FlowMeter(waiting)
-        (taken,), (min_rtt_us,), (rate,) = (unpack_from(form, told, at) for form, at in _TOLD)
-        self._rtt_s = min(self._rtt_s, min_rtt_us / 1e6)  # the kernel forgets it, and then takes our own queue for it
-        received, packets_out, packets_in = unpack_from("=QII", told, _RECEIVED_AT)
-        sent = unpack_from("=Q", told, _SENT_AT)[0] if len(told) >= _SENT_AT + 8 else taken  # with what went twice
+        (acknowledged,), (min_rtt_us,), (rate,) = (
+            unpack_from(form, tcp_info, offset) for form, offset in _TCP_INFO_FIELDS
+        )
+        # the kernel forgets its minimum, and then measures our own queue
+        self._rtt_s = min(self._rtt_s, min_rtt_us / 1e6)
+        received, packets_out, packets_in = unpack_from("=QII", tcp_info, _RECEIVED_AT)
+        sent = (
+            unpack_from("=Q", tcp_info, _SENT_AT)[0] if len(tcp_info) >= _SENT_AT + 8 else acknowledged
+        )  # includes retransmissions
         headers = (packets_out + packets_in) * _HEADER_BYTES[self._stream.socket.family == AF_INET6]
-        return FlowMeter(waiting, rate, self._rtt_s, taken, sent + received + headers)
+        return FlowMeter(waiting, rate, self._rtt_s, acknowledged, sent + received + headers)
 
     def drop(self) -> None:
         """Close at once, waking any task that reads or writes."""
         self._stream.socket.close()
 
     async def close(self) -> None:
-        """`drop`, for libp2p's own code."""
+        """Close at once. This is `drop` under the name that libp2p calls."""
         self.drop()
         await trio.lowlevel.checkpoint()
 
     def own_host(self) -> str:
-        """The address of this machine that the connection uses, or "" when it is closed."""
+        """Return the local IP address of the connection, or an empty string if it is closed."""
         try:
             return str(self._stream.socket.getsockname()[0])
         except OSError:
             return ""
 
     def get_remote_address(self) -> tuple[str, int] | None:
-        """Host and port of the other side, or None when it is gone."""
+        """Return the host and port of the other side, or None if it has disconnected."""
         try:
             name = self._stream.socket.getpeername()
         except OSError:
@@ -339,21 +349,22 @@ class RawStream(ReadWriteCloser):  # type: ignore[misc]  # libp2p is not type-ch
 
 
 class GatedNoise(Noise):  # type: ignore[misc]
-    """The Noise handshake, which ends in NotAllowedError for a key that `allowed` does not admit."""
+    """A Noise handshake that raises NotAllowedError for a key that `allowed` does not admit."""
 
     def __init__(self, key_pair: Any, allowed: Callable[[PublicKey], bool]) -> None:
         super().__init__(key_pair, create_noise_key_pair().private_key)
         self._admits = allowed
 
     async def secure_inbound(self, conn: Any) -> Any:
-        """Answer a handshake; the peer's key is known, and judged, at its third and last message."""
+        """Answer a handshake. The peer's key becomes known, and is checked, with its third and last message."""
         return self._gate(await super().secure_inbound(conn))
 
     async def secure_outbound(self, conn: Any, peer_id: ID) -> Any:
-        """Begin a handshake with `peer_id`; our key is shown only to a peer that has proved its own."""
+        """Start a handshake with `peer_id`. Our key is shown only to a peer that has proved its own."""
         return self._gate(await super().secure_outbound(conn, peer_id))
 
     def _gate(self, session: Any) -> Any:
+        """Return the session if its peer is admitted, and raise NotAllowedError otherwise."""
         peer = key_of(session.get_remote_peer())
         if not self._admits(peer):
             raise NotAllowedError(peer)
@@ -361,7 +372,7 @@ class GatedNoise(Noise):  # type: ignore[misc]
 
 
 class Turn:
-    """A lock like trio's, which waits for nothing while it is free."""
+    """A lock like trio's that does not yield to the event loop when it is free."""
 
     def __init__(self) -> None:
         self._lock = trio.Lock()
@@ -384,29 +395,28 @@ class Secured:
         self._raw = raw
         self._encrypt: Callable[[None, bytes], bytes] = protocol.cipher_state_encrypt.encrypt_with_ad
         self._decrypt: Callable[[None, bytes], bytes] = protocol.cipher_state_decrypt.decrypt_with_ad
-        self._held = b""
+        self._buffered = b""
 
     async def read_some(self) -> bytes:
-        """The unread bytes, at least one. Raises ConnectionClosedError, or the cipher's errors."""
-        while not self._held:
-            self._held = b"".join([self._decrypt(None, message) for message in await self._raw.messages()])
-        held, self._held = self._held, b""
-        return held
+        """Return all unread decrypted bytes, at least one. Raises ConnectionClosedError or the cipher's errors."""
+        while not self._buffered:
+            self._buffered = b"".join([self._decrypt(None, message) for message in await self._raw.messages()])
+        plaintext, self._buffered = self._buffered, b""
+        return plaintext
 
     async def read(self, n: int) -> bytes:
-        """From 1 to n bytes."""
-        held = await self.read_some()
-        self._held = held[n:]
-        return held[:n]
+        """Read between 1 and n decrypted bytes."""
+        plaintext = await self.read_some()
+        self._buffered = plaintext[n:]
+        return plaintext[:n]
 
     async def write(self, data: bytes) -> None:
-        """Send all of it; waits while the other side does not take it."""
+        """Encrypt and send all of `data`, waiting while the socket's buffer is full."""
         for start in range(0, len(data), MAX_PLAINTEXT_LENGTH):
             message = self._encrypt(None, data[start : start + MAX_PLAINTEXT_LENGTH])
             await self._raw.write(len(message).to_bytes(_LENGTH_BYTES, "big") + message)
 
     async def close(self) -> None:
-        """Close now."""
         await self._raw.close()
 
 
@@ -419,44 +429,45 @@ class _Frames:
     def __init__(self, muxer: "BoundedYamux", secured: Any) -> None:
         self._muxer = muxer
         self._secured = secured
-        self._held = bytearray()
+        self._buffered = bytearray()
         self.write = secured.write
         self.close = secured.close
 
     async def read(self, n: int) -> bytes:
-        """The next header that the loop has to look at."""
+        """Return the next frame header that Yamux's read loop must handle itself."""
         assert n == _HEADER.size
         while self._deliver():
-            self._held += await self._secured.read_some()
+            self._buffered += await self._secured.read_some()
         return self._take(n)
 
     async def body(self, n: int) -> bytes:
-        """The n bytes after it."""
-        while len(self._held) < n:
-            self._held += await self._secured.read_some()
+        """Return the n bytes that follow the last header."""
+        while len(self._buffered) < n:
+            self._buffered += await self._secured.read_some()
         return self._take(n)
 
     def _take(self, n: int) -> bytes:
-        taken = bytes(memoryview(self._held)[:n])
-        del self._held[:n]
-        return taken
+        """Remove the first n bytes from the buffer, and return them."""
+        chunk = bytes(memoryview(self._buffered)[:n])
+        del self._buffered[:n]
+        return chunk
 
     def _deliver(self) -> bool:
-        """Put whole plain data frames into their streams; True: no other header is here."""
-        held, muxer, start = self._held, self._muxer, 0
-        with memoryview(held) as view:
+        """Pass complete data frames to their streams. Return True if no other header is left in the buffer."""
+        buffered, muxer, start = self._buffered, self._muxer, 0
+        with memoryview(buffered) as view:
             while (first := start + _HEADER.size) <= len(view):
                 _, kind, flags, stream_id, length = _HEADER.unpack_from(view, start)
                 end = first + length
                 if kind != TYPE_DATA or flags or end > len(view) or not muxer.bring(stream_id, view[first:end]):
                     break
                 start = end
-        del held[:start]
-        return len(held) < _HEADER.size
+        del buffered[:start]
+        return len(buffered) < _HEADER.size
 
 
 class BoundedYamux(Yamux):  # type: ignore[misc]
-    """Yamux whose read loop never waits for a write, and which holds at most `unread_bytes_max`."""
+    """A Yamux multiplexer whose read loop never waits for a write, and which buffers at most `unread_bytes_max`."""
 
     def __init__(
         self,
@@ -469,7 +480,7 @@ class BoundedYamux(Yamux):  # type: ignore[misc]
     ) -> None:
         self._frames = _Frames(self, secured)
         super().__init__(self._frames, peer_id, is_initiator=is_initiator)
-        self._before = before  # what has to be read first
+        self._before = before  # reads what precedes the first frame
         self._unread_bytes_max = unread_bytes_max
         self._control: deque[bytes] = deque()
         self._control_waits = trio.Event()
@@ -477,7 +488,7 @@ class BoundedYamux(Yamux):  # type: ignore[misc]
         self._write_lock = Turn()
 
     def bring(self, stream_id: int, part: memoryview) -> bool:
-        """Deliver bytes to a stream; False if there is no such stream, or no room."""
+        """Deliver bytes to a stream. Return False if there is no such stream, or the buffers are full."""
         buffer = self.stream_buffers.get(stream_id)
         if buffer is None or not self._has_room(len(part)):
             return False
@@ -491,17 +502,18 @@ class BoundedYamux(Yamux):  # type: ignore[misc]
         return sum(map(len, self.stream_buffers.values())) + length <= self._unread_bytes_max
 
     async def send(self, stream: Any, part: bytes) -> None:
-        """Send part of a stream: at most CHUNK_BYTES, and what its window allows."""
+        """Send one data frame on a stream. `part` must fit both CHUNK_BYTES and the stream's window."""
         stream.send_window -= len(part)
         await self._write_frame(pack(YAMUX_HEADER_FORMAT, 0, TYPE_DATA, 0, stream.stream_id, len(part)) + part)
 
     async def start(self) -> None:
-        """Carry frames until the connection ends. Raises LostError when the peer does not agree to."""
+        """Process frames until the connection ends. Raises LostError if the peer does not agree to use Yamux."""
         if self._before is not None:
             await self._before()
         await super().start()
 
     async def _write_frame(self, data: bytes) -> None:
+        """Write a data frame, or queue a control frame so that the read loop never waits for the socket."""
         if data[1] != TYPE_DATA:
             if len(self._control) >= _CONTROL_FRAMES_MAX:
                 raise trio.BrokenResourceError("the peer asks for more answers than it takes")
@@ -516,6 +528,7 @@ class BoundedYamux(Yamux):  # type: ignore[misc]
             await self.secured_conn.write(data)
 
     async def _flush(self) -> None:
+        """Write the queued control frames."""
         frames = b"".join(self._control)
         self._control.clear()
         await self.secured_conn.write(frames)
@@ -530,7 +543,7 @@ class BoundedYamux(Yamux):  # type: ignore[misc]
                     if self._control:
                         await self._flush()
         except ConnectionClosedError:
-            return  # the read loop finds the same
+            return  # the read loop will notice it too
 
     async def _read_data_body(self, length: int) -> bytes:
         if not self._has_room(length):
@@ -540,7 +553,7 @@ class BoundedYamux(Yamux):  # type: ignore[misc]
             return await self._frames.body(length)
 
     async def next_stream(self) -> Any | None:
-        """The next stream that the peer opens, or None when the connection has ended."""
+        """Return the next stream that the peer opens, or None when the connection has ended."""
         try:
             return await self.accept_stream()
         except MuxedConnUnavailable:
@@ -555,7 +568,7 @@ class BoundedYamux(Yamux):  # type: ignore[misc]
             await self._finalize_stream(stream, fully_closed=True)
 
     async def ping(self) -> None:
-        """Make the other side send something, if it lives."""
+        """Send a ping, so that the other side sends something if it is alive."""
         self._ping_id += 1
         await self._write_frame(pack(YAMUX_HEADER_FORMAT, 0, TYPE_PING, FLAG_SYN, 0, self._ping_id))
 
@@ -571,7 +584,7 @@ class Stream:
         self._window_bytes = 0
 
     def widen(self, window_bytes: int) -> None:
-        """From now on, let the peer send that much before it is read; until then, Yamux's 256 KiB in all."""
+        """Let the peer send this much unread data from now on. Until this is called, Yamux's 256 KiB apply in total."""
         self._window_bytes = window_bytes
 
     async def read(self, n: int = 4 * CHUNK_BYTES) -> bytes:
@@ -589,9 +602,9 @@ class Stream:
             await arrived.wait()
             if muxer.stream_events.get(inner.stream_id) is arrived:
                 muxer.stream_events[inner.stream_id] = trio.Event()
-        taken = bytes(memoryview(self._unread)[:n])
+        chunk = bytes(memoryview(self._unread)[:n])
         del self._unread[:n]
-        return taken
+        return chunk
 
     async def _grant(self) -> None:
         """Reopen the window once half of it is used. Granted plus unread bytes never exceed it."""
@@ -601,7 +614,7 @@ class Stream:
             await self.inner.send_window_update(missing)
 
     async def write(self, chunk: bytes) -> None:
-        """Send all of it; waits, for ever if need be, while the peer's window is shut."""
+        """Send all of `chunk`, waiting without a time limit while the peer's window is closed."""
         wait_s = 0.001
         while chunk:
             if self.inner.closed or self.inner.send_closed:
@@ -619,7 +632,7 @@ class Stream:
 
 
 class Identity:
-    """A node's key as libp2p wants it, and the handshakes made with it."""
+    """A node's key in libp2p's form, and the handshakes that are made with it."""
 
     def __init__(self, seed: bytes, allowed: Callable[[PublicKey], bool]) -> None:
         key_pair = create_identity_from_seed(seed)
@@ -628,7 +641,7 @@ class Identity:
 
     @staticmethod
     async def greet(raw: RawStream, *others: str) -> str:
-        """Let a stranger choose: NOISE, or one of `others`; which it was. Raises LostError."""
+        """Let a new inbound connection choose NOISE or one of `others`, and return its choice. Raises LostError."""
         try:
             return await choose(RawConnection(raw, initiator=False), NOISE, *others)
         except Exception as error:  # as in `upgrade`
@@ -639,11 +652,11 @@ class Identity:
     async def upgrade(
         self, raw: RawStream, expected: PublicKey | None, unread_bytes_max: int, *, greeted: bool = False
     ) -> tuple[PublicKey, BoundedYamux]:
-        """Secure and multiplex a TCP connection: as the dialler of `expected`, or as the acceptor of anyone.
+        """Secure and multiplex a TCP connection, as the dialler of `expected` or, if that is None, as the acceptor.
 
-        Raises NotAllowedError, and LostError for anything else that a stranger may do. That the peer agrees to Yamux a
-        dialler learns when the multiplexer starts. The caller sets the time limit and drops `raw`.
-        greeted: the stranger has chosen Noise already.
+        Raises NotAllowedError, and LostError for anything else that an unknown machine may do. A dialler learns that
+        the peer agrees to Yamux only when the multiplexer starts. The caller sets the time limit and closes `raw`.
+        `greeted` means that the other side has already chosen Noise.
         """
         dialled = expected is not None
         connection = RawConnection(raw, dialled)
@@ -688,7 +701,7 @@ class Identity:
 
 
 async def hear_question(raw: RawStream, size_max: int) -> bytes:
-    """Read a visitor's length-prefixed question. Raises LostError."""
+    """Read the length-prefixed question of a machine that wants to enrol. Raises LostError."""
     try:
         size = int.from_bytes(await raw.read(4), "big")
         if size > size_max:
@@ -702,7 +715,7 @@ async def hear_question(raw: RawStream, size_max: int) -> bytes:
 
 
 async def tell_answer(raw: RawStream, answer: bytes) -> None:
-    """Answer a visitor, the length before it. Raises LostError."""
+    """Send a length-prefixed answer to a machine that wants to enrol. Raises LostError."""
     try:
         await raw.write(len(answer).to_bytes(4, "big") + answer)
     except IOException as error:
@@ -710,9 +723,9 @@ async def tell_answer(raw: RawStream, answer: bytes) -> None:
 
 
 async def choose(connection: Any, protocol: str = "", *others: str) -> str:
-    """Let the other side choose one of these, by multistream-select; which it was. Without any it may choose none.
+    """Let the other side choose one of these protocols by multistream-select, and return its choice.
 
-    Raises one of libp2p's exceptions.
+    If none is offered, every choice is refused. Raises one of libp2p's exceptions.
     """
     offered = dict.fromkeys(filter(None, (protocol, *others)))
     chosen, _ = await Multiselect(offered).negotiate(MultiselectCommunicator(connection))
@@ -720,37 +733,38 @@ async def choose(connection: Any, protocol: str = "", *others: str) -> str:
 
 
 def propose(protocol: str) -> bytes:
-    """The multistream-select bytes that propose a protocol. The peer agrees by echoing them."""
-    return _line(MULTISELECT_PROTOCOL_ID) + _line(protocol)
+    """Return the multistream-select bytes that propose a protocol. The peer agrees by echoing them."""
+    return _encode_line(MULTISELECT_PROTOCOL_ID) + _encode_line(protocol)
 
 
 async def agree(connection: Any, protocol: str, *others: str) -> str:
-    """Read that the other side agrees to `protocol`, which was proposed; where not, propose the others in turn.
+    """Read the answer to the proposal of `protocol`. If it is refused, propose the others in turn.
 
-    Returns the one that it agrees to. Raises LostError where there is none, and what `connection` raises.
+    Returns the protocol that the other side accepts. Raises LostError if there is none, and what `connection` raises.
     """
-    answer = await _hear(connection)
-    if answer == _line(MULTISELECT_PROTOCOL_ID):
-        for one, after in pairwise((protocol, *others, "")):
-            answer = await _hear(connection)
-            if answer == _line(one):
-                return one
-            if answer != _line("na") or not after:
+    answer = await _read_line(connection)
+    if answer == _encode_line(MULTISELECT_PROTOCOL_ID):
+        for candidate, next_candidate in pairwise((protocol, *others, "")):
+            answer = await _read_line(connection)
+            if answer == _encode_line(candidate):
+                return candidate
+            if answer != _encode_line("na") or not next_candidate:
                 break
-            await connection.write(_line(after))
+            await connection.write(_encode_line(next_candidate))
     raise LostError(f"it does not agree to {(protocol, *others)[-1]}")
 
 
-def _line(text: str) -> bytes:
+def _encode_line(text: str) -> bytes:
+    """Encode one length-prefixed line of multistream-select."""
     return bytes([len(text) + 1]) + text.encode() + b"\n"
 
 
-async def _hear(connection: Any) -> bytes:
-    """The next line, its length before it, and nothing beyond."""
-    read, size = b"", 1
-    while len(read) < size:
-        if not (more := await connection.read(size - len(read))):
+async def _read_line(connection: Any) -> bytes:
+    """Read exactly one line of multistream-select, including its length prefix."""
+    line, size = b"", 1
+    while len(line) < size:
+        if not (more := await connection.read(size - len(line))):
             raise LostError("closed by the peer")
-        read += more
-        size = 1 + read[0]
-    return read
+        line += more
+        size = 1 + line[0]
+    return line

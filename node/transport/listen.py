@@ -1,7 +1,7 @@
-"""Where a node listens, and under which addresses others find it.
+"""Opens a node's listening sockets, and works out the addresses that it publishes.
 
-Sockets are opened here and not by libp2p: it sets SO_REUSEPORT, with which a second daemon on the same port starts
-as if all were well and takes half of the connections.
+libp2p does not open them because it sets SO_REUSEPORT. With that, a second daemon on the same port would start without
+an error and take half of the connections.
 """
 
 import errno
@@ -17,7 +17,7 @@ _WILDCARDS = ("/ip4/0.0.0.0", "/ip6/::")
 
 
 async def open_listeners(listen: Sequence[str]) -> list[trio.SocketListener]:
-    """Sockets that listen on these addresses. Raises UsageError, BusyError or LocalError, naming the address."""
+    """Open sockets that listen on these addresses. Raises UsageError, BusyError or LocalError, naming the address."""
     listeners: list[trio.SocketListener] = []
     address = ""
     try:
@@ -46,17 +46,17 @@ async def open_listeners(listen: Sequence[str]) -> list[trio.SocketListener]:
 def published_addresses(
     public: PublicKey, listen: Sequence[str], announce: Sequence[str], ports: Sequence[int]
 ) -> tuple[str, ...]:
-    """The addresses to publish: `announce`, or else the listening addresses without wildcards."""
+    """Return the addresses to publish: `announce`, or else the listening addresses that are not wildcards."""
     suffix = f"/p2p/{peer_name(public)}"
-    own = [f"/{address.split('/')[1]}/{parse_listen(address)[0]}" for address in listen]
-    listened = [f"{host}/tcp/{port}" for host, port in zip(own, ports, strict=True) if host not in _WILDCARDS]
+    listen_hosts = [f"/{address.split('/')[1]}/{parse_listen(address)[0]}" for address in listen]
+    listened = [f"{host}/tcp/{port}" for host, port in zip(listen_hosts, ports, strict=True) if host not in _WILDCARDS]
     announced = [address.removesuffix(suffix) for address in announce]
     if ports:
         announced = [f"{a.removesuffix('/tcp/0')}/tcp/{ports[0]}" if a.endswith("/tcp/0") else a for a in announced]
-    found = tuple(f"{address}{suffix}" for address in announced or listened)
-    for address in found:
+    addresses = tuple(f"{address}{suffix}" for address in announced or listened)
+    for address in addresses:
         try:
             parse_target(address)
         except ValueError as error:
             raise UsageError("cannot announce: {error}", error=error) from None
-    return found
+    return addresses

@@ -2,9 +2,9 @@
 
     case.py       what an exercise consists of            file.py     read from one TOML file (`cases/` has three)
     network.py    its network: keys, homes, nodes         course.py   what is due now, by clock, answer or record
-    board.py      its ledger, as scores look at it        score.py    what came of what was expected
+    board.py      reads its ledger for scoring             score.py    which expectations were met
     conduct.py    the course carried out on the network   debrief.py  the page about it, `debrief_page.py` its HTML
     command.py    `hamkor exercise`
 
-Begin with `cases/joint-seizure.toml`. Imports the command line, as a person would use it, and the floors below.
+Start with `cases/joint-seizure.toml`. This package drives the command line as a person would.
 """

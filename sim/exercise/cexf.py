@@ -14,7 +14,7 @@ from typing import Any, Final
 from keys.errors import FormatError
 
 _WITHIN: Final = "30m"
-_WORDS_MAX: Final = 5  # of one search: all must be in the record
+_WORDS_MAX: Final = 5  # in one search, all of which must be in the record
 _HEAD: Final = """\
 title = {title}
 about = {about}
@@ -33,84 +33,106 @@ agency = "mia"
 
 
 def draft(raw: bytes, source: str) -> tuple[str, list[str]]:
-    """The text of an exercise file, and what of the other could not be taken over. Raises FormatError."""
+    """Convert a CEXF file, and return (the text of our exercise file, the evaluations left out). Raises FormatError."""
     try:
-        value = json.loads(raw)
+        document = json.loads(raw)
     except (ValueError, RecursionError):
         raise FormatError("{source} is not JSON", source=source) from None
-    if not isinstance(value, dict) or not isinstance(value.get("exercise"), dict) or not _items(value, "injects"):
+    if (
+        not isinstance(document, dict)
+        or not isinstance(document.get("exercise"), dict)
+        or not _objects_under(document, "injects")
+    ):
         raise FormatError("{source} is not an exercise in the Common Exercise Format", source=source)
-    about = value["exercise"]
+    about = document["exercise"]
     seconds = str(about.get("total_duration", ""))
     minutes = min(20_160, max(1, int(seconds) // 60)) if seconds.isdecimal() and len(seconds) < 10 else 120
-    title, told = _text(about.get("name")) or "Exercise", _text(about.get("description")) or "-"
-    parts, left_out = [_HEAD.format(title=_toml(title), about=_toml(told), minutes=minutes)], list[str]()
-    payloads = {str(item.get("uuid")): item for item in _items(value, "inject_payloads")}
-    flow = [str(item.get("inject_uuid")) for item in _items(value, "inject_flow")]
+    title, description = (
+        _stripped_text(about.get("name")) or "Exercise",
+        _stripped_text(about.get("description")) or "-",
+    )
+    parts, left_out = (
+        [_HEAD.format(title=_toml_string(title), about=_toml_string(description), minutes=minutes)],
+        list[str](),
+    )
+    payloads = {str(item.get("uuid")): item for item in _objects_under(document, "inject_payloads")}
+    flow = [str(item.get("inject_uuid")) for item in _objects_under(document, "inject_flow")]
     injects = sorted(
-        _items(value, "injects"),
+        _objects_under(document, "injects"),
         key=lambda item: flow.index(str(item.get("uuid"))) if str(item.get("uuid")) in flow else len(flow),
     )
-    before = ""
+    previous_name = ""
     for number, inject in enumerate(injects, 1):
         name = f"inject-{number}"
-        text = "\n\n".join(filter(None, [_text(inject.get("name")), _payload(inject, payloads)])) or name
-        when = f'answered = "{before}"\nlatest = "{minutes * number // (len(injects) + 1)}m"' if before else 'at = "0m"'
-        parts.append(f'[[inject]]\nname = "{name}"\n{when}\nto = "imt-1"\ntext = {_toml(text)}\n')
-        for at, scored in enumerate(_items(inject, "inject_evaluation"), 1):
-            said, words = _text(scored.get("result")) or "?", list(dict.fromkeys(_words(scored.get("parameters"))))
+        text = "\n\n".join(filter(None, [_stripped_text(inject.get("name")), _payload_text(inject, payloads)])) or name
+        when = (
+            f'answered = "{previous_name}"\nlatest = "{minutes * number // (len(injects) + 1)}m"'
+            if previous_name
+            else 'at = "0m"'
+        )
+        parts.append(f'[[inject]]\nname = "{name}"\n{when}\nto = "imt-1"\ntext = {_toml_string(text)}\n')
+        for index, evaluation in enumerate(_objects_under(inject, "inject_evaluation"), 1):
+            result_text, words = (
+                _stripped_text(evaluation.get("result")) or "?",
+                list(dict.fromkeys(_search_words(evaluation.get("parameters")))),
+            )
             if not words:
-                left_out.append(said)
+                left_out.append(result_text)
                 continue
             parts.append(
-                f'[[expect]]\nname = "{name}-{at}"\nof = "{name}"\nby = "imt-1"\nsay = {_toml(said)}\n'
-                f'find = {_toml(" ".join(words[:_WORDS_MAX]))}\nwithin = "{_WITHIN}"\npoints = {_points(scored)}\n'
+                f'[[expect]]\nname = "{name}-{index}"\nof = "{name}"\nby = "imt-1"\nsay = {_toml_string(result_text)}\n'
+                f'find = {_toml_string(" ".join(words[:_WORDS_MAX]))}\nwithin = "{_WITHIN}"\n'
+                f"points = {_max_points(evaluation)}\n"
             )
-        before = name
+        previous_name = name
     return "\n".join(parts), left_out
 
 
-def _items(value: Mapping[str, Any], name: str) -> list[dict[str, Any]]:
-    found = value.get(name)
-    return [item for item in found if isinstance(item, dict)] if isinstance(found, list) else []
+def _objects_under(document: Mapping[str, Any], name: str) -> list[dict[str, Any]]:
+    """Return the JSON objects in the list under `name`, ignoring anything of another type."""
+    members = document.get(name)
+    return [member for member in members if isinstance(member, dict)] if isinstance(members, list) else []
 
 
-def _text(value: object) -> str:
+def _stripped_text(value: object) -> str:
     return value.strip() if isinstance(value, str) else ""
 
 
-def _toml(text: str) -> str:
+def _toml_string(text: str) -> str:
     return json.dumps(text, ensure_ascii=False).replace("\x7f", "\\u007f")
 
 
-def _payload(inject: Mapping[str, Any], payloads: Mapping[str, Mapping[str, Any]]) -> str:
-    """The text that comes with an inject, where it is one."""
-    found = payloads.get(str(inject.get("action_payload_resource_uuid")), {}).get("parameters")
-    if not isinstance(found, dict) or not isinstance(found.get("content"), str):
+def _payload_text(inject: Mapping[str, Any], payloads: Mapping[str, Mapping[str, Any]]) -> str:
+    """Return the text of an inject's payload, or "" if it has none that is text."""
+    parameters = payloads.get(str(inject.get("action_payload_resource_uuid")), {}).get("parameters")
+    if not isinstance(parameters, dict) or not isinstance(parameters.get("content"), str):
         return ""
     try:
         return (
-            base64.b64decode(found["content"]).decode() if found.get("content-type") == "base64" else found["content"]
+            base64.b64decode(parameters["content"]).decode()
+            if parameters.get("content-type") == "base64"
+            else parameters["content"]
         )
     except (binascii.Error, UnicodeDecodeError):
         return ""
 
 
-def _points(scored: Mapping[str, Any]) -> int:
-    found = scored.get("score_range")
-    whole = [item for item in found if type(item) is int] if isinstance(found, list) else []
-    return min(1000, max([0, *whole]))
+def _max_points(scored: Mapping[str, Any]) -> int:
+    """Return the highest score of an evaluation, limited to 0 to 1000."""
+    score_range = scored.get("score_range")
+    scores = [score for score in score_range if type(score) is int] if isinstance(score_range, list) else []
+    return min(1000, max([0, *scores]))
 
 
-def _words(value: object) -> Iterator[str]:
-    """Words that a record would hold: the values that are looked for as text."""
+def _search_words(value: object) -> Iterator[str]:
+    """Yield the words that an evaluation looks for as text, which a matching record would contain."""
     if isinstance(value, list):
-        for item in value:
-            yield from _words(item)
+        for member in value:
+            yield from _search_words(member)
     elif isinstance(value, dict) and value.get("comparison") in ("contains", "equals", "is"):
-        for item in value.get("values") or ():
-            said = item.get("value") if isinstance(item, dict) else item
-            yield from re.findall(r"[^\s:\"]+", said) if isinstance(said, str) else ()
+        for member in value.get("values") or ():
+            text = member.get("value") if isinstance(member, dict) else member
+            yield from re.findall(r"[^\s:\"]+", text) if isinstance(text, str) else ()
     elif isinstance(value, dict):
-        for item in value.values():
-            yield from _words(item)
+        for member in value.values():
+            yield from _search_words(member)

@@ -29,40 +29,42 @@ if TYPE_CHECKING:
     from sim.exercise.debrief import Debrief
     from sim.exercise.network import Network
 
-_LED: Final = "exercise"  # the folder of one that is led, where nobody names another
-_JOINED: Final = Path("my-exercise")  # short to tell on the telephone: it need not be typed
+_DEFAULT_FOLDER: Final = "exercise"  # of an exercise that is led here
+_DEFAULT_JOIN_FOLDER: Final = Path("my-exercise")  # a default, so that it need not be dictated on the telephone
 
 
 def add(commands: Commands) -> None:
     """Add `hamkor exercise` to the command line."""
-    whole = add_parser(commands, "exercise", _("a case that teams work over a network of its own, and a debrief"))
-    named = subcommands(whole)
-    named.required = not can_ask()
-    whole.set_defaults(run=offer_cases)
-    listed = command(named, "cases", "", _("the cases that come with the program"), "hamkor exercise cases")
-    listed.set_defaults(run=cases)
+    exercise_parser = add_parser(
+        commands, "exercise", _("a case that teams work over a network of its own, and a debrief")
+    )
+    verbs = subcommands(exercise_parser)
+    verbs.required = not can_ask()
+    exercise_parser.set_defaults(run=offer_cases)
+    cases_parser = command(verbs, "cases", "", _("the cases that come with the program"), "hamkor exercise cases")
+    cases_parser.set_defaults(run=cases)
     summary = _("read the file of an exercise, and say what is in it")
-    check = command(named, "check", "", summary, "hamkor exercise check my-case.toml")
+    check = command(verbs, "check", "", summary, "hamkor exercise check my-case.toml")
     summary = _("make a draft from an exercise in MISP's Common Exercise Format (CEXF)")
-    convert = command(named, "convert", "", summary, "hamkor exercise convert phishing.json -o my-case.toml")
+    convert = command(verbs, "convert", "", summary, "hamkor exercise convert phishing.json -o my-case.toml")
     convert.add_argument("file", type=Path, metavar="FILE")
     convert.add_argument("-o", "--output", type=Path, required=True, metavar="FILE")
     convert.set_defaults(run=convert_case)
     play = command(
-        named,
+        verbs,
         "play",
         "",
         _("play a case without people, over real nodes on this machine"),
         "hamkor exercise play joint-seizure --auto --html debrief.html",
     )
     play.add_argument("--auto", action="store_true", help=_("play the file's moves automatically"))
-    faster = _("let the clock go N times as fast (default: it leaps from event to event)")
-    play.add_argument("--speed", type=float, metavar="N", help=faster)
+    speed_help = _("let the clock go N times as fast (default: it leaps from event to event)")
+    play.add_argument("--speed", type=float, metavar="N", help=speed_help)
     play.add_argument("--keep", type=Path, metavar="DIR", help=_("keep the exercise there"))
     for parser in (check, play):
         parser.add_argument("case", metavar="CASE", help=_("a file, or the name of a case that comes with the program"))
     start = command(
-        named,
+        verbs,
         "start",
         "",
         _("lead an exercise that people play: found its network, tell them what happens"),
@@ -80,24 +82,24 @@ def add(commands: Commands) -> None:
     )
     start.add_argument("--address", metavar="IP", help=_("with --away: where these machines reach this one"))
     start.set_defaults(run=start_case)
-    joined = command(
-        named,
+    join_parser = command(
+        verbs,
         "join",
         "",
         _("play as a team on this machine, by the code or the file that the instructor gave you"),
         "hamkor exercise join 192.0.2.7:4092 kutol-pahoh-gakab-sabih-japiv",
     )
-    joined.add_argument(
+    join_parser.add_argument(
         "team",
         nargs="+",
         metavar="FILE_OR_CODE",
         help=_("that file, or the address and the code; or the folder, to go on"),
     )
-    made = _("the folder to make it in (default: {name})").format(name=_JOINED)
-    joined.add_argument("--keep", type=Path, default=_JOINED, metavar="DIR", help=made)
-    joined.set_defaults(run=join_case)
+    keep_help = _("the folder to make it in (default: {name})").format(name=_DEFAULT_JOIN_FOLDER)
+    join_parser.add_argument("--keep", type=Path, default=_DEFAULT_JOIN_FOLDER, metavar="DIR", help=keep_help)
+    join_parser.set_defaults(run=join_case)
     debrief = command(
-        named,
+        verbs,
         "debrief",
         "",
         _("the results, and how the news spread"),
@@ -112,14 +114,14 @@ def add(commands: Commands) -> None:
 
 
 def shipped() -> dict[str, bytes]:
-    """The cases that come with the program: name -> file."""
+    """Return the content of each case that comes with the program, by name."""
     folder = resources.files("sim.exercise").joinpath("cases")
-    files = [item for item in folder.iterdir() if item.name.endswith(".toml")]
-    return {item.name.removesuffix(".toml"): item.read_bytes() for item in sorted(files, key=lambda item: item.name)}
+    files = [file for file in folder.iterdir() if file.name.endswith(".toml")]
+    return {file.name.removesuffix(".toml"): file.read_bytes() for file in sorted(files, key=lambda file: file.name)}
 
 
 def case_of(name: str) -> "tuple[Case, bytes]":
-    """The case of that name or in that file, and the file. Raises LocalError and FormatError."""
+    """Return the case with this built-in name or file path, and its file's bytes. Raises LocalError or FormatError."""
     from sim.exercise.file import parse_case, read_raw
 
     cases = shipped()
@@ -136,56 +138,57 @@ def case_of(name: str) -> "tuple[Case, bytes]":
 
 
 def cases(args: argparse.Namespace) -> int:
-    """`exercise cases`."""
-    found = {name: case_of(name)[0] for name in shipped()}
+    """Run `hamkor exercise cases`, which lists the built-in cases."""
+    cases_by_name = {name: case_of(name)[0] for name in shipped()}
     if args.json:
-        rows = [(name, one.title.in_(language()), one.lasts_ms) for name, one in found.items()]
+        rows = [(name, case.title.in_(language()), case.lasts_ms) for name, case in cases_by_name.items()]
         print_json([dict(zip(("name", "title", "lasts_ms"), row, strict=True)) for row in rows])
         return 0
-    for name, one in found.items():
-        say(bold(name) + f"  {one.title.in_(language())}, {span(one.lasts_ms)}, " + _teams(one))
-        say(f"  {one.about.in_(language())}")
+    for name, case in cases_by_name.items():
+        say(bold(name) + f"  {case.title.in_(language())}, {span(case.lasts_ms)}, " + _team_count_text(case))
+        say(f"  {case.about.in_(language())}")
     return 0
 
 
 def offer_cases(args: argparse.Namespace) -> int:
-    """`exercise` alone, at a terminal: as `exercise start`."""
+    """Run `hamkor exercise` without a subcommand at a terminal, which acts like `exercise start`."""
     note(_("To play as a team, to see a debrief, and more: hamkor help exercise"))
     return start_case(argparse.Namespace(**vars(args), case=None, keep=None, away=None, address=None, html=None))
 
 
 def _ask_case() -> str:
-    """The name of a case, or the folder of an exercise that was begun here."""
+    """Ask which case to lead. Return its name, or the folder of an exercise that was started here."""
     from node.cli.terminal.prompt import line
     from sim.exercise.network import CASE_FILE
 
-    found = {name: case_of(name)[0] for name in shipped()}
+    cases_by_name = {name: case_of(name)[0] for name in shipped()}
     offered = {
-        name: f"{one.title.in_(language())}, {span(one.lasts_ms)}, {_teams(one)}"
-        for name, one in sorted(found.items(), key=lambda item: item[1].lasts_ms)
+        name: f"{case.title.in_(language())}, {span(case.lasts_ms)}, {_team_count_text(case)}"
+        for name, case in sorted(cases_by_name.items(), key=lambda item: item[1].lasts_ms)
     }
-    for path in sorted(Path().glob(f"{_LED}*/{CASE_FILE}")):
+    for path in sorted(Path().glob(f"{_DEFAULT_FOLDER}*/{CASE_FILE}")):
         offered[str(path.parent)] = _("go on with {folder}").format(folder=path.parent)
     note(_("Which case will you lead?"))
     for number, text in enumerate(offered.values(), 1):
         note(f"  {number} {text}")
-    known = {str(number): name for number, name in enumerate(offered, 1)} | {name: name for name in offered}
+    choices = {str(number): name for number, name in enumerate(offered, 1)} | {name: name for name in offered}
     try:
-        while (typed := line("  [1] > ") or "1") not in known:
+        while (typed := line("  [1] > ") or "1") not in choices:
             note("  " + _("type a number from 1 to {count}").format(count=len(offered)))
     except EOFError:
         raise UsageError("no text was given; nothing was done") from None
-    return known[typed]
+    return choices[typed]
 
 
 def _free_folder() -> Path:
+    """Return the first unused folder name for a new exercise."""
     from node.app.core.files import numbered_paths
 
-    return next(path for path in numbered_paths(Path(_LED)) if not path.exists())
+    return next(path for path in numbered_paths(Path(_DEFAULT_FOLDER)) if not path.exists())
 
 
 def _seat_lines(network: "Network", case: "Case") -> list[str]:
-    """What each player types. At a terminal: in whichever folder, and with whom that makes them."""
+    """Return the lines that tell each player what to type. At a terminal they use full paths and name the roles."""
     seats = network.seats(case)
     if not can_ask():
         return [_("each team opens a terminal, and types:"), *(f"  . {path}" for path in seats)]
@@ -201,38 +204,40 @@ def _seat_lines(network: "Network", case: "Case") -> list[str]:
 
 
 def _seat_line(path: Path) -> str:
-    """The line that reads a player's file, from whichever folder."""
+    """Return the shell line that sources a player's file from any folder."""
     text = re.sub(f"^{re.escape(os.path.expanduser('~'))}/", "~/", str(path.resolve()))  # noqa: PTH111
     return ". " + (text if re.fullmatch(r"[\w@~/.-]+", text) else quote(str(path.resolve())))
 
 
-def _teams(case: "Case") -> str:
+def _team_count_text(case: "Case") -> str:
     return _("{count} teams").format(count=len(case.teams))
 
 
 def check_case(args: argparse.Namespace) -> int:
-    """`exercise check`."""
+    """Run `hamkor exercise check`, which validates a case and lists its injects."""
     case, _raw = case_of(args.case)
     if args.json:
         counts = {"injects": len(case.injects), "expected": len(case.expected), "moves": len(case.moves)}
         print_json({"title": case.title.in_(language()), "lasts_ms": case.lasts_ms, "teams": len(case.teams), **counts})
         return 0
-    say(f"{bold(case.title.in_(language()))}, {when(case.begins_ms)}, {span(case.lasts_ms)}, {_teams(case)}")
+    say(f"{bold(case.title.in_(language()))}, {when(case.begins_ms)}, {span(case.lasts_ms)}, {_team_count_text(case)}")
     rows = []
     for inject in case.injects:
-        answers = [one for one in case.expected if one.of == inject.name]
+        answers = [expectation for expectation in case.expected if expectation.of == inject.name]
         text = inject.text.in_(language()) or " ".join([*inject.cut, *inject.back])
-        rows.append((inject.name, ", ".join(inject.to), len(answers), sum(one.points for one in answers), text))
+        rows.append(
+            (inject.name, ", ".join(inject.to), len(answers), sum(expectation.points for expectation in answers), text)
+        )
     table((_("inject"), _("to"), _("expected"), _("points"), _("what happens")), rows)
     return 0
 
 
 def convert_case(args: argparse.Namespace) -> int:
-    """`exercise convert`."""
+    """Run `hamkor exercise convert`, which writes a draft case from a CEXF file."""
     from sim.exercise.cexf import draft
     from sim.exercise.file import parse_case, read_raw
 
-    _check_free(args.output)
+    _refuse_existing(args.output)
     text, left_out = draft(read_raw(args.file), args.file.name)
     parse_case(text.encode(), args.output.name)
     args.output.write_text(text, encoding="utf-8")
@@ -240,48 +245,48 @@ def convert_case(args: argparse.Namespace) -> int:
         print_json({"file": str(args.output), "left_out": left_out})
         return 0
     say(_("{path}: a draft; name the teams, and who is to answer how").format(path=args.output))
-    for one in left_out:
-        note(_("left out, because no search can find it: {what}").format(what=one))
+    for evaluation in left_out:
+        note(_("left out, because no search can find it: {what}").format(what=evaluation))
     return 0
 
 
 def play_case(args: argparse.Namespace) -> int:
-    """`exercise play`: exit 0 if every expectation was met in time and the ledger is sound, else 1."""
+    """Run `hamkor exercise play`. Return 0 if every expectation was met in time and the ledger is sound, else 1."""
     from sim.exercise.conduct import Conductor, play
     from sim.exercise.debrief import debrief
     from sim.exercise.lead import SPEED_MAX
     from sim.exercise.network import found
 
-    spoken = language()
+    language_code = language()
     if not args.auto:
         raise UsageError("to play a case without people, give --auto")
     if args.speed is not None and not 1 <= args.speed <= SPEED_MAX:
         raise UsageError("a speed is from 1 to {most}", most=SPEED_MAX)
-    _check_free(args.html)
+    _refuse_existing(args.html)
     case, raw = case_of(args.case)
     if not case.moves:
         raise UsageError("nobody plays here: this case has no [[move]]")
     folder = args.keep or Path(tempfile.mkdtemp(prefix="hamkor-exercise-"))
     tell: Callable[[str], None] = note if args.json else say
     try:
-        network = found(case, raw, folder, case.title.in_(spoken))
+        network = found(case, raw, folder, case.title.in_(language_code))
         try:
             tell(_("{count} nodes start.").format(count=len(network.nodes)))
             network.start()
-            conductor = Conductor(network, case, spoken, played=True)
+            conductor = Conductor(network, case, language_code, played=True)
             conductor.prepare()
             play(conductor, lambda now_ms, line: tell(f"{when(now_ms)[11:]}  {line}"), args.speed or 0)
         finally:
             network.stop()
             network.set(speed=0)
-        return _tell(args, debrief(network, case), spoken)
+        return _report_debrief(args, debrief(network, case), language_code)
     finally:
         if args.keep is None:
             shutil.rmtree(folder, ignore_errors=True)
 
 
 def start_case(args: argparse.Namespace) -> int:
-    """`exercise start`: until it is ended; exit as `exercise play`."""
+    """Run `hamkor exercise start`, which leads an exercise until it ends. The exit status is as for `play`."""
     from sim.exercise.conduct import Conductor
     from sim.exercise.debrief import debrief
     from sim.exercise.file import read_case
@@ -291,21 +296,21 @@ def start_case(args: argparse.Namespace) -> int:
     from sim.exercise.screen import conduct
 
     args.case = args.case or _ask_case()
-    spoken, begun = language(), (Path(args.case) / CASE_FILE).exists()
+    language_code, begun = language(), (Path(args.case) / CASE_FILE).exists()
     away: list[str] = []
-    _check_free(args.html)
+    _refuse_existing(args.html)
     if begun:
         case, network = read_case(Path(args.case) / CASE_FILE), opened(Path(args.case))
     elif args.keep is None and not can_ask():
         raise UsageError("say where the exercise is to be kept, with --keep DIR")
     else:
         case, raw = case_of(args.case)
-        away = _away(args, case)
-        network = found(case, raw, args.keep or _free_folder(), case.title.in_(spoken), args.address or "")
+        away = _remote_teams(args, case)
+        network = found(case, raw, args.keep or _free_folder(), case.title.in_(language_code), args.address or "")
     try:
         note(_("{count} nodes start.").format(count=len(network.nodes)))
         network.start()
-        conductor = Conductor(network, case, spoken, played=False)
+        conductor = Conductor(network, case, language_code, played=False)
         if begun:
             conductor.resume()
         else:
@@ -324,7 +329,7 @@ def start_case(args: argparse.Namespace) -> int:
             lead.log += _seat_lines(network, case)
             lead.seats = [*lead.log]
             lead.seat_of = {unit: _seat_line(network.folder / f"{unit}.sh") for unit in network.nodes.keys() - away}
-            with suppress(KeyboardInterrupt):  # as Ctrl-D: it can be gone on with
+            with suppress(KeyboardInterrupt):  # like Ctrl-D, this leaves the exercise ready to resume
                 conduct(lead, note if args.json else say)
         conductor.pace(0)
         if not lead.ended:
@@ -337,15 +342,15 @@ def start_case(args: argparse.Namespace) -> int:
     finally:
         network.set(speed=0)
         network.stop()
-    return _tell(args, debrief(network, case), spoken)
+    return _report_debrief(args, debrief(network, case), language_code)
 
 
-def _away(args: argparse.Namespace, case: "Case") -> list[str]:
-    """The teams that play elsewhere."""
+def _remote_teams(args: argparse.Namespace, case: "Case") -> list[str]:
+    """Return the teams that `--away` names, after checking them and `--address`. Raises UsageError."""
     away = [unit.strip() for unit in (args.away or "").split(",") if unit.strip()]
-    known = [team.unit for team in case.teams]
-    if not set(away) <= set(known):
-        raise UsageError("name one or more of these teams, with commas between: {known}", known=", ".join(known))
+    units = [team.unit for team in case.teams]
+    if not set(away) <= set(units):
+        raise UsageError("name one or more of these teams, with commas between: {known}", known=", ".join(units))
     if bool(away) != bool(args.address):
         raise UsageError("--away and --address go together")
     try:
@@ -356,7 +361,7 @@ def _away(args: argparse.Namespace, case: "Case") -> list[str]:
 
 
 def join_case(args: argparse.Namespace) -> int:
-    """`exercise join`: until Ctrl-C."""
+    """Run `hamkor exercise join`, which runs a team's node on this machine until Ctrl-C."""
     from sim.exercise.network import ExerciseNode, Network
     from sim.exercise.remote_teams import called, join, unpack
 
@@ -373,59 +378,60 @@ def join_case(args: argparse.Namespace) -> int:
 
 
 def tell_debrief(args: argparse.Namespace) -> int:
-    """`exercise debrief`: exit as `exercise play`."""
+    """Run `hamkor exercise debrief`. The exit status is as for `play`."""
     from sim.exercise.debrief import debrief
     from sim.exercise.file import read_case
     from sim.exercise.network import CASE_FILE, opened
 
-    spoken = language()
-    _check_free(args.html)
+    language_code = language()
+    _refuse_existing(args.html)
     network = opened(args.folder)
-    return _tell(args, debrief(network, read_case(args.folder / CASE_FILE)), spoken)
+    return _report_debrief(args, debrief(network, read_case(args.folder / CASE_FILE)), language_code)
 
 
-def _check_free(path: Path | None) -> None:
+def _refuse_existing(path: Path | None) -> None:
     if path is not None and path.exists():
         raise LocalError("{path} exists already; nothing was changed", path=path)
 
 
-def _tell(args: argparse.Namespace, found: "Debrief", spoken: str) -> int:
+def _report_debrief(args: argparse.Namespace, report: "Debrief", language_code: str) -> int:
+    """Print the debrief, and write its page if asked. Return 0 for full points and a sound ledger, else 1."""
     from sim.exercise.debrief_page import judged, render_debrief
 
-    use(spoken)  # the commands that were run here meanwhile spoke as the environment asks
+    use(language_code)  # the commands that ran meanwhile set the language from the environment
     if args.html is not None:
-        args.html.write_text(render_debrief(found, spoken), encoding="utf-8")
-    scored, most, _states = judged(found)
-    sound = found.audit.get("verdict") == "sound"
+        args.html.write_text(render_debrief(report, language_code), encoding="utf-8")
+    scored, most, _states = judged(report)
+    sound = report.audit.get("verdict") == "sound"
     if args.json:
         print_json(
             {
-                "network": found.network,
+                "network": report.network,
                 "points": scored,
                 "points_max": most,
-                "audit": found.audit.get("verdict"),
+                "audit": report.audit.get("verdict"),
                 "expected": [
                     {
-                        "name": one.expected.name,
-                        "points": one.points,
-                        "late_ms": one.late_ms,
-                        "id": one.deed.id if one.deed is not None else None,
-                        "time_ms": one.deed.time_ms if one.deed is not None else None,
+                        "name": outcome.expected.name,
+                        "points": outcome.points,
+                        "late_ms": outcome.late_ms,
+                        "id": outcome.deed.id if outcome.deed is not None else None,
+                        "time_ms": outcome.deed.time_ms if outcome.deed is not None else None,
                     }
-                    for one in found.came
+                    for outcome in report.came
                 ],
                 "facts": [
                     {
-                        "name": word.fact.name,
-                        "id": word.deed.id if word.deed is not None else None,
-                        "teams": {knew.unit: [knew.could_ms, knew.read_ms, knew.acted_ms] for knew in word.teams},
+                        "name": spread.fact.name,
+                        "id": spread.deed.id if spread.deed is not None else None,
+                        "teams": {knew.unit: [knew.could_ms, knew.read_ms, knew.acted_ms] for knew in spread.teams},
                     }
-                    for word in found.words
+                    for spread in report.words
                 ],
             }
         )
         return 0 if scored == most and sound else 1
-    tell_scores(found, spoken)
+    tell_scores(report, language_code)
     if args.html is not None:
         say(_("the debrief: {path}").format(path=args.html))
     sys.stdout.flush()
@@ -439,20 +445,22 @@ def tell_scores(found: "Debrief", spoken: str) -> None:
     (scored, most, states), sound = judged(found), found.audit.get("verdict") == "sound"
     say()
     say(bold(found.network))
-    results = [(one, state) for one, state in zip(found.came, states, strict=True) if one.told_ms is not None]
-    for one, state in results:
-        points = f"{one.points:>3} / {one.expected.points:<3}" if one.is_judged else ""
-        start = f"  {points:<9} {one.expected.by:<10} "
-        for part in wrapped(one.expected.say.in_(spoken), room() - len(start)):
+    results = [
+        (outcome, state) for outcome, state in zip(found.came, states, strict=True) if outcome.told_ms is not None
+    ]
+    for outcome, state in results:
+        points = f"{outcome.points:>3} / {outcome.expected.points:<3}" if outcome.is_judged else ""
+        start = f"  {points:<9} {outcome.expected.by:<10} "
+        for part in wrapped(outcome.expected.say.in_(spoken), room() - len(start)):
             say(start + part)
             start = " " * len(start)
-        for part in wrapped(f"{state}: {sentence(one)}", room() - len(start)):
+        for part in wrapped(f"{state}: {sentence(outcome)}", room() - len(start)):
             say(start + part)
     if len(results) < len(found.came):
         say("  " + _("expectations whose inject was never sent: {count}").format(count=len(found.came) - len(results)))
-    for word in found.words:
-        for knew in word.teams if word.deed is not None or found.is_complete else ():
-            if why := stopped(word, knew):
-                say(f"  {knew.unit}: {word.fact.say.in_(spoken)}: {why}")
+    for spread in found.words:
+        for knew in spread.teams if spread.deed is not None or found.is_complete else ():
+            if why := stopped(spread, knew):
+                say(f"  {knew.unit}: {spread.fact.say.in_(spoken)}: {why}")
     verdict = _("sound") if sound else _("FAULTY")
     say(_("{points} of {most} points; the ledger is {verdict}").format(points=scored, most=most, verdict=verdict))

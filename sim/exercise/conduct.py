@@ -1,7 +1,7 @@
 """Runs an exercise on its network: delivers injects, cuts links, and makes moves.
 
-What happened is kept in the ledger itself: the instructor's node has a sealed `inject` for each, tagged with its name,
-and each team it was told to has one that only it and the instructor can read.
+The ledger itself records what happened. The instructor's node has a sealed `inject` record for each event, tagged with
+its name. Each team that received the event has a copy that only it and the instructor can read.
 """
 
 import json
@@ -22,15 +22,15 @@ from sim.exercise.remote_teams import CLOCK
 from sim.exercise.score import Came, came_of
 
 BY_HAND: Final = "by-hand-"  # with a number, names an inject that the instructor improvises
-ENDED: Final = "exercise.end"  # no inject is called so, for it has a dot
-_HERE_WAIT_S: Final = 5.0  # for a record that a move is about
+ENDED: Final = "exercise.end"  # no inject can have this name, because it contains a dot
+_RECORD_WAIT_S: Final = 5.0  # for a record that a move is about
 _SETTLE_WAIT_S: Final = 30.0
 _SETTLE_POLL_S: Final = 0.1
 _INSTRUCTOR: Final = f"{CONTROL}@{CONTROL}"
 
 
 class Conductor:
-    """Leads one exercise. ids: the entries written, by the name of the move or by (inject, team)."""
+    """Runs one exercise. `ids` holds the ids of the entries written, by move name or by (inject, team)."""
 
     def __init__(self, network: Network, case: Case, language: str, *, played: bool) -> None:
         self.network, self.case, self.language = network, case, language
@@ -38,7 +38,7 @@ class Conductor:
         self.came: list[Came] = []
         self.ids: dict[str | tuple[str, str], str] = {}
         self._sent = ""  # the last entry by a team with links, until it is seen at the instructor's node
-        self._read: set[tuple[str, str]] = set()  # injects that a team has opened, where nobody plays it
+        self._read: set[tuple[str, str]] = set()  # the injects that a scripted team has opened
 
     # -- before -----------------------------------------------------------------------------------
 
@@ -46,15 +46,15 @@ class Conductor:
         """Write the initial records, dated an hour before the start. Then stop the clock at the start."""
         self.network.set(speed=0, shown_ms=self.case.begins_ms - 3_600_000)
         for move in self.case.known:
-            self._make(move)
+            self._make_move(move)
         self.settle()
         self.network.set(speed=0, shown_ms=self.case.begins_ms)
 
     def resume(self) -> None:
         """Resume a running exercise, reading the delivered injects from the ledger."""
-        found = self.network.ask("find", "type:inject", "--limit", 1000, unit=CONTROL)
-        self.course.happened |= told_injects(found)
-        self.ids |= copies(found)
+        answer = self.network.ask("find", "type:inject", "--limit", 1000, unit=CONTROL)
+        self.course.happened |= told_injects(answer)
+        self.ids |= copies(answer)
         cut: set[str] = set()
         begun = [inject for inject in self.case.injects if inject.name in self.course.happened]
         for inject in sorted(begun, key=lambda inject: self.course.happened[inject.name]):
@@ -71,74 +71,76 @@ class Conductor:
             self.course.look(self.came, board)
 
     def carry_out(self, event: Inject | Move) -> str:
-        """Let it happen now; returns a line about it."""
+        """Carry out an inject or a move now, and return a line that describes it."""
         now_ms = self.network.now_ms()
-        line = self._tell(event) if isinstance(event, Inject) else self._make(event)
+        line = self._deliver_inject(event) if isinstance(event, Inject) else self._make_move(event)
         self.course.happened[event.name] = now_ms
         return line
 
-    def _tell(self, inject: Inject) -> str:
+    def _deliver_inject(self, inject: Inject) -> str:
+        """Cut or restore links and send the text as an inject says. Return a description of what was done."""
         text, lines = inject.text.in_(self.language), []
         for units, up in ((inject.back, True), (inject.cut, False)):
             for unit in units:
-                told = _("{unit} has its links again") if up else _("{unit} has no links any more")
+                template = _("{unit} has its links again") if up else _("{unit} has no links any more")
                 if unit in self.network.away:
                     command = "hamkor online" if up else "hamkor offline"
-                    told = _("{unit} is on a machine of its own; call them, they are to type: {command}")
-                    told = told.replace("{command}", command)
+                    template = _("{unit} is on a machine of its own; call them, they are to type: {command}")
+                    template = template.replace("{command}", command)
                 else:
                     self.network.links(unit, up=up)
-                lines.append(told.format(unit=unit))
+                lines.append(template.format(unit=unit))
         for unit in inject.to:
             readers = f"unit {unit},unit {CONTROL}"
             officer = _INSTRUCTOR if unit in self.network.away else f"{CONTROL}@{unit}"
-            self.ids[inject.name, unit] = self._note(officer, inject.name, text, readers, unit)
+            self.ids[inject.name, unit] = self._write_inject(officer, inject.name, text, readers, unit)
         if text:
             lines.append(_("to {units}: {text}").format(units=", ".join(inject.to), text=text))
-        self._sent = self._note(_INSTRUCTOR, inject.name, "; ".join(lines), f"unit {CONTROL}")
+        self._sent = self._write_inject(_INSTRUCTOR, inject.name, "; ".join(lines), f"unit {CONTROL}")
         return "\n".join(lines)
 
-    def _note(self, officer: str, name: str, text: str, readers: str, player: str = "") -> str:
+    def _write_inject(self, officer: str, name: str, text: str, readers: str, player: str = "") -> str:
+        """Write a sealed `inject` record for `readers`, tagged with `name`, and return its id."""
         fields = {"exercise": self.case.title.in_(self.language), "at": "now", "synopsis": text, "tags": [name]}
         fields |= {"player": player} if player else {}
         return self._write(officer, fields, "add", "inject", "--to", readers, "--yes")
 
     def say(self, units: tuple[str, ...], text: str) -> str:
-        """Tell teams something that the file does not have."""
-        return self.carry_out(Inject(self._by_hand(), When(at_ms=0), units, Text({"": text})))
+        """Send teams an improvised inject that is not in the file."""
+        return self.carry_out(Inject(self._next_manual_name(), When(at_ms=0), units, Text({"": text})))
 
     def link(self, units: tuple[str, ...], *, up: bool) -> str:
-        """Cut teams off, or let them back, though the file does not say so."""
+        """Cut or restore the links of teams, as an improvised inject."""
         changed = {"back": units} if up else {"cut": units}
-        return self.carry_out(Inject(self._by_hand(), When(at_ms=0), (), Text({}), **changed))
+        return self.carry_out(Inject(self._next_manual_name(), When(at_ms=0), (), Text({}), **changed))
 
     def pace(self, speed: float) -> None:
-        """Let the clock go at that speed, also where teams play on machines of their own."""
+        """Set the speed of the exercise clock, also for teams that play on machines of their own."""
         pace = self.network.set(speed=speed)
         if self.network.away:
             readers = ",".join(f"unit {unit}" for unit in sorted(self.network.away))
-            self._note(_INSTRUCTOR, CLOCK, json.dumps(asdict(pace)), readers)
+            self._write_inject(_INSTRUCTOR, CLOCK, json.dumps(asdict(pace)), readers)
 
     def end(self) -> None:
         """Record the end of the exercise. Expectations that are not due by then are not judged."""
-        self._note(_INSTRUCTOR, ENDED, _("the exercise is over"), f"unit {CONTROL}")
+        self._write_inject(_INSTRUCTOR, ENDED, _("the exercise is over"), f"unit {CONTROL}")
 
-    def _by_hand(self) -> str:
+    def _next_manual_name(self) -> str:
         return f"{BY_HAND}{sum(name.startswith(BY_HAND) for name in self.course.happened) + 1}"
 
     # -- moves ------------------------------------------------------------------------------------
 
-    def _make(self, move: Move) -> str:
+    def _make_move(self, move: Move) -> str:
         """Make a move as the officer would: first read the team's injects and the record concerned."""
         unit = move.officer.partition("@")[2]
-        here = {name for name in self.ids if isinstance(name, tuple) and name[1] == unit}
-        for name in sorted(here - self._read):
+        team_injects = {name for name in self.ids if isinstance(name, tuple) and name[1] == unit}
+        for name in sorted(team_injects - self._read):
             self.network.run("show", self.ids[name], "--why", "exercise", unit=unit)
-        self._read |= here
+        self._read |= team_injects
         on = self.ids.get(move.on) or self.ids.get((move.on, unit), "")
         if move.on:
             try:
-                until(lambda: bool(on) and self.network.has(unit, on), _HERE_WAIT_S, "")
+                until(lambda: bool(on) and self.network.has(unit, on), _RECORD_WAIT_S, "")
             except BusyError:
                 message = _("{officer} cannot go on: {name} has not reached them")
                 return message.format(officer=move.officer, name=move.on)
@@ -166,6 +168,7 @@ class Conductor:
         return _("{officer} writes {what}").format(officer=move.officer, what=what)
 
     def _write(self, officer: str, fields: Mapping[str, Any], *words: object) -> str:
+        """Run a writing command as `officer` with `fields` in a temporary file, and return the entry's id."""
         path = self.network.folder / "fields.json"
         path.write_text(json.dumps(fields, ensure_ascii=False), encoding="utf-8")
         try:
@@ -185,12 +188,13 @@ class Conductor:
                 time.sleep(CHECKPOINT_S)  # no node attests sooner; asking meanwhile only slows them
                 until(lambda: self.network.has(CONTROL, self._sent), _SETTLE_WAIT_S, "")
                 self._sent = ""
-            until(self._settled, _SETTLE_WAIT_S, "", _SETTLE_POLL_S)
+            until(self._is_attested, _SETTLE_WAIT_S, "", _SETTLE_POLL_S)
         except BusyError:
             return False
         return True
 
-    def _settled(self) -> bool:
+    def _is_attested(self) -> bool:
+        """Return whether the checkpoint of every connected, scored team covers all entries."""
         network = self.network
         linked = {node.unit for node in network.nodes.values() if not node.cut} - network.unscored
         return all(
@@ -201,29 +205,29 @@ class Conductor:
 
 
 def told_injects(found: Mapping[str, Any]) -> dict[str, int]:
-    """When each inject was delivered. found: the answer to `find type:inject` at the instructor's node."""
+    """Return when each inject was delivered, from the instructor's answer to `find type:inject`."""
     own = [hit for hit in found["hits"] if is_own(hit)]
     return {inject_name(hit): int(hit["time_ms"]) for hit in sorted(own, key=lambda hit: -int(hit["time_ms"]))}
 
 
 def is_own(hit: Mapping[str, Any]) -> bool:
-    """Whether a hit is the instructor's own record of an inject, rather than a team's copy or a clock setting."""
+    """Return whether a hit is the instructor's own record of an inject, not a team's copy or a clock setting."""
     return hit["author"]["unit"] == CONTROL and "player" not in hit["fields"] and inject_name(hit) != CLOCK
 
 
 def copies(found: Mapping[str, Any]) -> dict[tuple[str, str], str]:
-    """The ids of the teams' copies of injects: (inject, team) -> id."""
-    told = [hit for hit in found["hits"] if "player" in hit["fields"]]
-    return {(inject_name(hit), str(hit["fields"]["player"])): str(hit["id"]) for hit in told}
+    """Return the ids of the teams' copies of injects, by (inject, team)."""
+    team_copies = [hit for hit in found["hits"] if "player" in hit["fields"]]
+    return {(inject_name(hit), str(hit["fields"]["player"])): str(hit["id"]) for hit in team_copies}
 
 
 def inject_name(hit: Mapping[str, Any]) -> str:
-    """The name that an inject has in the file of the exercise."""
+    """Return the name that an inject record has in the exercise's file."""
     return str((hit["fields"].get("tags") or hit["tags"] or [""])[0])
 
 
 def play(conductor: Conductor, say: "Any", speed: float = 0) -> None:
-    """Play a case to its end, its moves made by script. speed: of the clock; 0: it leaps from one event to the next."""
+    """Play a case to its end with scripted moves. With `speed` 0 the clock jumps from one event to the next."""
     case, network, course = conductor.case, conductor.network, conductor.course
     network.set(speed=speed or 1)
     while True:
@@ -253,7 +257,7 @@ def play(conductor: Conductor, say: "Any", speed: float = 0) -> None:
 
 
 def _may_spread_facts(event: Inject | Move, network: Network) -> bool:
-    """Whether the debrief may ask when teams received what an event wrote or let through."""
+    """Return whether the debrief may ask when teams received what this event wrote or let through."""
     if isinstance(event, Inject):
         return bool(event.back)
     return event.officer.partition("@")[2] not in network.unscored

@@ -61,7 +61,7 @@ def show(keep: Path | None, data: Path | None, *, json: bool) -> int:
         play(conductor, lambda _now_ms, _line: None)  # The conductor prints its own lines.
         is_secret_kept = _seal(network, narrator)
         narrator.phase(_("The audit: every signature is checked, trusting only the founding charter."))
-        roots = _come_together(network)
+        roots = _wait_for_equal_roots(network)
         converged = len(set(roots.values())) == 1
         report = debrief(network, case)
         status = network.ask("status", unit=CONTROL)
@@ -230,7 +230,7 @@ def _roots(network: Network, units: Sequence[str]) -> dict[str, str]:
     return {unit: network.request(unit, "status")["root"] for unit in units}
 
 
-def _come_together(network: Network) -> dict[str, str]:
+def _wait_for_equal_roots(network: Network) -> dict[str, str]:
     """Return each node's root, once all are equal or the wait is over."""
     roots: dict[str, str] = {}
 

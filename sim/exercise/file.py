@@ -30,12 +30,12 @@ _REGION: Final = re.compile(r"[A-Z]{2}-[A-Z0-9]{1,3}")
 
 
 def read_case(path: Path) -> Case:
-    """The exercise in a file. Raises LocalError, and FormatError that names the line."""
+    """Read an exercise from a file. Raises LocalError, or FormatError with the line of the mistake."""
     return parse_case(read_raw(path), path.name)
 
 
 def read_raw(path: Path) -> bytes:
-    """The file's bytes. Raises LocalError, and FormatError on more than an exercise can be."""
+    """Return the bytes of an exercise file. Raises LocalError, or FormatError if it is too large."""
     try:
         with path.open("rb") as file:
             raw = file.read(BYTES_MAX + 1)
@@ -47,7 +47,7 @@ def read_raw(path: Path) -> bytes:
 
 
 def parse_case(raw: bytes, name: str) -> Case:
-    """The exercise in the bytes of a file called `name`. Raises FormatError."""
+    """Parse an exercise from the bytes of a file called `name`. Raises FormatError."""
     try:
         text = raw.decode("utf-8-sig").replace("\r\n", "\n")
     except UnicodeDecodeError:
@@ -58,10 +58,10 @@ def parse_case(raw: bytes, name: str) -> Case:
         raise FormatError("{path} is not valid TOML: {error}", path=name, error=error) from None
     except RecursionError:
         raise FormatError("{path} is nested too deeply", path=name) from None
-    return _Reader(values, name, Lines(text)).case()
+    return _CaseReader(values, name, Lines(text)).case()
 
 
-class _Reader:
+class _CaseReader:
     """Reads the parts in order, checking each against the earlier ones."""
 
     def __init__(self, values: Mapping[str, Any], file: str, lines: Lines) -> None:
@@ -69,36 +69,50 @@ class _Reader:
         self._agencies: dict[str, str] = {}
         self._teams: dict[str, ExerciseTeam] = {}
         self._begins_ms = 0
-        self._names: dict[str, tuple[str, Part]] = {}  # of injects, expectations and moves: what it is, where
+        self._names: dict[str, tuple[str, Part]] = {}  # each inject, expectation and move: its kind and table
         self._types: dict[str, str] = {}  # of the records that moves write
 
     def case(self) -> Case:
-        """The whole exercise."""
+        """Read and check the whole exercise."""
         top = self._top
         title, about, lasts_ms = top.text("title"), top.text("about", ""), top.span_ms("lasts")
-        self._begins_ms = self._beginning()
+        self._begins_ms = self._read_start_time()
         self._read_agencies()
         self._read_teams()
-        known = tuple(self._move(part, f"known-{at}", known=True) for at, part in enumerate(top.parts("known"), 1))
-        injects = tuple(self._inject(part) for part in top.parts("inject"))
-        expected = tuple(self._expectation(part) for part in top.parts("expect"))
-        facts = tuple(self._fact(part) for part in top.parts("fact"))
-        moves = tuple(self._move(part, f"move-{at}", known=False) for at, part in enumerate(top.parts("move"), 1))
+        initial_moves = tuple(
+            self._read_move(part, f"known-{number}", known=True) for number, part in enumerate(top.parts("known"), 1)
+        )
+        injects = tuple(self._read_inject(part) for part in top.parts("inject"))
+        expected = tuple(self._read_expectation(part) for part in top.parts("expect"))
+        facts = tuple(self._read_fact(part) for part in top.parts("fact"))
+        moves = tuple(
+            self._read_move(part, f"move-{number}", known=False) for number, part in enumerate(top.parts("move"), 1)
+        )
         top.done()
         if not injects:
             top.refuse("", told("nothing happens in this exercise: it has no [[inject]]"))
         teams = tuple(self._teams.values())
         case = Case(
-            title, about, self._begins_ms, lasts_ms, self._agencies, teams, known, injects, expected, facts, moves
+            title,
+            about,
+            self._begins_ms,
+            lasts_ms,
+            self._agencies,
+            teams,
+            initial_moves,
+            injects,
+            expected,
+            facts,
+            moves,
         )
         self._check_order(case)
         return case
 
-    def _beginning(self) -> int:
-        found = self._top.take("begins")
-        if not isinstance(found, datetime) or found.tzinfo is None:
+    def _read_start_time(self) -> int:
+        begins = self._top.take("begins")
+        if not isinstance(begins, datetime) or begins.tzinfo is None:
             self._top.refuse("begins", told("this is a time with its zone, such as 2026-03-14T22:30:00+05:00"))
-        return int(found.timestamp() * 1000)
+        return int(begins.timestamp() * 1000)
 
     def _read_agencies(self) -> None:
         part = self._top.part("agencies")
@@ -124,11 +138,11 @@ class _Reader:
             officers = part.words("officers") or (agency,)
             for name in (agency, *officers):
                 if name not in self._agencies:
-                    self._unknown(part, "agency" if name == agency else "officers", name, self._agencies)
+                    self._refuse_unknown(part, "agency" if name == agency else "officers", name, self._agencies)
             admins = part.words("admins")
             for name in admins:
                 if name not in self._agencies:
-                    self._unknown(part, "admins", name, self._agencies)
+                    self._refuse_unknown(part, "admins", name, self._agencies)
             regions = part.words("regions")
             for region in regions:
                 if _REGION.fullmatch(region) is None:
@@ -142,27 +156,28 @@ class _Reader:
 
     # -- what happens -----------------------------------------------------------------------------
 
-    def _named(self, part: Part, what: str, name: str) -> str:
+    def _register_name(self, part: Part, kind: str, name: str) -> str:
+        """Reserve the name of an inject, expectation or move, and return it. A duplicate is refused."""
         if name in self._names:
             part.refuse("name", told("{name} is the name of something else already", name=name))
-        self._names[name] = (what, part)
+        self._names[name] = (kind, part)
         return name
 
-    def _when(self, part: Part) -> When:
-        given = [key for key in ("at", "upon", "answered", "found") if part.has(key)]
-        if len(given) != 1:
+    def _read_trigger(self, part: Part) -> When:
+        triggers = [key for key in ("at", "upon", "answered", "found") if part.has(key)]
+        if len(triggers) != 1:
             part.refuse("", told("say when, with one of: at, upon, answered, found"))
         wait_ms = part.span_ms("wait", "0s")
         latest_ms = part.span_ms("latest") if part.has("latest") else None
-        if given == ["at"]:
+        if triggers == ["at"]:
             return When(part.span_ms("at"), wait_ms=wait_ms, latest_ms=latest_ms)
-        if given == ["found"]:
-            return When(found=self._query(part, "found"), wait_ms=wait_ms, latest_ms=latest_ms)
-        name = part.word(given[0])
-        upon, answered = (name, "") if given == ["upon"] else ("", name)
+        if triggers == ["found"]:
+            return When(found=self._read_query(part, "found"), wait_ms=wait_ms, latest_ms=latest_ms)
+        name = part.word(triggers[0])
+        upon, answered = (name, "") if triggers == ["upon"] else ("", name)
         return When(upon=upon, answered=answered, wait_ms=wait_ms, latest_ms=latest_ms)
 
-    def _query(self, part: Part, key: str) -> str:
+    def _read_query(self, part: Part, key: str) -> str:
         words = part.word(key)
         try:
             parse_query(words, self._begins_ms)
@@ -170,97 +185,103 @@ class _Reader:
             part.refuse(key, error.told)
         return words
 
-    def _units(self, part: Part, key: str) -> tuple[str, ...]:
-        found = part.words(key)
-        for unit in found:
+    def _read_units(self, part: Part, key: str) -> tuple[str, ...]:
+        units = part.words(key)
+        for unit in units:
             if unit not in self._teams:
-                self._unknown(part, key, unit, self._teams)
-        return found
+                self._refuse_unknown(part, key, unit, self._teams)
+        return units
 
-    def _inject(self, part: Part) -> Inject:
-        name = self._named(part, "inject", part.code("name"))
-        when, to = self._when(part), self._units(part, "to")
-        cut, back = self._units(part, "cut"), self._units(part, "back")
+    def _read_inject(self, part: Part) -> Inject:
+        name = self._register_name(part, "inject", part.code("name"))
+        when, to = self._read_trigger(part), self._read_units(part, "to")
+        cut, back = self._read_units(part, "cut"), self._read_units(part, "back")
         if not to and not cut and not back:
             part.refuse("", told("nothing happens here: name whom it is told (to), or whose links change (cut, back)"))
-        found = Inject(name, when, to, part.text("text", None if to else ""), cut, back)
+        inject = Inject(name, when, to, part.text("text", None if to else ""), cut, back)
         part.done()
-        return found
+        return inject
 
-    def _expectation(self, part: Part) -> Expected:
+    def _read_expectation(self, part: Part) -> Expected:
         of, by = part.word("of"), part.word("by")
         if self._names.get(of, ("",))[0] != "inject":
-            self._unknown(part, "of", of, [name for name, (what, _) in self._names.items() if what == "inject"])
+            self._refuse_unknown(part, "of", of, [name for name, (what, _) in self._names.items() if what == "inject"])
         agency, _at, unit = by.rpartition("@")
         if unit not in self._teams:
-            self._unknown(part, "by", unit, self._teams)
-        do = self._act(part, "do") if part.has("do") else ""
+            self._refuse_unknown(part, "by", unit, self._teams)
+        do = self._read_act(part, "do") if part.has("do") else ""
         people = self._teams[unit].admins if do else self._teams[unit].officers
         if agency and agency not in people:
-            self._unknown(part, "by", agency, people)
+            self._refuse_unknown(part, "by", agency, people)
         points = part.take("points", 1)
         if type(points) is not int or not 0 <= points <= 1000:
             part.refuse("points", told("this is a whole number from 0 to 1000"))
         early = part.take("early", default=False)
         if not isinstance(early, bool):
             part.refuse("early", told("this is true or false"))
-        found = Expected(
-            self._named(part, "expect", part.code("name")),
+        expectation = Expected(
+            self._register_name(part, "expect", part.code("name")),
             of,
             by,
             part.text("say"),
-            "" if do else self._query(part, "find"),
+            "" if do else self._read_query(part, "find"),
             "" if do else part.code("step", ""),
-            () if do else self._units(part, "to"),
+            () if do else self._read_units(part, "to"),
             part.span_ms("within"),
             points,
             early,
             do,
-            self._key(part, do),
+            self._read_subject(part, do),
         )
         part.done()
-        return found
+        return expectation
 
-    def _act(self, part: Part, key: str) -> str:
-        """The name of an act."""
+    def _read_act(self, part: Part, key: str) -> str:
+        """Read the name of an act, which must be one of ACTS."""
         do = part.word(key)
         if do not in ACTS:
-            self._unknown(part, key, do, ACTS)
+            self._refuse_unknown(part, key, do, ACTS)
         return do
 
-    def _key(self, part: Part, do: str) -> str:
-        """The subject of an act: a team's node, or agency@team; "" if the move is not an act."""
+    def _read_subject(self, part: Part, do: str) -> str:
+        """Read the subject of an act, which is a team's node or agency@team. Return "" if `do` is not an act."""
         if do not in ACTS:
             return ""
-        known = [*self._teams, *(f"{one}@{team.unit}" for team in self._teams.values() for one in team.officers)]
+        subjects = [
+            *self._teams,
+            *(f"{agency}@{team.unit}" for team in self._teams.values() for agency in team.officers),
+        ]
         key = part.word("key")
-        if key not in known:
-            self._unknown(part, "key", key, known)
+        if key not in subjects:
+            self._refuse_unknown(part, "key", key, subjects)
         return key
 
-    def _fact(self, part: Part) -> Fact:
-        found = Fact(part.code("name"), part.text("say"), self._query(part, "find"), self._units(part, "teams"))
+    def _read_fact(self, part: Part) -> Fact:
+        fact = Fact(
+            part.code("name"), part.text("say"), self._read_query(part, "find"), self._read_units(part, "teams")
+        )
         part.done()
-        return found
+        return fact
 
-    def _move(self, part: Part, name: str, *, known: bool) -> Move:
-        name = self._named(part, "move", part.code("name", name))
-        when = When(at_ms=0) if known else self._when(part)
+    def _read_move(self, part: Part, name: str, *, known: bool) -> Move:
+        """Read one move. `known` means that it belongs to the ledger's initial content, and so has no time."""
+        name = self._register_name(part, "move", part.code("name", name))
+        when = When(at_ms=0) if known else self._read_trigger(part)
         officer = part.word("as")
         do = part.word("do", "add")
         if do not in MOVES:
-            self._unknown(part, "do", do, MOVES)
+            self._refuse_unknown(part, "do", do, MOVES)
         people = [
-            f"{one}@{team.unit}"
+            f"{agency}@{team.unit}"
             for team in self._teams.values()
-            for one in (team.admins if do in ACTS else team.officers)
+            for agency in (team.admins if do in ACTS else team.officers)
         ]
         if officer not in people:
-            self._unknown(part, "as", officer, people)
+            self._refuse_unknown(part, "as", officer, people)
         on, other = part.word("on", ""), part.word("other", "")
-        for key, given in (("on", on), ("other", other)):
-            if given and given not in self._types and not (do == "read" and given in self._names):
-                self._unknown(part, key, given, self._types)
+        for key, reference in (("on", on), ("other", other)):
+            if reference and reference not in self._types and not (do == "read" and reference in self._names):
+                self._refuse_unknown(part, key, reference, self._types)
         if (do not in ("add", *ACTS) and not on) or (do == "same" and not other):
             part.refuse("", told("{key} is missing", key="other" if on else "on"))
         move = Move(
@@ -273,7 +294,7 @@ class _Reader:
             on,
             other,
             part.take("fields", {}),
-            self._key(part, do),
+            self._read_subject(part, do),
         )
         part.done()
         self._check_fields(part, move)
@@ -282,7 +303,7 @@ class _Reader:
         return move
 
     def _check_fields(self, part: Part, move: Move) -> None:
-        """Refuse a record or step that could not be written: it would be found out in the middle of the exercise."""
+        """Refuse a record or step with invalid fields now, rather than in the middle of the exercise."""
         agency, _at, unit = move.officer.partition("@")
         fields = with_ids(spoken_in(move.fields, "en"), dict.fromkeys(self._names, "0" * 64))
         try:
@@ -304,14 +325,14 @@ class _Reader:
     def _check_order(self, case: Case) -> None:
         """Refuse an event that waits for an unknown one, or for itself through a cycle."""
         after = {event.name: event.when for event in case.events()}
-        after |= {one.name: When(upon=one.of) for one in case.expected}
+        after |= {expectation.name: When(upon=expectation.of) for expectation in case.expected}
         for name, when in list(after.items()):
             wanted, part = when.upon or when.answered, self._names[name][1]
             what = self._names.get(wanted, ("",))[0]
             if wanted and (not what or (when.answered and what != "inject")):
                 kinds = ("inject",) if when.answered else ("inject", "move", "expect")
-                known = [one for one, (kind, _) in self._names.items() if kind in kinds]
-                self._unknown(part, "answered" if when.answered else "upon", wanted, known)
+                candidates = [candidate for candidate, (kind, _) in self._names.items() if kind in kinds]
+                self._refuse_unknown(part, "answered" if when.answered else "upon", wanted, candidates)
             seen = [name]
             while wanted:
                 if wanted in seen:
@@ -321,9 +342,10 @@ class _Reader:
                 next_ = after.get(wanted)
                 wanted = "" if next_ is None or next_.latest_ms is not None else next_.upon or next_.answered
 
-    def _unknown(self, part: Part, key: str, word: str, known: Iterable[str]) -> NoReturn:
-        near = get_close_matches(word, list(known), 1, 0.0)
+    def _refuse_unknown(self, part: Part, key: str, word: str, candidates: Iterable[str]) -> NoReturn:
+        """Raise FormatError about an unknown name, suggesting the nearest of `candidates`."""
+        near = get_close_matches(word, list(candidates), 1, 0.0)
         if not near:
             part.refuse(key, told("there is no {word} in this exercise", word=repr(word)))
-        named = {"word": repr(word), "near": near[0]}
-        part.refuse(key, told("there is no {word} in this exercise; the nearest is {near}", **named))
+        values = {"word": repr(word), "near": near[0]}
+        part.refuse(key, told("there is no {word} in this exercise; the nearest is {near}", **values))

@@ -19,7 +19,7 @@ _POLL_S: Final = 0.02
 
 
 def can_fork() -> bool:
-    """Whether a fork is safe: it would inherit the locks of other threads, held for ever."""
+    """Return whether forking is safe. With other threads, the child would inherit locks that are never released."""
     return sys.platform == "linux" and threading.active_count() == 1
 
 
@@ -39,14 +39,14 @@ class ForkedNode:
             _run(home)
 
     def poll(self) -> int | None:
-        """The exit status; None while it runs."""
+        """Return the exit status, or None while the node runs."""
         if self.returncode is None:
             pid, status = os.waitpid(self.pid, os.WNOHANG)
             self.returncode = os.waitstatus_to_exitcode(status) if pid else None
         return self.returncode
 
     def wait(self, timeout: float = float("inf")) -> int:
-        """The exit status. Raises TimeoutExpired after about `timeout` seconds."""
+        """Wait for the node to end, and return its exit status. Raises TimeoutExpired after about `timeout` seconds."""
         waited_s = 0.0
         while (status := self.poll()) is None:
             if waited_s > timeout:
@@ -56,17 +56,17 @@ class ForkedNode:
         return status
 
     def send_signal(self, number: int) -> None:
-        """Send a signal, unless it has ended."""
+        """Send a signal to the node, unless it has ended."""
         if self.poll() is None:
             os.kill(self.pid, number)
 
     def kill(self) -> None:
-        """End it at once."""
+        """Kill the node with SIGKILL."""
         self.send_signal(signal.SIGKILL)
 
 
 def _run(home: Path) -> NoReturn:
-    """Never returns into the parent's code, which would stop the other nodes and delete their homes."""
+    """Run the node in the forked child. It never returns, since the parent's code would stop and delete all nodes."""
     status = 1
     try:
         gc.freeze()  # the parent's objects: collecting them would copy their pages

@@ -1,4 +1,4 @@
-"""Leading an exercise that people play: what its instructor sees and can do. `screen.py` shows it and reads keys."""
+"""What the instructor of a live exercise sees and can do. `screen.py` draws it and reads the keys."""
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -14,10 +14,10 @@ from sim.exercise.conduct import Conductor
 
 SPEED_MAX: Final = 600
 _LOG_MAX: Final = 200
-_AROUND: Final = 9  # lines of the screen that are always there, beside one for each team
-_ROOMY: Final = 12  # for what else there is
-_URGENT: Final = 4  # expectations that come before the players' lines
-_SAID: Final = noted("""\
+_FIXED_LINES: Final = 9  # lines that are always on the screen, besides one for each team
+_SPACIOUS_LINES: Final = 12  # with more free lines than this, more events are shown
+_URGENT: Final = 4  # open expectations that take priority over the players' lines
+_HELP: Final = noted("""\
 pause                  the clock stands; go: it goes on
 speed 20               twenty times as fast
 tell NAME              let an inject happen now
@@ -29,9 +29,10 @@ end                    to the debrief""")
 
 @dataclass(slots=True)
 class Lead:
-    """A running exercise. unopened: the injects that each team has received and not read.
+    """The instructor's view of a running exercise, and the commands that control it.
 
-    seats: the lines that tell how players begin. seat_of: what the player of a team on this machine types.
+    `unopened` holds the injects that each team has received but not read. `seats` are the lines that tell players how
+    to begin, and `seat_of` is what the player of each local team types.
     """
 
     conductor: Conductor
@@ -46,7 +47,7 @@ class Lead:
     # -- what goes on -----------------------------------------------------------------------------
 
     def begin(self) -> None:
-        """Let the clock go."""
+        """Start the exercise clock."""
         self.conductor.pace(self.speed)
 
     def go_on(self) -> None:
@@ -56,25 +57,26 @@ class Lead:
         except HamkorError as error:
             message = spoken(error.told)
             if not self.log or not self.log[-1].endswith(message):
-                self._note(message)
+                self._append_log(message)
 
     def tick(self) -> None:
         """Update the teams' results, and carry out the events that are due."""
         conductor = self.conductor
         conductor.look()
         for event in [] if self.paused else conductor.course.due(conductor.network.now_ms()):
-            self._note(conductor.carry_out(event))
+            self._append_log(conductor.carry_out(event))
         answer = conductor.network.ask("consultations", "--limit", 1000, unit=CONTROL)
         read = {(row["node"]["unit"], record["id"]) for row in answer["rows"] for record in row["records"]}
-        told = [name for name in conductor.ids if isinstance(name, tuple)]
+        deliveries = [name for name in conductor.ids if isinstance(name, tuple)]
         self.unopened = {
             team.unit: [
-                name for name, unit in told if unit == team.unit and (unit, conductor.ids[name, unit]) not in read
+                name for name, unit in deliveries if unit == team.unit and (unit, conductor.ids[name, unit]) not in read
             ]
             for team in conductor.case.teams
         }
 
-    def _note(self, text: str) -> None:
+    def _append_log(self, text: str) -> None:
+        """Add text to the instructor's log, with the exercise time in front of each line."""
         time = local(self.conductor.network.now_ms()).strftime("%H:%M")
         self.log += [f"{time}  {line}" for line in text.splitlines()]
         del self.log[:-_LOG_MAX]
@@ -84,154 +86,167 @@ class Lead:
     def obey(self, line: str) -> None:
         """Run a typed command. Errors go to the log."""
         word, _space, rest = line.strip().partition(" ")
-        known: dict[str, Callable[[str], None]] = {
+        handlers: dict[str, Callable[[str], None]] = {
             "pause": self._pause,
             "go": self._go,
-            "speed": self._faster,
-            "tell": self._tell,
+            "speed": self._set_speed,
+            "tell": self._trigger_inject,
             "say": self._say,
             "cut": self._cut,
             "back": self._back,
-            "teams": self._seats,
+            "teams": self._show_seats,
             "end": self._end,
         }
         if not word:
             return
-        if word not in known:
-            self.log += _(_SAID).splitlines()
+        if word not in handlers:
+            self.log += _(_HELP).splitlines()
             return
         try:
-            known[word](rest.strip())
+            handlers[word](rest.strip())
         except HamkorError as error:
-            self._note(spoken(error.told))
+            self._append_log(spoken(error.told))
 
     def _pause(self, _rest: str) -> None:
         self.paused = True
         self.conductor.pace(0)
-        self._note(_("the clock stands"))
+        self._append_log(_("the clock stands"))
 
     def _go(self, _rest: str) -> None:
         self.paused = False
         self.conductor.pace(self.speed)
-        self._note(_("the clock goes on"))
+        self._append_log(_("the clock goes on"))
 
-    def _faster(self, rest: str) -> None:
+    def _set_speed(self, rest: str) -> None:
         if not rest.isdecimal() or not 1 <= int(rest) <= SPEED_MAX:
             raise UsageError("a speed is from 1 to {most}", most=SPEED_MAX)
         self.speed = int(rest)
         self._go("")
 
-    def _tell(self, rest: str) -> None:
-        left = {event.name: event for event in self.conductor.course.left()}
-        if rest not in left:
+    def _trigger_inject(self, rest: str) -> None:
+        remaining = {event.name: event for event in self.conductor.course.left()}
+        if rest not in remaining:
             raise UsageError(
-                "there is no inject {name} left; there are {names}", name=repr(rest), names=", ".join(left)
+                "there is no inject {name} left; there are {names}", name=repr(rest), names=", ".join(remaining)
             )
-        self._note(self.conductor.carry_out(left[rest]))
+        self._append_log(self.conductor.carry_out(remaining[rest]))
 
     def _say(self, rest: str) -> None:
         names, _space, text = rest.partition(" ")
-        units = self._units(names)
+        units = self._parse_units(names)
         if not text.strip():
             raise UsageError("say what: say imt-4 TEXT")
-        self._note(self.conductor.say(units, text.strip()))
+        self._append_log(self.conductor.say(units, text.strip()))
 
     def _cut(self, rest: str) -> None:
-        self._note(self.conductor.link(self._units(rest), up=False))
+        self._append_log(self.conductor.link(self._parse_units(rest), up=False))
 
     def _back(self, rest: str) -> None:
-        self._note(self.conductor.link(self._units(rest), up=True))
+        self._append_log(self.conductor.link(self._parse_units(rest), up=True))
 
-    def _seats(self, _rest: str) -> None:
+    def _show_seats(self, _rest: str) -> None:
         self.log += self.seats
 
     def _end(self, _rest: str) -> None:
         self.ended = True
 
-    def _units(self, names: str) -> tuple[str, ...]:
+    def _parse_units(self, names: str) -> tuple[str, ...]:
+        """Parse a comma-separated list of teams. Raises UsageError for an unknown one."""
         units = tuple(name.strip() for name in names.split(",") if name.strip())
-        known = [team.unit for team in self.conductor.case.teams]
-        if not units or not set(units) <= set(known):
-            raise UsageError("name one or more of these teams, with commas between: {known}", known=", ".join(known))
+        team_units = [team.unit for team in self.conductor.case.teams]
+        if not units or not set(units) <= set(team_units):
+            raise UsageError(
+                "name one or more of these teams, with commas between: {known}", known=", ".join(team_units)
+            )
         return units
 
     # -- what the instructor sees -----------------------------------------------------------------
 
     def view(self, width: int, height: int) -> list[str]:
-        """The screen: the clock, the teams, open expectations, the next events, and the log.
+        """Return the lines of the screen: the clock, the teams, open expectations, the next events, and the log.
 
-        With the line to type on, and the one above it, it fits `height`, as long as the teams do.
+        Together with the input line and the hint above it they fit `height`, as long as the teams do.
         """
-        room = height - _AROUND - len(self.conductor.case.teams)
-        events = self._coming()[: 3 if room > _ROOMY else 1]
+        free_lines = height - _FIXED_LINES - len(self.conductor.case.teams)
+        events = self._upcoming_events()[: 3 if free_lines > _SPACIOUS_LINES else 1]
         next_ = [self._event_line(event) for event in events] or ["  -"]
-        waiting = self._waiting()
-        said = _(_SAID).splitlines()
-        said = self.seats if self.seats and self.log[-len(self.seats) :] == self.seats else said
-        asked = self.log[-len(said) :] == said  # then all of that is to be seen
-        spare = room - len(next_) - (len(said) + len(waiting) if asked else 3 + min(len(waiting), _URGENT))
-        next_[1:1] = self._players(events[0])[: max(0, spare)] if events else []
-        shown = waiting[: max(1, room - len(next_) - (len(said) if asked else 3))]
-        if len(shown) < len(waiting):
-            shown[-1] = "  " + _("and {count} more").format(count=len(waiting) - len(shown) + 1)
-        log = self.log[-max(1, room - len(shown) - len(next_)) :]
+        waiting = self._expectation_lines()
+        message = _(_HELP).splitlines()
+        message = self.seats if self.seats and self.log[-len(self.seats) :] == self.seats else message
+        is_message_last = self.log[-len(message) :] == message  # then all of it must be visible
+        spare = (
+            free_lines
+            - len(next_)
+            - (len(message) + len(waiting) if is_message_last else 3 + min(len(waiting), _URGENT))
+        )
+        next_[1:1] = self._player_lines(events[0])[: max(0, spare)] if events else []
+        visible = waiting[: max(1, free_lines - len(next_) - (len(message) if is_message_last else 3))]
+        if len(visible) < len(waiting):
+            visible[-1] = "  " + _("and {count} more").format(count=len(waiting) - len(visible) + 1)
+        log = self.log[-max(1, free_lines - len(visible) - len(next_)) :]
         lines = [
-            self._head(),
+            self._header_line(),
             "",
-            *self._teams(),
+            *self._team_lines(),
             "",
             _("expected, and not there"),
-            *shown,
+            *visible,
             "",
             _("what comes next"),
             *next_,
         ]
         return [fit(line, width) for line in [*lines, "", *log]]
 
-    def _head(self) -> str:
+    def _header_line(self) -> str:
         conductor = self.conductor
         pace = _("PAUSED") if self.paused else f"x{self.speed:g}"
-        points = sum(one.points for one in conductor.came)
-        most = sum(one.expected.points for one in conductor.came if one.told_ms is not None)
+        points = sum(outcome.points for outcome in conductor.came)
+        most = sum(outcome.expected.points for outcome in conductor.came if outcome.told_ms is not None)
         time = local(conductor.network.now_ms()).strftime("%H:%M:%S")
         scored = _("{points} of {most} points").format(points=points, most=most)
         return f"EXERCISE  {time}  {pace}  {scored}  {conductor.case.title.in_(conductor.language)}"
 
-    def _teams(self) -> list[str]:
+    def _team_lines(self) -> list[str]:
         lines = []
         for team in self.conductor.case.teams:
             node = self.conductor.network.nodes.get(team.unit)
             link = _("elsewhere") if node is None else _("CUT OFF") if node.cut else _("linked")
             unread = ", ".join(self.unopened.get(team.unit, []))
-            opened = _("has not opened: {names}").format(names=unread) if unread else _("nothing unread")
-            lines.append(f"  {team.unit:<10} {link}, {opened}")
+            reading_state = _("has not opened: {names}").format(names=unread) if unread else _("nothing unread")
+            lines.append(f"  {team.unit:<10} {link}, {reading_state}")
         return lines
 
-    def _waiting(self) -> list[str]:
-        """Lines for the open expectations, the most urgent first."""
+    def _expectation_lines(self) -> list[str]:
+        """Return a line for each open expectation, the most urgent first."""
         now_ms, language = self.conductor.network.now_ms(), self.conductor.language
-        waiting = [(one.due_ms, one) for one in self.conductor.came if one.due_ms is not None and one.deed is None]
+        waiting = [
+            (outcome.due_ms, outcome)
+            for outcome in self.conductor.came
+            if outcome.due_ms is not None and outcome.deed is None
+        ]
         lines = []
-        for due_ms, one in sorted(waiting, key=lambda item: item[0]):
-            left = _("OVERDUE by {time}") if due_ms < now_ms else _("{time} left")
-            said = left.format(time=span(abs(due_ms - now_ms)))
-            lines.append(f"  {one.expected.by:<10} [{said}]  {one.expected.say.in_(language)}")
+        for due_ms, outcome in sorted(waiting, key=lambda item: item[0]):
+            template = _("OVERDUE by {time}") if due_ms < now_ms else _("{time} left")
+            remaining = template.format(time=span(abs(due_ms - now_ms)))
+            lines.append(f"  {outcome.expected.by:<10} [{remaining}]  {outcome.expected.say.in_(language)}")
         return lines or ["  -"]
 
-    def _coming(self) -> list[Inject | Move]:
+    def _upcoming_events(self) -> list[Inject | Move]:
         course = self.conductor.course
         return sorted(course.left(), key=lambda event: course.time_of(event) or 1 << 62)
 
     def _event_line(self, event: Inject | Move) -> str:
-        due_ms, units = self.conductor.course.time_of(event), ", ".join(_told(event))
+        due_ms, units = self.conductor.course.time_of(event), ", ".join(_recipients(event))
         time = _("waits for an answer") if due_ms is None else local(due_ms).strftime("%H:%M")
         return f"  {event.name:<16} {time}" + ("  " + _("for {units}").format(units=units) if units else "")
 
-    def _players(self, event: Inject | Move) -> list[str]:
-        """What the players whom an event is for type to begin."""
+    def _player_lines(self, event: Inject | Move) -> list[str]:
+        """Return the lines that the players who receive an event type to begin."""
         text = _("the player of {unit} types:")
-        return [f"    {text.format(unit=unit)}  {self.seat_of[unit]}" for unit in _told(event) if unit in self.seat_of]
+        return [
+            f"    {text.format(unit=unit)}  {self.seat_of[unit]}" for unit in _recipients(event) if unit in self.seat_of
+        ]
 
 
-def _told(event: Inject | Move) -> tuple[str, ...]:
+def _recipients(event: Inject | Move) -> tuple[str, ...]:
     return event.to if isinstance(event, Inject) else ()

@@ -22,37 +22,37 @@ class Lines:
     def __init__(self, text: str) -> None:
         self._lines: dict[tuple[str, int, str], int] = {}
         counts: dict[str, int] = {}
-        table, at, quote = "", 0, ""
+        table, index, quote = "", 0, ""
         for number, line in enumerate(text.split("\n"), 1):
             if not quote and (head := _HEAD.fullmatch(line)):
                 table = head[2].replace('"', "").replace(" ", "")
                 listed = counts.get(table.partition(".")[0])  # [move.fields] is of the last [[move]]
                 if head[1] == "[[" or listed is None:
-                    at = counts[table] = counts.get(table, -1) + 1
+                    index = counts[table] = counts.get(table, -1) + 1
                 else:
-                    at = listed
-                self._lines[table, at, ""] = number
+                    index = listed
+                self._lines[table, index, ""] = number
             elif not quote:
-                self._lines.setdefault((table, at, line.partition("=")[0].strip().strip('"')), number)
-            quote = _left_open(line, quote)
+                self._lines.setdefault((table, index, line.partition("=")[0].strip().strip('"')), number)
+            quote = _open_quote_after(line, quote)
 
     def of(self, table: str, at: int, key: str) -> int:
-        """The line of a key, which may be dotted; else that of its table; else 1."""
+        """Return the line number of a key, which may be dotted. Falls back to its table's line, and then to 1."""
         inner, _dot, last = key.rpartition(".")
         places = [(table, at, key), (f"{table}.{inner}", at, last), (f"{table}.{key}", at, ""), (table, at, "")]
         return next((self._lines[place] for place in places if place in self._lines), 1)
 
 
-def _left_open(line: str, quote: str) -> str:
-    """Which quotes of a text over several lines are open after this line, if `quote` were before it."""
-    at = 0
+def _open_quote_after(line: str, quote: str) -> str:
+    """Return the delimiter of the multi-line string that is open after `line`, given the one open before it."""
+    position = 0
     while True:
         marks = [quote] if quote else ['"""', "'''"]
-        found = [(where, mark) for mark in marks if (where := line.find(mark, at)) >= 0]
-        if not found:
+        matches = [(where, mark) for mark in marks if (where := line.find(mark, position)) >= 0]
+        if not matches:
             return quote
-        where, mark = min(found)
-        quote, at = "" if quote else mark, where + 3
+        where, mark = min(matches)
+        quote, position = "" if quote else mark, where + 3
 
 
 class Part:
@@ -63,74 +63,76 @@ class Part:
         if not isinstance(values, dict):
             self.refuse("", told("this is a table, with NAME = VALUE on each line"))
         self.values: Mapping[str, Any] = values
-        self._asked: set[str] = set()
+        self._read_keys: set[str] = set()
 
     def refuse(self, key: str, why: Told) -> NoReturn:
-        """Raise FormatError about one key."""
+        """Raise FormatError about one key, with the file's name and the key's line."""
         what = f"{key}: " if key and "." not in key else ""  # a record's error names its own field
         line = self._lines.of(self._table, self._at, key)
         raise FormatError("{file}, line {line}: {what}{why}", file=self._file, line=line, what=what, why=why)
 
     def part(self, key: str) -> "Part":
-        """A table in this one, at the place of which there is one."""
+        """Return the sub-table `key`, which is empty if it is missing."""
         table = f"{self._table}.{key}" if self._table else key
         return Part(self.take(key, {}), self._file, self._lines, table, self._at)
 
     def parts(self, key: str) -> "Iterator[Part]":
-        """A list of tables."""
-        found = self.take(key, [])
-        if not isinstance(found, list) or len(found) > EVENTS_MAX:
+        """Yield each table of the array `[[key]]`."""
+        tables = self.take(key, [])
+        if not isinstance(tables, list) or len(tables) > EVENTS_MAX:
             self.refuse(key, told("these are written as [[{key}]], at most {most} of them", key=key, most=EVENTS_MAX))
-        for at, item in enumerate(found):
-            yield Part(item, self._file, self._lines, key, at)
+        for index, table in enumerate(tables):
+            yield Part(table, self._file, self._lines, key, index)
 
     def take(self, key: str, default: Any = None) -> Any:
-        """Any value."""
-        self._asked.add(key)
+        """Return the value of `key`, of any type. A missing key is refused unless there is a default."""
+        self._read_keys.add(key)
         if key not in self.values and default is None:
             self.refuse("", told("{key} is missing", key=key))
         return self.values.get(key, default)
 
     def has(self, key: str) -> bool:
-        """Whether it is there."""
+        """Return whether the table has `key`."""
         return key in self.values
 
     def word(self, key: str, default: str | None = None) -> str:
-        """A text in one language."""
-        found = self.take(key, default)
-        if not isinstance(found, str) or not (found.strip() or found == default):
+        """Return the non-empty string under `key`, without surrounding space."""
+        text = self.take(key, default)
+        if not isinstance(text, str) or not (text.strip() or text == default):
             self.refuse(key, told("this is a text in quotes"))
-        return found.strip()
+        return text.strip()
 
     def code(self, key: str, default: str | None = None) -> str:
-        """A short name."""
-        found = self.word(key, default)
-        if found and CODE.fullmatch(found) is None:
+        """Return the short name under `key`: at most 24 of a-z, 0-9 and '-'."""
+        name = self.word(key, default)
+        if name and CODE.fullmatch(name) is None:
             self.refuse(key, told("a short name has a-z, 0-9 and '-', at most 24 of them"))
-        return found
+        return name
 
     def words(self, key: str) -> tuple[str, ...]:
-        """A list of texts; one alone will do."""
-        found = self.take(key, [])
-        found = [found] if isinstance(found, str) else found
-        if not isinstance(found, list) or not all(isinstance(item, str) for item in found):
+        """Return the list of strings under `key`, without duplicates. A single string counts as a list."""
+        texts = self.take(key, [])
+        texts = [texts] if isinstance(texts, str) else texts
+        if not isinstance(texts, list) or not all(isinstance(text, str) for text in texts):
             self.refuse(key, told('this is a list, such as ["imt-1", "imt-4"]'))
-        return tuple(dict.fromkeys(found))
+        return tuple(dict.fromkeys(texts))
 
     def text(self, key: str, default: str | None = None) -> Text:
-        """A text, or one for each language."""
+        """Return the text under `key`, which is one string or a string for each language."""
         value = self.take(key, default)
         if isinstance(value, str) and (value.strip() or value == default):
             return Text({"": value.strip()} if value.strip() else {})
-        texts = isinstance(value, dict) and all(isinstance(item, str) and item.strip() for item in value.values())
+        texts = isinstance(value, dict) and all(
+            isinstance(translation, str) and translation.strip() for translation in value.values()
+        )
         if not texts or not value or not value.keys() <= set(LANGUAGES):
             self.refuse(key, told('this is a text, or one for each language: { en = "...", uz = "...", ru = "..." }'))
-        return Text({name: item.strip() for name, item in value.items()})
+        return Text({name: translation.strip() for name, translation in value.items()})
 
     def span_ms(self, key: str, default: str | None = None) -> int:
-        """A length of time."""
-        found = self.take(key, default)
-        match = _SPAN.fullmatch(found.strip()) if isinstance(found, str) and found.strip() else None
+        """Return the duration under `key`, such as "1h 30m", in milliseconds."""
+        text = self.take(key, default)
+        match = _SPAN.fullmatch(text.strip()) if isinstance(text, str) and text.strip() else None
         if match is None:
             self.refuse(key, told('this is a length of time, such as "90s", "15m" or "1h 30m"'))
         days, hours, minutes, seconds = (int(digits or 0) for digits in match.groups())
@@ -142,6 +144,6 @@ class Part:
     def done(self) -> None:
         """Refuse the keys that were never read: a mistyped name would otherwise do nothing."""
         for key in self.values:
-            if key not in self._asked:
-                near = get_close_matches(key, sorted(self._asked), 1, 0.0)
+            if key not in self._read_keys:
+                near = get_close_matches(key, sorted(self._read_keys), 1, 0.0)
                 self.refuse(key, told("nothing here has that name; the nearest is {near}", near=near[0]))

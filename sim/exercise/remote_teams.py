@@ -1,11 +1,11 @@
 """Teams that play on machines of their own: a file takes a team's home there, and its clock follows the instructor's.
 
     pack(network, "imt-4")         FOLDER/imt-4.team; the home is no longer here: a key is on one machine
-    expecting({"imt-4": path})     gives it to whoever says the code, once
-    join(network, say)             there: runs the node until it is told to stop
+    expecting({"imt-4": path})     sends it once, to whoever has the code
+    join(network, say)             on the other machine, runs the node until it is stopped
 
-Such a node has links with the instructor's alone. The instructor's node writes down how fast the clock goes, sealed for
-these teams; it is reckoned from the time of each machine, so that must be right.
+Such a node connects only to the instructor's. The instructor's node writes each clock setting as an entry sealed for
+these teams. The exercise time is computed from each machine's own clock, so that must be right.
 """
 
 import json
@@ -35,7 +35,7 @@ from protocol.spoken_words import to_words
 from protocol.visit import SECRET_BYTES
 from sim.exercise.network import ExerciseNode, Network
 
-CLOCK: Final = "exercise.clock"  # the tag of an entry that says how the clock goes: no inject is called so
+CLOCK: Final = "exercise.clock"  # the tag of a clock setting; no inject can have this name
 TEAM: Final = ".team"
 PORT: Final = 4092  # where the files of teams are handed out, until the instructor ends or leaves
 _BYTES_MAX: Final = 64 * 1024 * 1024
@@ -43,20 +43,21 @@ _FOLLOW_S: Final = 2.0
 
 
 def pack(network: Network, unit: str) -> Path:
-    """Take a team's home and keys from here into one file. Raises LocalError."""
+    """Move a team's home and keys into one archive, and return its path. Raises LocalError."""
     folder, path = network.folder, network.folder / f"{unit}{TEAM}"
-    keys = sorted(item for item in (folder / "keys").iterdir() if item.name.partition("@")[2].startswith(f"{unit}."))
-    files = [item for item in sorted((folder / unit).rglob("*")) if item.is_file() and item.name != "lock.mdb"]
-    marked = [item for item in (*files, *keys) if item.suffix == ".mark"]  # there it goes on where the ledger ends
+    keys = sorted(file for file in (folder / "keys").iterdir() if file.name.partition("@")[2].startswith(f"{unit}."))
+    files = [file for file in sorted((folder / unit).rglob("*")) if file.is_file() and file.name != "lock.mdb"]
+    # on the other machine, signing continues where the ledger ends
+    marked = [file for file in (*files, *keys) if file.suffix == ".mark"]
     try:
         with zipfile.ZipFile(path, "x", zipfile.ZIP_DEFLATED) as packed:
-            for item in (*files, *keys, folder / CLOCK_FILE):
-                if item not in marked:
-                    packed.write(item, item.relative_to(folder))
+            for file in (*files, *keys, folder / CLOCK_FILE):
+                if file not in marked:
+                    packed.write(file, file.relative_to(folder))
         path.chmod(0o600)
         shutil.rmtree(folder / unit)
-        for item in keys:
-            item.unlink()
+        for file in keys:
+            file.unlink()
     except OSError as error:
         raise LocalError("{path} cannot be written: {strerror}", path=path, strerror=error) from None
     del network.nodes[unit]
@@ -66,9 +67,9 @@ def pack(network: Network, unit: str) -> Path:
 
 @contextmanager
 def expecting(files: Mapping[str, Path], host: str = "") -> Iterator[dict[str, str]]:
-    """Give each team's file to the first guest with its code. Yields team -> the code in words.
+    """Serve each team's file to the first guest with its code. Yields each team's code, in words.
 
-    Raises BusyError where something else has the port.
+    Raises BusyError if the port is in use.
     """
     meetings = {
         unit: Meeting(system_entropy(SECRET_BYTES), float("inf"), state="done", file=path.read_bytes())
@@ -89,7 +90,7 @@ def expecting(files: Mapping[str, Path], host: str = "") -> Iterator[dict[str, s
 
 
 def called(words: list[str]) -> BytesIO:
-    """The team's file, from the instructor's machine. words: its address, and the code. Raises LocalError."""
+    """Download a team's file from the instructor's machine. `words` are its address and the code. Raises LocalError."""
     answer = Visit(words).ask(b"team")
     if answer.file is None:
         raise LocalError("this code is not for an exercise")
@@ -97,22 +98,24 @@ def called(words: list[str]) -> BytesIO:
 
 
 def unpack(file: Path | BytesIO, folder: Path) -> Network:
-    """Put a team's home where it is to play. Raises LocalError, and FormatError on a file that is none."""
+    """Unpack a team's archive into an empty folder. Raises LocalError, or FormatError if it is no such archive."""
     name = file if isinstance(file, Path) else "-"
     if folder.exists() and any(folder.iterdir()):
         raise LocalError("{folder} is not empty; an exercise needs a folder of its own", folder=folder)
     try:
         with zipfile.ZipFile(file) as packed:
-            items = [item for item in packed.infolist() if not item.is_dir()]
-            homes = {item.filename.partition("/")[0] for item in items if item.filename.endswith("/hamkor.toml")}
-            outside = any(item.filename.startswith("/") or ".." in item.filename.split("/") for item in items)
-            if len(homes) != 1 or outside or sum(item.file_size for item in items) > _BYTES_MAX:
+            members = [member for member in packed.infolist() if not member.is_dir()]
+            homes = {
+                member.filename.partition("/")[0] for member in members if member.filename.endswith("/hamkor.toml")
+            }
+            outside = any(member.filename.startswith("/") or ".." in member.filename.split("/") for member in members)
+            if len(homes) != 1 or outside or sum(member.file_size for member in members) > _BYTES_MAX:
                 raise FormatError("{path} holds no team of an exercise", path=name)
-            for item in items:
-                path = folder / item.filename
+            for member in members:
+                path = folder / member.filename
                 path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
                 path.touch(mode=stat.S_IRUSR | stat.S_IWUSR)
-                path.write_bytes(packed.read(item))
+                path.write_bytes(packed.read(member))
     except zipfile.BadZipFile:
         raise FormatError("{path} holds no team of an exercise", path=name) from None
     except OSError as error:
@@ -122,11 +125,15 @@ def unpack(file: Path | BytesIO, folder: Path) -> Network:
 
 
 def join(network: Network, say: Callable[[str], None]) -> None:
-    """Run the team's node, and let its clock follow, until Ctrl-C."""
+    """Run the team's node, and keep its clock in step with the instructor's, until Ctrl-C."""
     (unit,) = network.nodes
-    keys = [item for item in sorted((network.folder / "keys").glob("*.key")) if not item.name.startswith(CONTROL)]
-    keys.sort(key=lambda item: read_owner(item).rank != "officer")  # then the admins
-    seats = network.seats_of(unit, [item.stem for item in keys])
+    keys = [
+        key_file
+        for key_file in sorted((network.folder / "keys").glob("*.key"))
+        if not key_file.name.startswith(CONTROL)
+    ]
+    keys.sort(key=lambda key_file: read_owner(key_file).rank != "officer")  # then the admins
+    seats = network.seats_of(unit, [key_file.stem for key_file in keys])
     try:
         network.start()
         say(_("{unit} plays here. Open a terminal, and type:").format(unit=unit))
@@ -143,15 +150,15 @@ def join(network: Network, say: Callable[[str], None]) -> None:
 
 def follow(network: Network, unit: str) -> None:
     """Set the clock to the instructor's latest setting."""
-    with suppress(HamkorError):  # then the next time
+    with suppress(HamkorError):  # the next call tries again
         hits = network.ask("find", "type:inject", "--limit", 1000, unit=unit)["hits"]
-        said = [
+        settings = [
             json.loads(hit["fields"]["synopsis"])
             for hit in hits
             if hit["author"]["unit"] == CONTROL and CLOCK in (hit["fields"].get("tags") or hit["tags"])
         ]
-        if said:
-            pace = Pace(**max(said, key=lambda one: int(one["real_ms"])))
+        if settings:
+            pace = Pace(**max(settings, key=lambda setting: int(setting["real_ms"])))
             path = network.folder / CLOCK_FILE
             if not path.exists() or json.loads(path.read_bytes()) != asdict(pace):
                 set_clock(path, pace)

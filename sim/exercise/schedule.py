@@ -1,4 +1,4 @@
-"""When each event of a case comes in a simulated world."""
+"""Schedules the events of a case in a simulated world."""
 
 from functools import partial
 
@@ -10,26 +10,37 @@ from sim.world import World
 
 
 def planned(case: Case) -> list[tuple[int, Inject | Move]]:
-    """(ms since the start, event) for each event, assuming that every expectation is met at the last moment."""
+    """Return (ms since the start, event) for each event, assuming that every expectation is met at the last moment."""
     times: dict[str, int] = {}
-    left = list(case.events())
-    while left:
-        known = [(time, event) for event in left if (time := _time(case, event, times)) is not None]
-        for time, event in known:
+    unplanned = list(case.events())
+    while unplanned:
+        newly_planned = [
+            (time, event) for event in unplanned if (time := _planned_time(case, event, times)) is not None
+        ]
+        for time, event in newly_planned:
             times[event.name] = time
-            times |= {one.name: time + one.within_ms for one in case.expected if one.of == event.name}
-        if not known:  # they wait for what a search finds
-            times |= {event.name: case.lasts_ms // 2 for event in left}
+            times |= {
+                expectation.name: time + expectation.within_ms
+                for expectation in case.expected
+                if expectation.of == event.name
+            }
+        if not newly_planned:  # they wait for what a search finds
+            times |= {event.name: case.lasts_ms // 2 for event in unplanned}
             break
-        left = [event for event in left if event.name not in times]
+        unplanned = [event for event in unplanned if event.name not in times]
     return sorted(((times[event.name], event) for event in case.events()), key=lambda item: (item[0], item[1].name))
 
 
-def _time(case: Case, event: Inject | Move, times: dict[str, int]) -> int | None:
+def _planned_time(case: Case, event: Inject | Move, times: dict[str, int]) -> int | None:
+    """Return an event's time given the `times` planned so far, or None if it depends on one that is not planned."""
     when = event.when
     if when.at_ms is not None:
         return when.at_ms + when.wait_ms
-    wanted = [when.upon] if when.upon else [one.name for one in case.expected if one.of == when.answered]
+    wanted = (
+        [when.upon]
+        if when.upon
+        else [expectation.name for expectation in case.expected if expectation.of == when.answered]
+    )
     if when.found or not all(name in times for name in [*wanted, *([when.answered] if when.answered else [])]):
         return None
     since = max(times[name] for name in [*wanted, when.answered] if name in times) + when.wait_ms
@@ -37,7 +48,7 @@ def _time(case: Case, event: Inject | Move, times: dict[str, int]) -> int | None
 
 
 def schedule(name: str, world: World) -> None:
-    """Let all of a case happen in a world in which nothing has happened yet."""
+    """Schedule the link cuts and records of the case `name` in a fresh simulated world."""
     case, _raw = case_of(name)
     units = [team.unit for team in case.teams]
     cut: frozenset[int] = frozenset()
@@ -54,7 +65,7 @@ def schedule(name: str, world: World) -> None:
 
 
 def _write(world: World, machine: Machine, body: bytes) -> None:
-    """An officer of that machine writes it, where they may."""
+    """Make the machine's first officer write a record, if the machine runs and the officer may write."""
     officer = machine.officers[0]
     if machine.alive and machine.ledger.authority.may_write(officer.public):
         world.writers.ask(machine, officer, lambda: [("record", body, ())])

@@ -20,22 +20,22 @@ _CLEAR: Final = "\x1b[H\x1b[J"
 
 
 def conduct(lead: Lead, tell: Callable[[str], None]) -> None:
-    """Lead until it is ended, or standard input is. tell: takes the lines where there is no terminal."""
+    """Run the instructor's screen until the exercise or the input ends. Without a terminal, `tell` gets the log."""
     lead.begin()
-    with _keys() as drawn:
-        typed, shown, decoder = "", 0, getincrementaldecoder("utf-8")("replace")
+    with _single_key_input() as has_terminal:
+        typed, printed_count, decoder = "", 0, getincrementaldecoder("utf-8")("replace")
         while not lead.ended:
             lead.go_on()
-            if drawn:
+            if has_terminal:
                 width, height = get_terminal_size()
                 text = "\n".join(lead.view(width - 1, height))
                 hint = fit(_("type: tell NAME (an event now), pause, go, speed 20, teams, help, end"), width - 1)
                 sys.stdout.write(f"{_CLEAR}{text}\n{hint}\n> {typed}")
                 sys.stdout.flush()
             else:
-                for line in lead.log[shown:]:
+                for line in lead.log[printed_count:]:
                     tell(line)
-                shown = len(lead.log)
+                printed_count = len(lead.log)
             ready, _write, _error = select.select([sys.stdin], [], [], _TICK_S)
             if not ready:
                 continue
@@ -55,8 +55,8 @@ def conduct(lead: Lead, tell: Callable[[str], None]) -> None:
 
 
 @contextmanager
-def _keys() -> Iterator[bool]:
-    """Take keys one by one, as long as this lasts; False: there is no terminal."""
+def _single_key_input() -> Iterator[bool]:
+    """Read keys one by one within the block. Yields False if there is no terminal."""
     if not (sys.stdin.isatty() and sys.stdout.isatty()):
         yield False
         return

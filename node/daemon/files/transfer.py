@@ -1,11 +1,9 @@
 """Moves attached files between peers and the disk (SPEC.md 9.4).
 
-    serve       chunks that peers ask for (`chunk_server.py`)
-    ask         `Exchange` asks peers for what is wanted
-    save        chunks that have come, written off this thread
-    by settings what was attached is wanted, up to a size
+Four tasks do this. One serves the chunks that peers request (`chunk_server.py`), one lets `Exchange` request wanted
+chunks, one saves received chunks in a thread, and one fetches new attachments up to the size in the settings.
 
-Both queues are bounded. A peer that asks for more than _OWED_MAX chunks at once gets no answer for the rest, and asks
+Both queues are bounded. A peer that asks for too many chunks at once gets no answer for the rest, and asks
 again. `Exchange` requests no more chunks while too many wait for the disk.
 """
 
@@ -34,32 +32,32 @@ from protocol.limits import CHUNK_BYTES_MAX
 from protocol.message import Get, encode_message
 
 log = logging.getLogger("hamkor")
-_SAVERS: Final = 2  # one hands chunks to the disk while the other waits for it
-_LOOK_S: Final = 1.0  # between checks of open requests, while any file is wanted
-_PERSON_S: Final = 5.0  # `fetch` asks again sooner while somebody waits for it
+_SAVERS: Final = 2  # one passes chunks to the disk while the other waits for it
+_POLL_S: Final = 1.0  # between checks of open requests, while any file is wanted
+_INTERACTIVE_S: Final = 5.0  # a `hamkor fetch` that somebody waits for repeats its request within this time
 _POLICY_GAP_S: Final = 0.5  # between checks for new attachments
 
 
 class Links(Protocol):
-    """The links to other nodes, as far as files go over them."""
+    """The connections to other nodes, as file transfers use them."""
 
     def linked(self) -> Collection[PublicKey]:
-        """The peers that can be asked now."""
+        """Return the peers that are connected now."""
 
     def send(self, peer: PublicKey, message: bytes) -> bool:
-        """Queue a message; False: there is no link."""
+        """Queue a message for a peer. Return False if there is no connection."""
 
     def queued_bytes(self, peer: PublicKey) -> int:
-        """The bytes queued for a peer."""
+        """Return the number of bytes that wait to be sent to a peer."""
 
     def received_bytes(self, peer: PublicKey) -> int:
-        """The total bytes received from a peer."""
+        """Return the total number of bytes received from a peer."""
 
 
 class FileTraffic:
-    """The files of one node, and their way to and from others.
+    """Transfers one node's files to and from its peers.
 
-    pieces: how much of a chunk a peer takes now; None: it takes whole chunks only.
+    `pieces` returns how much of a chunk a peer accepts now, or None if it accepts only whole chunks.
     """
 
     def __init__(self, store: FileStore, links: Links, rng: Random, pieces: Pieces = whole_only) -> None:
@@ -75,25 +73,28 @@ class FileTraffic:
         self._parts = Parts()
         self._brought: deque[tuple[bytes, bytes]] = deque()  # hash and content; `Exchange` bounds it
         self._idle_savers = trio.lowlevel.ParkingLot()
-        self._dropped = 0  # how often files were
+        self._dropped = 0  # how many times files were deleted
         self._failure: LocalError | None = None  # the last disk error, until reported; and its time
         self._failed_at = 0.0
 
     async def carry(self) -> None:
-        """Fetch wanted files and serve peers, for ever."""
+        """Fetch wanted files and serve peers' requests. Runs forever."""
         async with trio.open_nursery() as nursery:
-            nursery.start_soon(self._ask)
+            nursery.start_soon(self._request_chunks)
             nursery.start_soon(self._serving.run)
 
     async def save(self) -> None:
-        """Keep saving the chunks that peers send."""
+        """Save the chunks that peers send. Runs forever."""
         async with trio.open_nursery() as nursery:
             for _ in range(_SAVERS):
-                nursery.start_soon(self._save)
+                nursery.start_soon(self._save_received)
             await trio.to_thread.run_sync(self._store.sweep, abandon_on_cancel=True)
 
     def fetch(self, request: Request) -> Value:
-        """Want a file; how many of its chunks are missing. Raises LocalError when the disk does not take it."""
+        """Start fetching a file, and return how many of its chunks are missing.
+
+        Raises LocalError if the disk is full.
+        """
         list_hash = request.get("chunks")
         if not isinstance(list_hash, bytes) or len(list_hash) != 32:
             raise UsageError("a file is named by the hash of its list of chunks, 32 bytes")
@@ -108,44 +109,50 @@ class FileTraffic:
     async def chunk(self, request: Request) -> Value:
         """Store the chunk in "content" and return its hash, or return the chunk whose hash is "chunk", if any.
 
-        For accounts that cannot read the folder. A caller who knows an attachment's hash was already shown it.
-        "pin": that chunk is the list of a sealed file that is being attached (`FileStore.pin`).
-        "step": it has been attached by that step (`FileStore.note_step`).
+        This serves accounts that cannot read the folder. A caller who knows an attachment's hash was already shown it.
+        With "pin", the chunk is the list of a sealed file that is being attached (`FileStore.pin`). With "step", that
+        step has attached it (`FileStore.note_step`).
         """
-        content, known = request.get("content"), request.get("chunk")
+        content, chunk_hash = request.get("content"), request.get("chunk")
         if isinstance(content, bytes) and len(content) <= CHUNK_BYTES_MAX:
             return await trio.to_thread.run_sync(self._store.save, content)
-        if not isinstance(known, bytes) or len(known) != 32:
+        if not isinstance(chunk_hash, bytes) or len(chunk_hash) != 32:
             raise UsageError("a chunk is named by its hash, 32 bytes, or has at most {most}", most=CHUNK_BYTES_MAX)
-        if request.get("pin") is True and self._store.has(known):
-            await trio.to_thread.run_sync(self._store.pin, known)
-        if isinstance(step := request.get("step"), bytes) and len(step) == 32 and self._store.is_pinned(known):
-            await trio.to_thread.run_sync(self._store.note_step, known, step)
-        return await trio.to_thread.run_sync(self._store.read, known)
+        if request.get("pin") is True and self._store.has(chunk_hash):
+            await trio.to_thread.run_sync(self._store.pin, chunk_hash)
+        if isinstance(step := request.get("step"), bytes) and len(step) == 32 and self._store.is_pinned(chunk_hash):
+            await trio.to_thread.run_sync(self._store.note_step, chunk_hash, step)
+        return await trio.to_thread.run_sync(self._store.read, chunk_hash)
 
     # -- asking -----------------------------------------------------------------------------------
 
-    async def _ask(self) -> None:
+    async def _request_chunks(self) -> None:
+        """Request missing chunks from peers while any file is wanted. Runs forever."""
         while True:
             changed = self._changed.next
             if self.exchange.busy and self._may_fetch():
                 self.exchange.ask(self._links.linked(), trio.current_time())
-            with trio.move_on_after(_LOOK_S if self.exchange.busy else float("inf")):
+            with trio.move_on_after(_POLL_S if self.exchange.busy else float("inf")):
                 await changed.wait()
 
     def _may_fetch(self) -> bool:
-        """Files that only the settings want leave the last of the disk to entries."""
-        return not self._by_settings or trio.current_time() < self._fetched_s + _PERSON_S or self._store.has_room()
+        """Return whether fetching may go on.
 
-    def _send_get(self, peer: PublicKey, known: bytes) -> bool:
-        start = self._parts.size(peer, known)
-        return self._links.send(peer, encode_message(Get(known, start if start and self._has_pieces(peer) else 0)))
+        Automatic fetches stop when the disk is nearly full, to leave it to entries.
+        """
+        return not self._by_settings or trio.current_time() < self._fetched_s + _INTERACTIVE_S or self._store.has_room()
+
+    def _send_get(self, peer: PublicKey, chunk_hash: bytes) -> bool:
+        """Request a chunk from a peer, resuming a partial one if possible. Return False if there is no connection."""
+        start = self._parts.size(peer, chunk_hash)
+        return self._links.send(peer, encode_message(Get(chunk_hash, start if start and self._has_pieces(peer) else 0)))
 
     def _has_pieces(self, peer: PublicKey) -> bool:
+        """Return whether a peer can send and receive parts of chunks."""
         return self._takes_pieces(peer) is not None
 
     def brought(self, event: ChunkBrought) -> None:
-        """A peer has answered."""
+        """Handle a chunk, or part of one, from a peer, and queue it for saving once it is complete."""
         self.copies.brought(event)
         content = event.content
         if event.size is not None and content is not None:
@@ -162,11 +169,11 @@ class FileTraffic:
             self._changed.ring()
 
     def asked(self, event: ChunkAsked) -> None:
-        """A peer wants a chunk."""
+        """Queue a peer's request for a chunk."""
         self._serving.asked(event)
 
     def lost(self, peer: PublicKey) -> None:
-        """A link is gone: ask other peers for its chunks."""
+        """Forget a peer that has disconnected, and request its chunks from other peers."""
         self._serving.lost(peer)
         self.exchange.forget(peer)
         self._changed.ring()
@@ -182,7 +189,8 @@ class FileTraffic:
             self._dropped += 1
             self._changed.ring()
 
-    async def _save(self) -> None:
+    async def _save_received(self) -> None:
+        """Write received chunks to the disk in batches. Runs forever."""
         while True:
             while self._brought:
                 chunks = dict(self._brought.popleft() for _ in range(min(len(self._brought), SAVED_TOGETHER)))
@@ -192,17 +200,17 @@ class FileTraffic:
                 except LocalError as error:
                     log.error("chunk not kept", extra={"error": str(error)})
                     self._failure, self._failed_at = error, trio.current_time()
-                    for known in chunks:
-                        self.exchange.not_saved(known, trio.current_time())
-                if dropped != self._dropped:  # they may be of one of them; if not, they are asked for again
-                    for known in chunks:
-                        self._store.path(known).unlink(missing_ok=True)
+                    for chunk_hash in chunks:
+                        self.exchange.not_saved(chunk_hash, trio.current_time())
+                if dropped != self._dropped:  # they may belong to a deleted file; if not, they are requested again
+                    for chunk_hash in chunks:
+                        self._store.path(chunk_hash).unlink(missing_ok=True)
                 if not self.exchange.is_saturated:
                     self._changed.ring()
             await self._idle_savers.park()
 
     def want(self, list_hash: bytes, size_max: int) -> None:
-        """Have a file fetched that nobody waits for, unless it is larger."""
+        """Fetch a file in the background, unless it is larger than `size_max`."""
         self.exchange.want(list_hash, size_max)
         self._changed.ring()
 
@@ -211,15 +219,18 @@ class FileTraffic:
     async def by_settings(
         self, size_max: int, ledger: Ledger, projection: Projection, indexed: Callable[[], trio.Event]
     ) -> None:
-        """Want the files that are attached, up to that size, as the index learns of them."""
+        """Fetch every attachment of at most `size_max` bytes as the index learns of it.
+
+        Returns at once if that is 0.
+        """
         after, self._by_settings = -1, size_max > 0
         while size_max:
-            more = indexed()
-            with suppress(IndexDamagedError):  # then it is built anew
-                at = projection.cursor() - 1
+            index_grew = indexed()
+            with suppress(IndexDamagedError):  # the index is then rebuilt
+                indexed_up_to = projection.cursor() - 1
                 for list_hash, size in projection.attached(ledger, after):
                     if size <= size_max and not await trio.to_thread.run_sync(self._store.is_whole, list_hash):
                         self.want(list_hash, size_max)
-                after = at
+                after = indexed_up_to
             await trio.sleep(_POLICY_GAP_S)
-            await more.wait()
+            await index_grew.wait()

@@ -1,4 +1,7 @@
-"""Dials the nodes that have an address and no link, at growing intervals; in a large fleet only chosen ones."""
+"""Dials the nodes that have an address but no connection, at growing intervals.
+
+A large fleet dials only chosen ones.
+"""
 
 import logging
 from collections.abc import Callable, Mapping, Sequence
@@ -20,16 +23,22 @@ from node.transport.libp2p_patches import parse_target
 
 log = logging.getLogger("hamkor")
 _HEAD_START_S: Final = 1.0  # for the smaller key, so that two nodes do not dial each other at once
-_TURN_S: Final = 15.0  # after which the greater key dials, too: it may be the only one that reaches the other
-_HURRY_S: Final = 2.0  # after `online` the head start is short: the others do not know that this node is back
-_HURRIED_START_S: Final = 0.2  # not none: where both come online at once, two handshakes would take twice the time
-_DIAL_EVERY_S: Final = 0.5  # a look at who is not linked
+_LONG_HEAD_START_S: Final = (
+    15.0  # after this the greater key dials too, since it may be the only one that can reach the other
+)
+_HURRY_S: Final = 2.0  # after `online` the head start is short, because the others do not know that this node is back
+_HURRIED_START_S: Final = 0.2  # not zero: if both come online at once, two handshakes would take twice the time
+_DIAL_EVERY_S: Final = 0.5  # between checks of who is not connected
 
 
 class Dialler:
-    """Dials for the node `me`. given: addresses in its settings; linked: who need not be dialled; allowed: who may."""
+    """Opens connections for the node `me`.
 
-    _choice: LinkChoice | None = None  # None: all are dialled
+    `given` are the addresses in its settings, `linked` the nodes already connected, and `allowed` says who may be
+    dialled.
+    """
+
+    _choice: LinkChoice | None = None  # with None, every node is dialled
 
     def __init__(
         self,
@@ -51,15 +60,18 @@ class Dialler:
         self._allowed = allowed
         self._is_offline = is_offline
         self._rng = rng
-        self.online = Bell()  # everybody is dialled now
-        self.wrong: list[str] = []  # the given addresses that are invalid
+        self.online = Bell()  # signal it to dial everybody at once
+        self.wrong: list[str] = []  # the invalid addresses in the settings
         self._addresses: tuple[int, Authority | None, Mapping[PublicKey, Sequence[str]]] = (-1, None, {})
         self._nodes: tuple[Authority | None, frozenset[PublicKey]] = (None, frozenset())
 
     async def run(self, transport: Transport) -> None:
-        """Keep links to the nodes whose addresses are known; of two that may dial, the smaller key does so first."""
+        """Stay connected to the nodes whose addresses are known.
+
+        If both of two nodes can dial, the smaller key goes first.
+        """
         tried: dict[str, tuple[int, float]] = {}  # address -> (failures, not before)
-        under_way: set[str] = set()  # one that does not answer keeps no other waiting
+        under_way: set[str] = set()  # dials run in parallel, so a silent address delays no other
         hurry_until_s = float("-inf")
         async with trio.open_nursery() as nursery:
             while True:
@@ -67,7 +79,7 @@ class Dialler:
                 addresses = {} if self._is_offline() else self._addresses_to_dial(transport)
                 for address in tried.keys() - addresses.keys():
                     del tried[address]
-                longest_s = _TURN_S if trio.current_time() > hurry_until_s else _HURRIED_START_S
+                longest_s = _LONG_HEAD_START_S if trio.current_time() > hurry_until_s else _HURRIED_START_S
                 for address, head_start_s in self._choose(addresses, tried, under_way).items():
                     first_s = trio.current_time() + min(head_start_s, longest_s)
                     failures, earliest = tried.setdefault(address, (0, first_s))
@@ -87,7 +99,10 @@ class Dialler:
     def _choose(
         self, addresses: dict[str, float], tried: dict[str, tuple[int, float]], under_way: set[str]
     ) -> dict[str, float]:
-        """The addresses of the nodes that are chosen: a node stays so until its addresses have been tried."""
+        """Return the subset of `addresses` to dial.
+
+        In a large fleet a node stays chosen until its addresses were tried.
+        """
         if self._choice is None or not self._choice.census.is_sparse:
             return addresses
         now_s, keys = trio.current_time(), {address: _node_at(address) for address in addresses}
@@ -102,7 +117,7 @@ class Dialler:
         due = {key: failures for key, failures in due.items() if key not in dialling and self._allowed(key)}
         self._chosen = dialling.union(self._choice.to_dial(due, dialling, now()))
         return {
-            address: min(addresses[address], _HEAD_START_S)  # the other has mostly chosen somebody else
+            address: min(addresses[address], _HEAD_START_S)  # the other node has usually chosen somebody else
             for address, key in keys.items()
             if key in self._chosen
         }
@@ -110,6 +125,7 @@ class Dialler:
     async def _dial(
         self, transport: Transport, address: str, tried: dict[str, tuple[int, float]], under_way: set[str]
     ) -> None:
+        """Dial one address, and reset its back-off in `tried` if that succeeds."""
         try:
             await transport.dial(address)
         except DialError as error:
@@ -120,17 +136,17 @@ class Dialler:
             under_way.discard(address)
 
     def _addresses_to_dial(self, transport: Transport) -> dict[str, float]:
-        """Addresses of nodes that are not connected, and the seconds that we wait first, for the other node to dial."""
-        found: dict[str, float] = {}
+        """Return the addresses of unconnected nodes, each with the seconds to wait first for that node to dial us."""
+        head_starts: dict[str, float] = {}
         can_be_dialled = bool(transport.addresses)
-        if apart := self._other_nodes() - self._linked.keys():  # else nobody's address matters now
+        if unconnected := self._other_nodes() - self._linked.keys():  # otherwise no address is needed now
             for key, addresses in self._published_addresses().items():
-                if key in apart and self._allowed(key):
-                    head_start_s = _TURN_S if can_be_dialled and key < self._me else 0.0
-                    found |= dict.fromkeys((whole_address(address, key) for address in addresses), head_start_s)
+                if key in unconnected and self._allowed(key):
+                    head_start_s = _LONG_HEAD_START_S if can_be_dialled and key < self._me else 0.0
+                    head_starts |= dict.fromkeys((whole_address(address, key) for address in addresses), head_start_s)
         for address in self._given:
             try:
-                key = _parsed(address)
+                key = _parse_node_key(address)
             except ValueError as error:
                 if address not in self.wrong:
                     self.wrong.append(address)
@@ -138,15 +154,15 @@ class Dialler:
                 continue
             if key != self._me and key not in self._linked:
                 head_start_s = _HEAD_START_S if can_be_dialled and key < self._me else 0.0
-                found[address] = min(head_start_s, found.get(address, head_start_s))
-        return dict(sorted(found.items()))
+                head_starts[address] = min(head_start_s, head_starts.get(address, head_start_s))
+        return dict(sorted(head_starts.items()))
 
     def given_nodes(self) -> frozenset[PublicKey]:
-        """The nodes whose addresses are in the settings."""
+        """Return the nodes whose addresses are in the settings."""
         return frozenset(nodes_at(self._given))
 
     def _other_nodes(self) -> frozenset[PublicKey]:
-        """The other certified nodes, cached until acts arrive."""
+        """Return the other certified nodes. The result is cached until acts arrive."""
         authority = self._ledger.authority
         if authority is not self._nodes[0]:
             nodes = filter(authority.is_node, authority.standings)
@@ -154,7 +170,7 @@ class Dialler:
         return self._nodes[1]
 
     def _published_addresses(self) -> Mapping[PublicKey, Sequence[str]]:
-        """The addresses that certified nodes published, cached until entries arrive."""
+        """Return the addresses that certified nodes have published. The result is cached until entries arrive."""
         arrival, authority = self._ledger.arrival(), self._ledger.authority
         if arrival != self._addresses[0] or authority is not self._addresses[1]:
             self._addresses = arrival, authority, self._ledger.addresses()
@@ -162,19 +178,19 @@ class Dialler:
 
 
 @lru_cache(maxsize=16_384)
-def _parsed(address: str) -> PublicKey:
-    """The node that an address names. Raises ValueError."""
+def _parse_node_key(address: str) -> PublicKey:
+    """Return the key of the node that an address names. Raises ValueError."""
     return parse_target(address).peer
 
 
 def _node_at(address: str) -> PublicKey:
-    """The node that an address names; a key that is nobody's where a node has published nonsense."""
+    """Return the key of the node that an address names, or an all-zero key if the address is invalid."""
     try:
-        return _parsed(address)
+        return _parse_node_key(address)
     except ValueError:
         return PublicKey(bytes(32))
 
 
 def nodes_at(addresses: Sequence[str]) -> list[PublicKey]:
-    """The nodes that these addresses name, each once, in their order."""
+    """Return the nodes that these addresses name, in order and without duplicates."""
     return [key for key in dict.fromkeys(map(_node_at, addresses)) if any(key)]

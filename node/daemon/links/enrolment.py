@@ -1,4 +1,4 @@
-"""This node's valid invitation codes, and their guests (SPEC.md 19.3). `hamkor invite` opens and ends them."""
+"""This node's valid invitation codes and their guests (SPEC.md 19.3). `hamkor invite` opens and closes them."""
 
 import logging
 from collections.abc import Callable
@@ -16,26 +16,26 @@ from protocol.visit import SECRET_BYTES, STATES
 
 log = logging.getLogger("hamkor")
 _MEETINGS_MAX: Final = 16
-_KEPT_S: Final = 300.0  # after its guest was let in or refused: for the guest to hear of it
+_LINGER_S: Final = 300.0  # after a guest was admitted or refused, so that the guest can learn the result
 
 
 class Visitors:
-    """The meetings of a running node."""
+    """The open invitation codes ("meetings") of a running node, and its answers to machines that enrol with them."""
 
     def __init__(self, me: PublicKey, is_offline: Callable[[], bool]) -> None:
         self._me = me
         self._is_offline = is_offline
         self._meetings: list[Meeting] = []
-        self.wrong = 0  # questions that no code opens, ever
+        self.wrong = 0  # the total number of questions that matched no code
 
     def expects(self) -> bool:
-        """Whether anybody may visit now."""
+        """Forget expired codes, and return whether a machine may connect to enrol now."""
         now_s = trio.current_time()
         self._meetings = [meeting for meeting in self._meetings if meeting.until_s > now_s]
         return bool(self._meetings) and not self._is_offline()
 
     def answer(self, question: bytes, come_from: str) -> bytes:
-        """The answer to a visitor; empty if no valid code opens the question."""
+        """Return the encrypted answer to an enrolling machine, or empty bytes if no valid code opens its question."""
         for meeting in self._meetings:
             if (answer := meeting.answer(question, come_from, system_entropy)) is not None:
                 return answer
@@ -44,11 +44,11 @@ class Visitors:
         return b""
 
     def control(self, request: Request) -> Value:
-        """The request "visit": open a meeting, set its answer, see who came.
+        """Handle the "visit" request: open a meeting or set its answer, and return what its guests have sent.
 
-        Without a secret a new one is made. Raises LocalError where its time is over.
+        A request without a secret opens a new meeting. Raises LocalError if the code has expired.
         """
-        self.expects()  # forgets those that are over
+        self.expects()  # forgets the expired meetings
         match request.get("secret"):
             case None:
                 if len(self._meetings) >= _MEETINGS_MAX:
@@ -56,26 +56,28 @@ class Visitors:
                 meeting = Meeting(system_entropy(SECRET_BYTES), trio.current_time() + MEETING_S, node=self._me)
                 self._meetings.append(meeting)
             case secret:
-                found = [meeting for meeting in self._meetings if meeting.secret == secret]
-                if not found:
+                matching = [meeting for meeting in self._meetings if meeting.secret == secret]
+                if not matching:
                     raise LocalError("this code has expired; make a new one: hamkor invite")
-                (meeting,) = found
+                (meeting,) = matching
         match request.get("state"):
             case None:
                 pass
             case str() as state if state in STATES:
                 meeting.state = state
                 if state in ("done", "refused"):
-                    meeting.until_s = min(meeting.until_s, trio.current_time() + _KEPT_S)
+                    meeting.until_s = min(meeting.until_s, trio.current_time() + _LINGER_S)
             case state:
                 raise UsageError("{state} is not a state of a visit", state=repr(state))
         if isinstance(file := request.get("file"), bytes):
             meeting.file = file
-        brought: list[Value] = [{"file": one.file, "from": one.come_from} for one in meeting.brought.values()]
+        deliveries: list[Value] = [
+            {"file": delivery.file, "from": delivery.come_from} for delivery in meeting.brought.values()
+        ]
         return {
             "secret": meeting.secret,
             "left_s": int(meeting.until_s - trio.current_time()),
-            "brought": brought,
+            "brought": deliveries,
             "late": meeting.late,
             "wrong": self.wrong,
         }

@@ -1,4 +1,4 @@
-"""The host's side of visits: seats, answers and the guests' files (SPEC.md 19.3). No sockets, no clocks.
+"""The inviting side of enrolment: seats, answers and the guests' files (SPEC.md 19.3). It uses no socket or clock.
 
 A meeting expires after minutes. It has one seat for each expected guest, and sending a file takes a seat. Asking takes
 none, so a guest who was cut off can start again.
@@ -13,7 +13,7 @@ from keys.sealing import NONCE_BYTES
 from keys.signing import PublicKey
 from protocol.visit import Answer, open_question, seal_answer
 
-MEETING_S: Final = 600  # from the code to its use
+MEETING_S: Final = 600  # how long a code is valid
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,20 +29,20 @@ class Meeting:
     """The state of one invitation code."""
 
     secret: bytes
-    until_s: float  # by whichever clock the host asks
+    until_s: float  # the expiry time, by the caller's clock
     seats: int = 1
     state: str = "open"
-    file: bytes | None = None  # for every guest
-    node: PublicKey | None = None  # that answers
+    file: bytes | None = None  # sent to every guest
+    node: PublicKey | None = None  # the node that answers
     brought: dict[bytes, Delivery] = field(default_factory=dict)  # by guest
-    done: set[bytes] = field(default_factory=set)  # guests who were told so
-    late: int = 0  # times that somebody knew the secret and found no seat
+    done: set[bytes] = field(default_factory=set)  # guests who were told that they are admitted
+    late: int = 0  # how often somebody knew the secret but found no free seat
 
     def answer(self, sealed: bytes, come_from: str, entropy: Callable[[int], bytes]) -> bytes | None:
-        """The answer to a question; None: it was not asked with this secret."""
+        """Return the encrypted answer to a guest's question, or None if this meeting's secret does not open it."""
         try:
             question = open_question(self.secret, sealed)
-        except FormatError:  # of a guest with a newer program
+        except FormatError:  # the guest runs a newer version
             return None
         if question is None:
             return None

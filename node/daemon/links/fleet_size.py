@@ -1,4 +1,4 @@
-"""Counts the fleet by what the nodes' logs say, and derives how often a node attests (SPEC.md 15.1)."""
+"""Counts the fleet from the nodes' logs, and derives how often a node writes checkpoints (SPEC.md 15.1)."""
 
 from typing import Final
 
@@ -9,39 +9,42 @@ from ledger.entries.versions import versions
 from node.engine.link_choice import Census, is_metered
 from protocol.version import CHECKPOINT_S_MAX, FLEETS, METERED, RELEASED
 
-_SMALL_FLEET: Final = 8  # nodes: up to here each attests as often as its settings say
-_OLDER_WAIT_S: Final = 540  # version 0.2.0 calls a node behind after 600 s, whatever interval that has stated
+_SMALL_FLEET: Final = 8  # up to this many nodes, each writes checkpoints as often as its settings say
+_OLDER_WAIT_S: Final = 540  # version 0.2.0 reports a node as behind after 600 s, whatever interval it has stated
 
 
 def take_census(ledger: Ledger, me: PublicKey, links: int) -> Census:
-    """The fleet as it is known here. links: the setting of the node `me`. Cost: O(nodes)."""
+    """Return the size and make-up of the fleet as the ledger shows it.
+
+    `links` is the setting of node `me`. O(nodes).
+    """
     try:
         stated = versions(ledger)
-    except StorageError:  # `status` tells of the damage; meanwhile all count as older nodes
+    except StorageError:  # `status` reports the damage; meanwhile all nodes count as older ones
         stated = dict.fromkeys(filter(ledger.authority.is_node, ledger.authority.standings), RELEASED)
     running = {key: version for key, version in stated.items() if key != me and ledger.heads.get(key).size}
     metered = {key for key, version in running.items() if METERED in version.can}
     return Census(
         frozenset(stated),
         len(running) + 1,
-        frozenset(key for key, known in ledger.addresses().items() if known),
+        frozenset(key for key, addresses in ledger.addresses().items() if addresses),
         frozenset(metered | ({me} if is_metered(links) else set())),
         has_older=any(FLEETS not in version.can for version in running.values()),
     )
 
 
 def checkpoint_interval_s(setting_s: int, census: Census) -> int:
-    """The seconds between a node's checkpoints.
+    """Return the seconds between a node's checkpoints, which grow with the fleet.
 
-    Each lists all logs that grew, and makes one grow: at a fixed interval every node would be sent the square of the
-    fleet's size.
+    Each checkpoint lists all logs that grew, and makes one grow. At a fixed interval, the traffic to every node would
+    grow with the square of the fleet's size.
     """
     most_s = _OLDER_WAIT_S if census.has_older else CHECKPOINT_S_MAX
     return max(setting_s, min(setting_s * census.running // _SMALL_FLEET, most_s))
 
 
 def stated_interval_s(setting_s: int, census: Census) -> int:
-    """The interval that a node states in its log: rounded up, so that it need not be written anew for each new node."""
+    """Return the checkpoint interval that a node states in its log, rounded up so that a new node rarely changes it."""
     stated_s, interval_s = setting_s, checkpoint_interval_s(setting_s, census)
     while stated_s < interval_s:
         stated_s *= 2
@@ -49,9 +52,9 @@ def stated_interval_s(setting_s: int, census: Census) -> int:
 
 
 def checkpoint_wait_s(setting_s: int, census: Census, me: PublicKey, last_ms: int) -> float:
-    """How long after its checkpoint of `last_ms` the node `me` may attest again.
+    """Return how many seconds after its checkpoint at `last_ms` the node `me` may write the next one.
 
-    In a large fleet each node has a moment of its own in every interval, so that some node attests any entry soon.
+    In a large fleet each node has its own moment in every interval, so that some node attests any entry soon.
     """
     wait_ms, interval_ms = 1000 * setting_s, 1000 * checkpoint_interval_s(setting_s, census)
     if interval_ms > wait_ms:

@@ -1,4 +1,4 @@
-"""Finds out, when a person asks, whether the links still work. A resting link would show its death after minutes."""
+"""Checks on request whether the connections still work. An idle one would take minutes to show that it is dead."""
 
 from collections.abc import Callable, Container, Mapping
 from typing import Final
@@ -11,18 +11,18 @@ from node.engine.peer import Peer
 from node.engine.settings import MS
 from node.system.clock import mono_ns, wall_ms
 
-_FRESH_NS: Final = 3000 * MS  # a link that was heard since is not asked
+_FRESH_NS: Final = 3000 * MS  # a link that was heard within this time is not pinged
 _WAIT_NS: Final = 1000 * MS  # for the answer to one ping, however many people ask meanwhile
 _POLL_S: Final = 0.002
 
 
 def heard_ms(peer: Peer) -> int:
-    """The time of day at which anything last came over a link."""
+    """Return the wall-clock time, in milliseconds, at which anything last arrived from a peer."""
     return wall_ms() - (mono_ns() - peer.heard_ns) // MS
 
 
 class RollCall:
-    """Pings the nodes in `peers`, each once until it answers. The engine ends a link that never does."""
+    """Pings the nodes in `peers`, each only once until it answers. The engine closes a link that never answers."""
 
     def __init__(self, peers: Mapping[PublicKey, Peer], feed: Callable[[Doubted], None]) -> None:
         self._peers = peers
@@ -30,7 +30,10 @@ class RollCall:
         self._asked_ns: dict[PublicKey, int] = {}
 
     async def call(self, spared: Container[PublicKey]) -> tuple[list[Peer], list[Peer]]:
-        """(the links that do not answer, those that rest and were not asked). spared: links that are paid for."""
+        """Ping the idle peers, and return (those that did not answer, the idle ones that were not pinged).
+
+        Peers in `spared` are not pinged, because their traffic is paid for.
+        """
         began_ns = mono_ns()
         quiet = [peer for peer in self._peers.values() if began_ns - peer.heard_ns > _FRESH_NS]
         self._asked_ns = {peer.key: self._asked_ns[peer.key] for peer in self._unanswered()}
@@ -44,4 +47,5 @@ class RollCall:
         return silent, [peer for peer in quiet if peer.key in spared]
 
     def _unanswered(self) -> list[Peer]:
+        """Return the peers that have not been heard since they were pinged."""
         return [peer for key, peer in self._peers.items() if self._asked_ns.get(key, peer.heard_ns) > peer.heard_ns]

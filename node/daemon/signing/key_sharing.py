@@ -11,21 +11,24 @@ from node.daemon.indexer.process import Indexing
 from node.daemon.signing.node_writer import OwnLog
 
 log = logging.getLogger("hamkor")
-_GAP_S = 2.0  # between looks at who lacks keys: about 1 ms for each compartment, in the indexer
+_GAP_S = 2.0  # between checks of who lacks keys; one costs the indexer about 1 ms for each compartment
 _Keys = Sequence[tuple[str, bytes | None, bytes]]
 
 
 async def helping(indexing: Indexing, projection: Projection, own: OwnLog) -> None:
-    """Seal keys for newcomers when it is this node's turn: at once for the first, a minute later for each next."""
+    """Share compartment keys with readers who lack them. Runs forever.
+
+    Nodes take turns: the first acts at once, and each further one a minute later.
+    """
 
     async def due() -> tuple[_Keys, float]:
-        """The drafts to sign now, and the seconds until more may be due."""
+        """Return the drafts to sign now, and the seconds until more may be due."""
         if await indexing.caught_up() or not projection.sealed(0, 1):
             return (), float("inf")
         match await indexing.ask({"op": "help"}):
             case {"drafts": list() as drafts, "again_ms": int() | None as again_ms}:
-                found = [(str(kind), space, body) for kind, space, body in drafts]
-                return found, float("inf") if again_ms is None else again_ms / 1000
+                key_drafts = [(str(kind), space, body) for kind, space, body in drafts]
+                return key_drafts, float("inf") if again_ms is None else again_ms / 1000
             case _:
                 return (), float("inf")
 
@@ -36,10 +39,10 @@ async def helping(indexing: Indexing, projection: Projection, own: OwnLog) -> No
         indexed = indexing.indexed.next
         again_s = float("inf")
         try:
-            found, again_s = await due()
-            if found:
+            due_drafts, again_s = await due()
+            if due_drafts:
                 await own.write_keys(drafts)  # it drafts them again, in case it had to wait
-                log.info("keys given", extra={"entries": len(found)})
+                log.info("keys given", extra={"entries": len(due_drafts)})
         except HamkorError as error:
             log.warning("keys not given", extra={"error": str(error)})
         await trio.sleep(_GAP_S)

@@ -13,18 +13,19 @@ _BYTES_MAX: Final = 16 * 1024 * 1024
 
 
 def configure_log(home: Home) -> None:
-    """Write the log of this process to the home, rotated at 16 MiB, three old ones kept."""
-    with suppress(OSError):  # whatever is wrong with it shows when it is opened
+    """Send this process's log to the home. The file is rotated at 16 MiB, and three old ones are kept."""
+    with suppress(OSError):  # any problem is reported when the file is opened
         owned_file(home.log_path)
     handler = RotatingFileHandler(home.log_path, maxBytes=_BYTES_MAX, backupCount=3, encoding="utf-8")
     handler.setFormatter(_JsonLines())
-    logging.raiseExceptions = False  # where the disk is full, a page on standard error for each line helps nobody
+    logging.raiseExceptions = False  # on a full disk, a traceback for every line would help nobody
     logging.basicConfig(handlers=[handler], level=home.settings.log_level.upper(), force=True)
-    logging.getLogger("hamkor.libp2p").setLevel(logging.CRITICAL)  # its errors are dropped handshakes: told once, by us
+    # its errors are dropped handshakes, which we report once
+    logging.getLogger("hamkor.libp2p").setLevel(logging.CRITICAL)
 
 
 class _JsonLines(logging.Formatter):
-    """One JSON object a line: time, level, event, and what belongs to it."""
+    """Formats each log record as one line of JSON: time, level, event and its details."""
 
     _STANDARD: Final = frozenset(logging.makeLogRecord({}).__dict__) | {"message", "asctime", "taskName"}
 

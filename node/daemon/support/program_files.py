@@ -10,24 +10,27 @@ from node.text.i18n import noted
 from protocol.schema import type_names
 
 REPLACED: Final = noted("the files of hamkor were replaced or removed while this node ran: restart the node")
-_OURS: Final = ("keys.", "protocol.", "ledger.", "node.")
+_OWN_PACKAGES: Final = ("keys.", "protocol.", "ledger.", "node.")
 _checksums: dict[str, int | None] = {}  # of the files that this process was started from
 
 
 def load_program() -> None:
-    """Read now what a request would read at first use, and note which files the program consists of."""
+    """Load the data files that requests need, and record a checksum of each of the program's source files."""
     type_names()
     region_codes()
-    files = [vars(module).get("__file__") for name, module in list(sys.modules.items()) if name.startswith(_OURS)]
+    files = [
+        vars(module).get("__file__") for name, module in list(sys.modules.items()) if name.startswith(_OWN_PACKAGES)
+    ]
     _checksums.update({file: _checksum(file) for file in files if file})
 
 
 def is_replaced() -> bool:
-    """Whether a process that is started now would run another program than this one. Cost: reading some 2 MB."""
+    """Return whether the program's files have changed since this process started. This reads about 2 MB."""
     return any(_checksum(file) != checksum for file, checksum in _checksums.items())
 
 
 def _checksum(file: str) -> int | None:
+    """Return the CRC of a file, or None if the file no longer exists."""
     try:
         return crc32(Path(file).read_bytes())
     except (FileNotFoundError, NotADirectoryError):

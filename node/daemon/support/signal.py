@@ -4,12 +4,15 @@ import trio
 
 
 class Bell:
-    """Take `next` before checking for work, and wait on it if there was none. Then no ring is missed."""
+    """A repeating event.
+
+    Read `next` before checking for work and wait on it afterwards, so that no signal is missed.
+    """
 
     def __init__(self) -> None:
-        self.next = trio.Event()  # set at the next ring
+        self.next = trio.Event()  # set by the next signal
 
     def ring(self) -> None:
-        """Wake all who wait."""
+        """Wake all waiting tasks."""
         self.next.set()
         self.next = trio.Event()

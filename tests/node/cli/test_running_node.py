@@ -21,7 +21,7 @@ from keys.mark import mark_path
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import LmdbStorage, open_lmdb
 from node.client import open_node
-from node.daemon.main import _own_store
+from node.daemon.main import _open_store
 from protocol.codec import encode
 from tests.support.cluster import CHEAP, Cluster, Node, until
 from tests.support.paths import ROOT
@@ -259,7 +259,7 @@ async def test_node_that_starts_waits_for_a_command_that_has_its_store(tmp_path:
     opened: list[LmdbStorage] = []
 
     async def start() -> None:
-        opened.append(await _own_store(home))
+        opened.append(await _open_store(home))
 
     async with trio.open_nursery() as nursery:
         nursery.start_soon(start)

@@ -235,7 +235,7 @@ async def test_what_a_lost_link_owed_is_asked_of_another(tmp_path: Path) -> None
 
 
 async def test_a_file_is_only_here_until_a_peer_has_all_of_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("node.daemon.files.replication._REST_S", (0.01, 0.01))
+    monkeypatch.setattr("node.daemon.files.replication._ROUND_GAP_S", (0.01, 0.01))
     ours, theirs = FileStore(tmp_path / "a/files"), FileStore(tmp_path / "b/files")
     (file, chunks), _ = small_file(ours, 3), small_file(theirs, 3)
     theirs.path(chunks[2]).write_bytes(b"damaged")

@@ -18,7 +18,7 @@ from keys.keyfile import COSTS, create_key_file, read_owner
 from node.cli import main
 from node.client.connection import request
 from node.daemon.indexer.process import Indexing
-from node.daemon.main import _own_store
+from node.daemon.main import _open_store
 from node.daemon.support.signal import Bell
 from node.home import open_home
 from protocol.codec import Value
@@ -139,12 +139,12 @@ async def test_service_waits_for_a_command_that_has_the_store(
     home = cluster.nodes[0].home
     with closing(home.open_store()):
         with trio.move_on_after(15) as waiting:
-            await _own_store(home)
+            await _open_store(home)
         assert waiting.cancelled_caught
         assert systemd.recv(4096) == b"STATUS=waits for a command that has the store"
         monkeypatch.delenv("NOTIFY_SOCKET")
         with pytest.raises(HomeInUseError):
-            await _own_store(home)
+            await _open_store(home)
 
 
 async def test_stop_signal_that_meets_an_indexer_still_starting_is_no_failure(

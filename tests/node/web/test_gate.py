@@ -194,7 +194,7 @@ def test_page_ends_once_no_window_is_open(units: Units, monkeypatch: pytest.Monk
             listener.request("GET", "/changes", headers=served.window.headers)
             assert b'"entered": true' in listener.getresponse().read1()
             monkeypatch.setattr(served.server, "unused_s_max", 0.001)
-            served.thread.join(2 * server._LOOK_S)
+            served.thread.join(2 * server._POLL_S)
             assert served.thread.is_alive()
         served.thread.join(HANGS_S)
         assert not served.thread.is_alive()
