@@ -110,7 +110,7 @@ def summary(answer: Answer) -> list[object]:
 def founding(case: Case) -> None:
     """The host's own code leads. Whenever it waits, the last guest looks at the answer and the next brings a file."""
     secret, root, heard = bytes(10), SigningKey(unhex(case["seed"])), list[object]()
-    calls, sent = found._Calls(Meeting(secret, inf, seats=2)), list[str]()
+    calls, sent = found._LiveGuests(Meeting(secret, inf, seats=2)), list[str]()
 
     def ask(guest: str, file: bytes | None = None) -> Answer:
         question = seal_question(secret, GuestQuestion(guest.encode().ljust(16), file), bytes(24))

@@ -1,4 +1,4 @@
-"""`hamkor authority`: who counts: council, keys, units; now, or as a writer knew it."""
+"""`hamkor authority`: the council, keys and units, now or as the writer of an entry knew them."""
 
 from typing import Any
 
@@ -23,22 +23,21 @@ from protocol.entry import EntryId
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `authority`."""
     runs(parser, authority, "hamkor authority --at 3fa9c1d")
     parser.add_argument("--at", metavar="ENTRY", help=_("as far as the writer of that entry could know"))
     add_why(parser)
 
 
 def authority(session: Session, *, at: str | None) -> int:
-    """`authority`: exit 1 when --at names no entry."""
+    """Run `hamkor authority`. Return 1 if --at names no entry."""
     home, marked = session.home, list[EntryId]()
     with open_reader(home) as ledger:
         standing = ledger.authority
         answer: dict[str, Any] = {}
         if at:
             with misuse():
-                found = ledger.ids_with(at, 2)
-            entry = ledger.entry(found[0]) if len(found) == 1 else None
+                matching_ids = ledger.ids_with(at, 2)
+            entry = ledger.entry(matching_ids[0]) if len(matching_ids) == 1 else None
             if entry is None:
                 note(_("no entry here has that id, or several ids begin with it"))
                 return 1
@@ -57,7 +56,7 @@ def authority(session: Session, *, at: str | None) -> int:
                 record = record_id_of(answer["at"])
                 answer["at"]["marked"] = record_marks(ledger, up_to_date(home, ledger), [record])[record]
                 marked += [record] if answer["at"]["marked"] else []
-        answer |= _table_of(ledger, standing)
+        answer |= _authority_view(ledger, standing)
     if marked and not consult(session, marked):
         hide(answer["at"])
     if session.json:
@@ -72,12 +71,13 @@ def _act_view(ledger: Ledger, entry_id: EntryId) -> dict[str, Any]:
     return entry_view(ledger, entry) if entry is not None else {"id": entry_id.hex()}
 
 
-def _table_of(ledger: Ledger, standing: Authority) -> dict[str, Any]:
+def _authority_view(ledger: Ledger, standing: Authority) -> dict[str, Any]:
+    """Return the council, keys and units of an authority as plain values for printing."""
     members = sorted(standing.council.members.items())
     return {
         "threshold": standing.council.threshold,
         "members": [{"name": name, "title": item.title, "key": item.key} for name, item in members],
-        "keys": [standing_view(ledger, item, standing) for item in _in_order(standing)],
+        "keys": [standing_view(ledger, item, standing) for item in _sorted_standings(standing)],
         "units": [
             {"unit": name, "title": item.title, "regions": list(item.regions)}
             for name, item in sorted(standing.units.items())
@@ -85,7 +85,7 @@ def _table_of(ledger: Ledger, standing: Authority) -> dict[str, Any]:
     }
 
 
-def _in_order(standing: Authority) -> list[Standing]:
+def _sorted_standings(standing: Authority) -> list[Standing]:
     ranks = ("agency", "admin", "node", "officer")
     return sorted(standing.standings.values(), key=lambda item: (item.agency, ranks.index(item.rank), item.name))
 

@@ -1,4 +1,4 @@
-"""Calls on other nodes to attest a record now, and waits for their checkpoints."""
+"""Asks other nodes to attest a record now, and waits for their checkpoints."""
 
 import time
 from collections.abc import Callable
@@ -12,29 +12,29 @@ from node.cli.terminal.output import note
 from node.text.i18n import _
 
 WAIT_S: Final = 60  # at a terminal
-_LOOK_S: Final = 0.5
-_CALL_S: Final = 6.0  # then other nodes are called: the first may not have had the record yet
+_POLL_S: Final = 0.5
+_CALL_S: Final = 6.0  # after this, other nodes are asked, since the first may not have had the record yet
 
 
 def await_proof(session: Session, verdict: Verdict, again: Callable[[], Verdict], wait_s: int) -> None:
-    """Return when `again` finds the record proven, or after `wait_s`; at once where too few agencies are reached."""
+    """Wait up to `wait_s` until `again` finds the record proven. Returns at once if too few agencies are reached."""
     began_s = time.perf_counter()
     calls = 0
     while verdict.verdict != PROVEN and (waited_s := time.perf_counter() - began_s) < wait_s:
         if waited_s >= calls * _CALL_S:
             attesting = verdict.entries[0].agencies
-            called = _call(session, attesting)
+            called = _request_checkpoints(session, attesting)
             if len(attesting) + len(called) < verdict.threshold:
                 return
             if not calls:
                 note(_("waiting for nodes of {agencies} to attest it ...").format(agencies=", ".join(called)))
             calls += 1
-        time.sleep(_LOOK_S)
+        time.sleep(_POLL_S)
         verdict = again()
 
 
-def _call(session: Session, attesting: tuple[str, ...]) -> list[str]:
-    """The other agencies whose nodes were called; none where this node is stopped, or runs an older program."""
+def _request_checkpoints(session: Session, attesting: tuple[str, ...]) -> list[str]:
+    """Ask the agencies not in `attesting` for a checkpoint, and return those reached. A stopped node reaches none."""
     try:
         called = answer_map(session.ask("attest", but=[*attesting]))["agencies"]
     except (BusyError, UsageError):

@@ -16,7 +16,6 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The subcommands of `checkpoint`."""
     commands = subcommands(parser)
 
     sub = command(
@@ -47,7 +46,7 @@ def declare(parser: Parser) -> None:
 
 
 def show(session: Session, *, name: str | None) -> int:
-    """`checkpoint show`: the last of every node, or one in full; exit 1 when there is none."""
+    """Run `hamkor checkpoint show`, for every node's last checkpoint or one in full. Return 1 if there is none."""
     if not name:
         return _show_all(session)
     answer = session.ask("checkpoint", name=name)
@@ -84,26 +83,26 @@ def _show_all(session: Session) -> int:
     return 0 if any(row["checkpoint"] for row in rows) else 1
 
 
-def _show_one(found: Mapping[str, Any]) -> None:
-    author = found["author"]
-    status = str(found["status"])
-    verdict = _(status) if status != "ok" else verdict_text(found)
-    told = [
-        (_("checkpoint"), str(found["id"])),
+def _show_one(checkpoint: Mapping[str, Any]) -> None:
+    author = checkpoint["author"]
+    status = str(checkpoint["status"])
+    verdict = _(status) if status != "ok" else verdict_text(checkpoint)
+    pairs = [
+        (_("checkpoint"), str(checkpoint["id"])),
         (_("node"), f"{author['name'] or author['key']} ({author['agency'] or _('uncertified')})"),
-        (_("written"), when(found["time_ms"])),
+        (_("written"), when(checkpoint["time_ms"])),
     ]
-    if found["note"] is not None:
-        what = _("{entries} entries in {logs} logs").format(entries=found["entries"], logs=found["logs"])
-        told += [(_("attests"), what), (_("root"), found["root"])]
-    told.append((_("here"), verdict))
-    if found["here"] is not None and found["here"] != found.get("root"):
-        told.append((_("root here"), found["here"]))
-    if found["fault"]:
-        told.append((_("fault"), found["fault"]))
-    told.append((_("note key"), found["vkey"]))
-    _say_pairs(told)
-    heads = found["heads"]
+    if checkpoint["note"] is not None:
+        what = _("{entries} entries in {logs} logs").format(entries=checkpoint["entries"], logs=checkpoint["logs"])
+        pairs += [(_("attests"), what), (_("root"), checkpoint["root"])]
+    pairs.append((_("here"), verdict))
+    if checkpoint["here"] is not None and checkpoint["here"] != checkpoint.get("root"):
+        pairs.append((_("root here"), checkpoint["here"]))
+    if checkpoint["fault"]:
+        pairs.append((_("fault"), checkpoint["fault"]))
+    pairs.append((_("note key"), checkpoint["vkey"]))
+    _say_pairs(pairs)
+    heads = checkpoint["heads"]
     if heads:
         say()
         table(
@@ -119,21 +118,21 @@ def _say_pairs(pairs: list[tuple[str, str]]) -> None:
 
 
 def export(session: Session, *, name: str | None, output: Path | None, old: int | None, key_only: bool) -> int:
-    """`checkpoint export`: a signed note; exit 1 when there is none."""
+    """Run `hamkor checkpoint export`, which writes a checkpoint as a signed note. Return 1 if there is none."""
     with session.node() as node:
         answer = node.ask("checkpoint", name=name or "")
-        followed = None
+        witness_note = None
         if isinstance(answer, dict) and answer["note"] is not None and not key_only:
-            followed = node.ask("note", id=answer["id"], old=old)
+            witness_note = node.ask("note", id=answer["id"], old=old)
     if not isinstance(answer, dict) or answer["note"] is None:
         note(_("no checkpoint of {name} is here").format(name=name or _("this node")))
         return 1
     if key_only:
         say(str(answer["vkey"]))
         return 0
-    if followed is None and old is not None:
+    if witness_note is None and old is not None:
         raise UsageError("only the running node can sign a note for a witness: ask at that node")
-    text = str(answer["note"] if followed is None else followed)
+    text = str(answer["note"] if witness_note is None else witness_note)
     if output is not None:
         try:
             replace_file(output, text.encode())
@@ -146,7 +145,7 @@ def export(session: Session, *, name: str | None, output: Path | None, old: int 
     else:
         say(_("{file}: the note of checkpoint {id}").format(file=output, id=str(answer["short"])))
     if not session.json:
-        if followed is None:
+        if witness_note is None:
             note(_("witnesses cannot follow this note; for them, export it at the node itself while it runs"))
         note(_("its key, for any verifier of signed notes: {key}").format(key=answer["vkey"]))
     return 0

@@ -7,12 +7,11 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `forks`."""
     runs(parser, forks, "hamkor forks")
 
 
 def forks(session: Session) -> int:
-    """`forks`: exit 1 when there is none."""
+    """Run `hamkor forks`. Return 1 if no key is known to have forked."""
     rows = session.ask("forks")
     listed = [row for row in rows if isinstance(row, dict)] if isinstance(rows, list) else []
     if session.json:
@@ -22,8 +21,8 @@ def forks(session: Session) -> int:
             author, ids = row["author"], row["ids"]
             name = author["name"] or author["key"] if isinstance(author, dict) else "?"
             say(_("{name} signed two entries with seq {seq}:").format(name=name, seq=row["seq"]))
-            for known in ids if isinstance(ids, list) else []:
-                say(f"  {known}")
+            for entry_id in ids if isinstance(ids, list) else []:
+                say(f"  {entry_id}")
     else:
         say(_("no key is known to have forked its log"))
     return 0 if listed else 1

@@ -1,4 +1,4 @@
-"""`hamkor prove`: write a proof of a record: a file that can be checked without a node."""
+"""`hamkor prove`: write a proof of a record, as a file that can be checked without a node."""
 
 from collections.abc import Collection
 from pathlib import Path
@@ -33,7 +33,6 @@ from protocol.proof import Proof, write_proof
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `prove`."""
     runs(parser, prove, "hamkor prove 3fa9c1d -o proof.html")
     parser.add_argument("id", metavar="ID", help=_("the first digits of an id are enough"))
     parser.add_argument("-o", "--output", type=Path, required=True, metavar="FILE")
@@ -57,25 +56,25 @@ def declare(parser: Parser) -> None:
 def prove(
     session: Session, *, id_: str, output: Path, partial: bool, force: bool, steps: str | None, wait: int | None = None
 ) -> int:
-    """`prove`: exit 1, with nothing written, when it would not be proven; see --partial."""
+    """Run `hamkor prove`. Return 1 and write nothing if too few agencies attest the record, unless `partial`."""
     home = session.home
     if output.exists() and not force:
         raise LocalError("{output} exists already; nothing was changed", output=output)
     check_target(output)
     with open_reader(home) as ledger:
-        known, is_sealed = _find_record(ledger, digits(id_))
-        erased = _is_erased(ledger, known)
+        record_id, is_sealed = _find_record(ledger, digits(id_))
+        erased = _is_erased(ledger, record_id)
     # `shown_by_key` asks the node, which needs the store for itself where it is not running
-    shown = shown_by_key(session, known) if is_sealed and not erased else Shown(known, {})
+    disclosure = shown_by_key(session, record_id) if is_sealed and not erased else Shown(record_id, {})
 
     def build() -> tuple[Proof, Charter, str, Verdict]:
         with open_reader(home) as ledger:
             if erased:
-                _asked_for(steps, ())
-                proof, charter, mark = build_erased(ledger, known), ledger.charter, ""
+                _select_steps(steps, ())
+                proof, charter, mark = build_erased(ledger, record_id), ledger.charter, ""
             else:
-                proof, charter, mark = _build(session, ledger, shown, steps=steps)
-        return proof, charter, mark, _sound(verify_proof(proof, charter))
+                proof, charter, mark = _build(session, ledger, disclosure, steps=steps)
+        return proof, charter, mark, _require_valid(verify_proof(proof, charter))
 
     proof, charter, mark, verdict = build()
     wait_s = wait if wait is not None else WAIT_S if can_ask() and not partial else 0
@@ -94,7 +93,7 @@ def prove(
     if mark:
         consult(session, [proof.record], mark)  # anybody with the file can read the record
     raw = write_proof(render_proof(view, output.name, _, language()), proof)
-    _sound(verify_file(raw, charter))
+    _require_valid(verify_file(raw, charter))
     _write(output, raw)
     if session.json:
         print_json({"file": str(output), "bytes": len(raw), **verdict.to_json()})
@@ -120,21 +119,24 @@ def prove(
     return 0
 
 
-def _build(session: Session, ledger: Ledger, shown: Shown, *, steps: str | None) -> tuple[Proof, Charter, str]:
-    """The proof without its page, and the record's mark."""
-    search, record = up_to_date(session.home, ledger), shown.record
-    chosen = _asked_for(steps, {*search.steps_of(record, HISTORY_MAX), *shown.seals} - {record})
-    seals = {one: seal for one, seal in shown.seals.items() if one in chosen or one == record}
+def _build(session: Session, ledger: Ledger, disclosure: Shown, *, steps: str | None) -> tuple[Proof, Charter, str]:
+    """Return the proof without its page, the charter, and the record's handling mark."""
+    search, record = up_to_date(session.home, ledger), disclosure.record
+    chosen = _select_steps(steps, {*search.steps_of(record, HISTORY_MAX), *disclosure.seals} - {record})
+    seals = {entry_id: seal for entry_id, seal in disclosure.seals.items() if entry_id in chosen or entry_id == record}
     return build_proof(ledger, record, chosen, seals), ledger.charter, record_marks(ledger, search, [record])[record]
 
 
 def _find_record(ledger: Ledger, prefix: str) -> tuple[EntryId, bool]:
-    """The record with this id prefix, or of the step that has it. For a sealed entry: that entry, and True."""
+    """Return (the id of the record that `prefix` names, False), following a step to its record.
+
+    For a sealed entry, return (its own id, True). Raises LocalError or UsageError unless exactly one entry matches.
+    """
     ids = ledger.ids_with(prefix)
     if not ids:
         raise LocalError("no entry here has an id that begins with {prefix}", prefix=prefix)
     if len(ids) > 1:
-        listed = ", ".join(known.hex()[: len(prefix) + 6] for known in ids)
+        listed = ", ".join(entry_id.hex()[: len(prefix) + 6] for entry_id in ids)
         raise UsageError(
             "{prefix} is the beginning of several ids: {listed}; give more digits", prefix=prefix, listed=listed
         )
@@ -147,39 +149,39 @@ def _find_record(ledger: Ledger, prefix: str) -> tuple[EntryId, bool]:
     return ids[0], entry is not None and entry.kind == "sealed"
 
 
-def _is_erased(ledger: Ledger, known: EntryId) -> bool:
-    """Whether the text of an entry was erased. Raises LocalError where it is to be."""
-    entry = ledger.entry(known)
+def _is_erased(ledger: Ledger, entry_id: EntryId) -> bool:
+    """Return whether an entry's text was erased. Raises LocalError if its erasure is still pending."""
+    entry = ledger.entry(entry_id)
     if entry is None:
         return False
     with ledger.storage.read() as view:
-        erased = is_erased(view, known)
-        closed = Closed(view).hides(known, entry.kind, entry.refs)
+        erased = is_erased(view, entry_id)
+        closed = Closed(view).hides(entry_id, entry.kind, entry.refs)
     if closed and not erased:
         raise LocalError(
             "the text of {id} is closed and is to be erased, so it cannot be proved; see who ordered that: hamkor "
             "erased {id}",
-            id=known.hex()[:12],
+            id=entry_id.hex()[:12],
         )
     return erased
 
 
-def _asked_for(given: str | None, steps: Collection[EntryId]) -> Collection[EntryId]:
-    """The steps that --steps names, by the beginnings of their ids; all without it. Raises UsageError."""
-    if given is None or given == "none":
-        return steps if given is None else ()
-    found = []
-    for word in given.split(","):
+def _select_steps(option: str | None, steps: Collection[EntryId]) -> Collection[EntryId]:
+    """Return the steps whose id prefixes the --steps option lists, or all if it is missing. Raises UsageError."""
+    if option is None or option == "none":
+        return steps if option is None else ()
+    selected = []
+    for word in option.split(","):
         prefix = digits(word)
-        meant = [step for step in steps if step.hex().startswith(prefix)]
-        if len(meant) != 1:
+        matches = [step for step in steps if step.hex().startswith(prefix)]
+        if len(matches) != 1:
             raise UsageError("{id} names no single step on this record; see: hamkor history", id=prefix)
-        found += meant
-    return found
+        selected += matches
+    return selected
 
 
-def _sound(verdict: Verdict) -> Verdict:
-    """Check the verdict on a fresh proof. Raises LocalError if it is refused, which means a damaged store."""
+def _require_valid(verdict: Verdict) -> Verdict:
+    """Return the verdict on a fresh proof. Raises LocalError if it is refused, which means a damaged store."""
     if verdict.verdict == REFUSED:
         raise LocalError("the proof does not hold ({detail}); run hamkor audit on this home", detail=verdict.detail)
     return verdict

@@ -14,19 +14,18 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `receipts`."""
     runs(parser, receipts, "hamkor receipts 4f5a9c1")
     parser.add_argument("id")
     parser.add_argument("--all", action="store_true", help=_("each step on the record, too"))
 
 
 def receipts(session: Session, *, id_: str, all_: bool) -> int:
-    """`receipts`: by which checkpoint each node first attested an entry; exit 1 when nothing is known."""
-    found = session.ask("receipts", prefix=digits(id_), all=all_)
-    if found is None:
+    """Run `hamkor receipts`, which lists the first checkpoint of each node to cover an entry. Return 1 if unknown."""
+    answer = session.ask("receipts", prefix=digits(id_), all=all_)
+    if answer is None:
         note(_("nothing is known here of {id}").format(id=id_))
         return 1
-    rows = answer_rows(found)
+    rows = answer_rows(answer)
     if session.json:
         print_json(rows)
         return 0
@@ -39,7 +38,7 @@ def receipts(session: Session, *, id_: str, all_: bool) -> int:
 
 def _say_receipts(row: Mapping[str, Any]) -> None:
     nodes = row["nodes"]
-    attested = [known for known in nodes if known["checkpoint"] is not None]
+    attested = [node for node in nodes if node["checkpoint"] is not None]
     head = _("{id} ({kind}) of {time}: attested by {count} of {all} nodes")
     kind, time = _(row["kind"]), when(row["time_ms"])
     say(head.format(id=row["short"], kind=kind, time=time, count=len(attested), all=len(nodes)))
@@ -47,15 +46,15 @@ def _say_receipts(row: Mapping[str, Any]) -> None:
         (_("unit"), _("node"), _("agency"), _("held by"), _("checkpoint"), _("here")),
         [
             (
-                known["unit"],
-                known["name"],
-                known["agency"],
+                node["unit"],
+                node["name"],
+                node["agency"],
                 when(last["time_ms"]),
                 str(last["id"])[:12],
                 verdict_text(last),
             )
-            if (last := known["checkpoint"]) is not None
-            else (known["unit"], known["name"], known["agency"], _("not yet"), "", "")
-            for known in nodes
+            if (last := node["checkpoint"]) is not None
+            else (node["unit"], node["name"], node["agency"], _("not yet"), "", "")
+            for node in nodes
         ],
     )

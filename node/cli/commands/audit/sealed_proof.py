@@ -22,22 +22,25 @@ class Shown:
 
 
 def shown_by_key(session: Session, known: EntryId) -> Shown:
-    """The seals of the record that has this id or step, opened with the officer's key. Raises LocalError."""
+    """Return the keys of a sealed record's entries, decrypted with the officer's key. Raises LocalError.
+
+    `known` is the id of the record or of one of its steps.
+    """
     with session.node() as node:
         sealed = fetch(session.home, node)
-    mine = open_mine(session, sealed, known)
-    if mine is None or mine.opened.ledger.entry(known) is None:
+    reader_view = open_mine(session, sealed, known)
+    if reader_view is None or reader_view.opened.ledger.entry(known) is None:
         raise closed(known.hex())
-    about = {item.entry.id: _record_of(mine.opened.ledger.entry(item.entry.id)) for item in sealed.entries}
+    about = {item.entry.id: _record_of(reader_view.opened.ledger.entry(item.entry.id)) for item in sealed.entries}
     record = about[known] or known
-    if record in mine.opened.hidden:
+    if record in reader_view.opened.hidden:
         raise UsageError("{id} was taken back by its agency, so it is not handed on", id=record.hex()[:7])
-    own = [item.entry for item in sealed.entries if about[item.entry.id] == record]
-    return Shown(record, {entry.id: seal_of(sealed.held, mine.ring, entry) for entry in own})
+    record_entries = [item.entry for item in sealed.entries if about[item.entry.id] == record]
+    return Shown(record, {entry.id: seal_of(sealed.held, reader_view.ring, entry) for entry in record_entries})
 
 
 def _record_of(entry: Entry | None) -> EntryId | None:
-    """The record that an entry creates or is a step on; None: it does neither, or is not opened here."""
+    """Return the record that an entry creates or is a step on, or None if it is missing or malformed."""
     if entry is None or entry.kind != "step":
         return None if entry is None else entry.id
     try:

@@ -20,7 +20,7 @@ from protocol.limits import PROOF_BYTES_MAX
 from protocol.sentences import GROUNDS_TOLD
 
 UNREADABLE: Final = 2
-_WHY: Final = {  # why a proof is refused
+_REFUSAL_REASONS: Final = {  # why a proof is refused
     "form": noted("this is not a proof, or it was damaged"),
     "page": noted("the page was changed after the proof was made; what it says may be false"),
     "network": noted("it belongs to a different network than the charter"),
@@ -36,17 +36,16 @@ _WHY: Final = {  # why a proof is refused
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `verify`."""
     runs(parser, verify, "hamkor verify proof.html --charter charter")
     parser.add_argument("file", type=Path, metavar="FILE")
     parser.add_argument("--charter", type=Path, required=True, metavar="FILE")
 
 
 def verify(session: Session, *, file: Path, charter: Path) -> int:
-    """`verify`: exit 0 proven, 1 unproven or refused, 2 no proof, or no good charter."""
+    """Run `hamkor verify`. Return 0 if proven, 1 if unproven or refused, and 2 for an unreadable proof or charter."""
     try:
         with file.open("rb") as stream:
-            raw = stream.read(PROOF_BYTES_MAX + 1)  # a larger one is refused by its size, like any that is no proof
+            raw = stream.read(PROOF_BYTES_MAX + 1)  # a larger file is refused for its size
     except OSError as error:
         raise LocalError("{file} cannot be read: {strerror}", file=file, strerror=error) from None
     try:
@@ -60,16 +59,16 @@ def verify(session: Session, *, file: Path, charter: Path) -> int:
     if session.json:
         print_json(verdict.to_json())
     else:
-        _tell(file, verdict, trusted)
+        _print_verdict(file, verdict, trusted)
     if verdict.reason == "form":
         return UNREADABLE
     return 0 if verdict.verdict == PROVEN else 1
 
 
-def _tell(path: Path, verdict: Verdict, charter: Charter) -> None:
+def _print_verdict(path: Path, verdict: Verdict, charter: Charter) -> None:
     if verdict.verdict == REFUSED:
         say(f"{path}: " + red(_("REFUSED")))
-        why = _WHY.get(str(verdict.reason), "")
+        why = _REFUSAL_REASONS.get(str(verdict.reason), "")
         say(_(why))
         say(f"({verdict.reason}: {spoken(verdict.detail)})")
         return
@@ -79,7 +78,7 @@ def _tell(path: Path, verdict: Verdict, charter: Charter) -> None:
     say(outcome)
     say(_("network {name}, {id}").format(name=view["network"], id=view["network_id"]))
     say()
-    _tell_record(view)
+    _print_record(view)
     say()
     for person in view["people"]:
         say(f"{who(person, _)}  {person['key'][:16]}")
@@ -89,28 +88,28 @@ def _tell(path: Path, verdict: Verdict, charter: Charter) -> None:
             say("    " + _("its log counts up to entry {seq}").format(seq=person["ended"]["seq"]))
     if view["attested"]:
         say()
-    for item in view["attested"]:
+    for attestation in view["attested"]:
         message = _("attested by {who}, by its clock on {time}: {covers} of {total} entries, checkpoint {id}")
         say(
             message.format(
-                who=who(item, _),
-                time=when(item["time_ms"]),
-                covers=item["covers"],
-                total=item["of"],
-                id=item["id"][:12],
+                who=who(attestation, _),
+                time=when(attestation["time_ms"]),
+                covers=attestation["covers"],
+                total=attestation["of"],
+                id=attestation["id"][:12],
             )
         )
     say()
     say(_("It cannot show that there is nothing else: a revocation or a step that is left out. An audit shows that."))
     say()
-    say(outcome)  # again: the first line has left the screen
+    say(outcome)  # repeated, because the first line has scrolled away
     say(attested_by(view, _) if proven else shortfall(view, _))
 
 
-def _tell_record(view: Mapping[str, Any]) -> None:
+def _print_record(view: Mapping[str, Any]) -> None:
     created = view["created"]
     if view["erased"]:
-        _tell_erased(view)
+        _print_erased(view)
         return
     written = _("written by {who} on {time}, in the network {network}")
     say(f"{type_label(view['type'])} {view['record']}")
@@ -119,11 +118,11 @@ def _tell_record(view: Mapping[str, Any]) -> None:
         say(f"  {line}")
     if view["retracted"] is not None:
         say("  " + red(_("The record was retracted: {reason}").format(reason=view["retracted"])))
-    for item in view["fields"]:
-        for said in item["values"]:
-            by = f"  ({who(said, _)}, {when(said['time_ms'])})" if said["entry"] != view["record"] else ""
-            first, *more = page_lines(item["field"], said["value"]).split("\n")
-            for line in (f"{label(item['field'])}: {first}", *(f"  {line}" for line in more)):
+    for field in view["fields"]:
+        for version in field["values"]:
+            by = f"  ({who(version, _)}, {when(version['time_ms'])})" if version["entry"] != view["record"] else ""
+            first, *more = page_lines(field["field"], version["value"]).split("\n")
+            for line in (f"{label(field['field'])}: {first}", *(f"  {line}" for line in more)):
                 say(f"  {line}{by}")
     for step in view["steps"]:
         state = f" [{_(step['state'])}]" if step["state"] else ""
@@ -132,7 +131,7 @@ def _tell_record(view: Mapping[str, Any]) -> None:
             say(f"      {line}" if line else "")
 
 
-def _tell_erased(view: Mapping[str, Any]) -> None:
+def _print_erased(view: Mapping[str, Any]) -> None:
     """Print the author, time and erasures of an erased text."""
     created = view["created"]
     say(f"{_('erased text')} {view['record']}")

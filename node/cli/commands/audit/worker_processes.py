@@ -1,7 +1,7 @@
 """Checks the audit's stretches on all cores: one process per core, forked at the first stretch.
 
-Python's own work on an entry holds the interpreter, so threads would not do. Processes are forked: they start in
-milliseconds, with everything loaded. They are handed what to check, and touch nothing that the parent has open.
+Python's own work on an entry holds the interpreter lock, so threads would not help. Forked processes start in
+milliseconds, with everything loaded. They receive what to check, and touch nothing that the parent has open.
 """
 
 import gc
@@ -18,17 +18,17 @@ from typing import Final
 from keys.errors import LocalError
 from ledger.audit.stretch import Checker, Result, Task, one_by_one
 
-_ALONE: Final = 4  # tasks or fewer are not worth a process
-_AHEAD: Final = 3  # tasks for each process that are read before their turn: what bounds the memory
-_checker: Checker | None = None  # in the processes that check
+_INLINE_TASKS_MAX: Final = 4  # this many tasks or fewer are not worth a process
+_TASKS_AHEAD: Final = 3  # tasks queued in advance for each process, which bounds the memory
+_checker: Checker | None = None  # set in the worker processes
 
 
 def on_all_cores(checker: Checker, tasks: Iterable[Task]) -> Iterator[tuple[Task, Result]]:
-    """Each task and its result, in order. Raises LocalError when a process was killed."""
+    """Check the tasks in parallel, and yield each with its result in order. Raises LocalError if a worker is killed."""
     source = iter(tasks)
-    first = list(islice(source, _ALONE + 1))
+    first = list(islice(source, _INLINE_TASKS_MAX + 1))
     cores = len(os.sched_getaffinity(0))
-    pool = _pool(checker, cores) if len(first) > _ALONE and cores > 1 else None
+    pool = _create_pool(checker, cores) if len(first) > _INLINE_TASKS_MAX and cores > 1 else None
     if pool is None:
         yield from one_by_one(checker, chain(first, source))
         return
@@ -38,24 +38,24 @@ def on_all_cores(checker: Checker, tasks: Iterable[Task]) -> Iterator[tuple[Task
         try:
             for task in chain(first, source):
                 waiting.append((task, pool.submit(_check, task)))
-                if len(waiting) > _AHEAD * cores:
-                    yield _next(waiting)
+                if len(waiting) > _TASKS_AHEAD * cores:
+                    yield _next_result(waiting)
             while waiting:
-                yield _next(waiting)
+                yield _next_result(waiting)
         finally:
             pool.shutdown(wait=False, cancel_futures=True)
             gc.unfreeze()
 
 
-def _pool(checker: Checker, cores: int) -> ProcessPoolExecutor | None:
-    """None where the machine has no shared memory for its locks, as many a container and chroot."""
+def _create_pool(checker: Checker, cores: int) -> ProcessPoolExecutor | None:
+    """Return a pool of workers, or None if the machine lacks shared memory for its locks, as in many containers."""
     try:
-        return ProcessPoolExecutor(cores, get_context("fork"), _begin, (checker,))
+        return ProcessPoolExecutor(cores, get_context("fork"), _init_worker, (checker,))
     except (OSError, NotImplementedError):
         return None
 
 
-def _next(waiting: "deque[tuple[Task, Future[Result]]]") -> tuple[Task, Result]:
+def _next_result(waiting: "deque[tuple[Task, Future[Result]]]") -> tuple[Task, Result]:
     task, future = waiting.popleft()
     try:
         return task, future.result()
@@ -63,7 +63,7 @@ def _next(waiting: "deque[tuple[Task, Future[Result]]]") -> tuple[Task, Result]:
         raise LocalError("a process that checks signatures was killed; is there enough memory? start again") from None
 
 
-def _begin(checker: Checker) -> None:
+def _init_worker(checker: Checker) -> None:
     """Set up a worker process. It ignores Ctrl-C, which the parent handles."""
     global _checker  # set once per process, not sent with each task
     signal.signal(signal.SIGINT, signal.SIG_IGN)

@@ -9,7 +9,6 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The subcommands of `agency`."""
     commands = subcommands(parser)
 
     sub = command(
@@ -31,6 +30,6 @@ def declare(parser: Parser) -> None:
 
 
 def new_agency(session: Session, *, name: str, title: str, key: Path | None, output: Path | None, kdf: str) -> int:
-    """`agency new`."""
+    """Run `hamkor agency new`, which creates an agency's root key and its card."""
     path = key or (output or Path()) / f"{name}.key"
     return new_key(session, path, "agency", title, name, kdf=kdf)

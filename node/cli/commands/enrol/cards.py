@@ -1,4 +1,4 @@
-"""New keys and their cards: what `agency` and `officer` share."""
+"""Creates key files and their cards, for the commands `agency` and `officer`."""
 
 from collections.abc import Iterable
 from pathlib import Path
@@ -31,7 +31,7 @@ def new_key(
     *,
     kdf: str,
 ) -> int:
-    """Make a key file and its card, and say where they are."""
+    """Create a key file and its card, print where they are, and return exit status 0."""
     card = make_key(session, path, rank, name, agency, unit, roles, kdf=kdf)
     if session.json:
         print_json({"key": card.key.hex(), "key_file": str(path), "card": str(card_path(path))})
@@ -43,14 +43,14 @@ def new_key(
 def make_key(
     session: Session, path: Path, rank: str, name: str, agency: str, unit: str, roles: tuple[str, ...], *, kdf: str
 ) -> Card:
-    """Make a key file and its card, and say where the key is."""
+    """Create a key file and its card, print where the key is, and return the card."""
     signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
     card = Card(rank, signer.public, name, agency, unit, roles)
     with misuse():
         encode_card_file(card, signer)  # refuses bad names before a passphrase is asked for
-    for taken in (path, card_path(path)):
-        if taken.exists():
-            raise KeyFileError("{taken} exists already; nothing was changed: choose another name", taken=taken)
+    for existing in (path, card_path(path)):
+        if existing.exists():
+            raise KeyFileError("{taken} exists already; nothing was changed: choose another name", taken=existing)
     write_key(path, signer, session.passphrase(name, new=True), card, card_path(path), COSTS[kdf])
     if not session.json:
         say(_("key of {name}: {path} (keep it; it is never copied)").format(name=card.name, path=path))
@@ -58,7 +58,7 @@ def make_key(
 
 
 def say_card(key_path: Path) -> None:
-    """Print a key's card as text; at a terminal also the command of whoever certifies it."""
+    """Print a key's card as text. At a terminal, also print the command that certifies it."""
     path = card_path(key_path)
     card = read_card(path)
     whom = _("the other founders") if card.rank == "agency" else card.agency
@@ -70,7 +70,7 @@ def say_card(key_path: Path) -> None:
 
 
 def card_text(card: Card) -> str:
-    """Whose card it is and what it asks for, as its certifier must see it."""
+    """Describe a card's owner and the roles that it asks for, for the person who certifies it."""
     text = _("{rank} {name} of {agency}, unit {unit}").format(
         rank=_(card.rank), name=card.name, agency=card.agency, unit=card.unit or "-"
     )
@@ -87,11 +87,11 @@ def add_card(named: Commands, example: str) -> None:
 
 
 def show_card(session: Session, *, card: Path) -> int:
-    """`agency card`, `officer card`: show a card, given its file or the key file. Recreates a lost card."""
+    """Run `agency card` or `officer card`, which shows a card given its file or key file. A lost card is recreated."""
     path: Path = card
     if begins(path, MAGIC):
         if not card_path(path).exists():
-            _make_card_again(session, path)
+            _recreate_card(session, path)
         path = card_path(path)
     content = read_card(path)
     if session.json:
@@ -106,7 +106,7 @@ def show_card(session: Session, *, card: Path) -> int:
     return 0
 
 
-def _make_card_again(session: Session, path: Path) -> None:
+def _recreate_card(session: Session, path: Path) -> None:
     """Recreate a card from the key file, which lacks only the requested roles and a node's addresses."""
     owner = read_owner(path)
     signer, _ = load_key_file(
@@ -117,5 +117,5 @@ def _make_card_again(session: Session, path: Path) -> None:
 
 
 def roles_of(rank: str, roles: Iterable[str]) -> tuple[str, ...]:
-    """The roles that a rank has beside those asked for."""
+    """Return the requested roles together with those that the rank implies, sorted."""
     return tuple(sorted({*{"admin": ("admin", "officer"), "officer": ("officer",)}.get(rank, ()), *roles}))

@@ -24,7 +24,6 @@ from protocol.card import Card
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `certify`."""
     runs(parser, certify, "hamkor certify imt-4.card tosheva.card --key scc.key")
     text = _("a card's file; without one, or with -, you paste the card's text")
     list_of(parser, "cards", Path, "CARD", nargs="*" if can_ask() else "+", text=text)
@@ -55,7 +54,7 @@ def certify(
     name: str | None = None,
     same_person: bool = False,
 ) -> int:
-    """`certify`: one act a card, in the certifier's log in this home."""
+    """Run `hamkor certify`, which signs one certificate for each card in the certifier's log."""
     if not cards:
         note(_("By telephone, without a text: hamkor invite --key {key}").format(key=key))
     applicants = read_cards(cards or [Path("-")])
@@ -68,8 +67,8 @@ def certify(
     signer, owner = session.unlock(key, "agency", "admin")
     acts = [certificate(card, owner, rank, unit, role) for card in applicants]
     with open_node(home) as node:
-        who = fetch_people(home.charter(), node)
-    acts = with_own_names(who, owner.public, acts, same_person=same_person)
+        people = fetch_people(home.charter(), node)
+    acts = with_own_names(people, owner.public, acts, same_person=same_person)
     with misuse():
         drafts = [("act", encode_act(act), ()) for act in acts]
     with open_node(home) as node:
@@ -77,14 +76,14 @@ def certify(
     if session.json:
         print_json({"ids": ids, "certified": [act.subject for act in acts]})
     else:
-        for act, known in zip(acts, ids, strict=True):
+        for act, entry_id in zip(acts, ids, strict=True):
             say(
-                f"{known.hex()[:10]}  "
+                f"{entry_id.hex()[:10]}  "
                 + _("{agency} certifies {name}: {roles}").format(
                     agency=owner.agency, name=act.name, roles=", ".join(map(_, act.roles or (act.rank,)))
                 )
             )
-        if any(act.subject == _own_node(home) for act in acts):
+        if any(act.subject == _own_node_key(home) for act in acts):
             say(
                 _(
                     "other nodes let this one in once they have its certificate: type hamkor invite -o FILE here, and "
@@ -97,14 +96,15 @@ def certify(
 
 
 def certify_own_node(session: Session, home: Home, signer: SigningKey, owner: KeyOwner, key_path: Path) -> None:
-    """Certify the node of a new home, in that home."""
+    """Sign the certificate of a new home's node, and store it in that home."""
     with misuse():
         body = encode_act(certificate(read_card(home.card_path), owner))
     with open_node(home) as node:
         session.sign(node, signer, key_path, "act", [("act", body, ())])
 
 
-def _own_node(home: Home) -> PublicKey | None:
+def _own_node_key(home: Home) -> PublicKey | None:
+    """Return the public key of the home's node, or None if its key file cannot be read."""
     try:
         return read_owner(home.key_path).public
     except KeyFileError:  # a copy, or the home of another account
@@ -118,7 +118,7 @@ def certificate(
     unit: str | None = None,
     roles: Sequence[str] | None = None,
 ) -> Certify:
-    """The certificate that a card asks for, with the options' overrides. Raises UsageError if it has no effect."""
+    """Build the certificate that a card asks for, with any overrides. Raises UsageError if `owner` may not issue it."""
     if card.rank == "agency":
         raise UsageError("{name} is an agency; agencies are named in the charter", name=card.name)
     if card.agency != owner.agency:
@@ -135,5 +135,7 @@ def certificate(
             owner=owner.name,
             name=card.name,
         )
-    asked = card.roles if roles is None and rank == card.rank else roles_of(rank, roles or ())
-    return Certify(card.key, rank, card.name, card.agency, card.unit if unit is None else unit, asked, card.consent)
+    granted_roles = card.roles if roles is None and rank == card.rank else roles_of(rank, roles or ())
+    return Certify(
+        card.key, rank, card.name, card.agency, card.unit if unit is None else unit, granted_roles, card.consent
+    )

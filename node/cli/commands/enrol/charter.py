@@ -29,7 +29,6 @@ from protocol.text_form import to_text
 
 
 def declare(parser: Parser) -> None:
-    """The subcommands of `charter`."""
     commands = subcommands(parser)
 
     sub = command(
@@ -77,7 +76,7 @@ def declare(parser: Parser) -> None:
 
 
 def draft(session: Session, *, cards: list[Path], network: str, threshold: int, output: Path) -> int:
-    """`charter draft`."""
+    """Run `hamkor charter draft`, which writes an unsigned charter from the founders' cards."""
     founders = read_cards(cards)
     nonce = system_entropy(NONCE_BYTES)
     now_ms = wall_ms()
@@ -85,37 +84,37 @@ def draft(session: Session, *, cards: list[Path], network: str, threshold: int, 
     with misuse():
         signed = draft_charter(founders, network=network, threshold=threshold, founded_ms=now_ms, nonce=nonce)
     write_new(output, encode_charter_file(signed))
-    return _show(session, signed)
+    return _print_charter(session, signed)
 
 
 def sign(session: Session, *, charter: Path, key: Path, output: Path | None) -> int:
-    """`charter sign`: adds a signature to the file, or to a copy of it."""
+    """Run `hamkor charter sign`, which adds a signature to the file or to a copy of it."""
     signed = _read_charter(charter)
     hold_founding(signed.charter.founded_ms, wall_ms(), insisted=session.clock_is_right)
     signer, _ = session.unlock(key, "agency")
     signed = sign_charter(signed, signer)
     if output is None and not begins(charter, b"hamkor "):  # it came by mail, and goes back so
-        return _show(session, signed, to_text(encode_charter_file(signed)))
+        return _print_charter(session, signed, to_text(encode_charter_file(signed)))
     rewrite(output or charter, encode_charter_file(signed))
-    return _show(session, signed)
+    return _print_charter(session, signed)
 
 
 def merge(session: Session, *, charters: list[Path], output: Path) -> int:
-    """`charter merge`."""
+    """Run `hamkor charter merge`, which combines the signatures of several copies of one charter."""
     first, *others = [_read_charter(path) for path in charters]
     for other in others:
         first = merge_charters(first, other)
     write_new(output, encode_charter_file(first))
-    return _show(session, first)
+    return _print_charter(session, first)
 
 
 def show_charter(session: Session, *, charter: Path) -> int:
-    """`charter show`."""
-    return _show(session, _read_charter(charter))
+    """Run `hamkor charter show`."""
+    return _print_charter(session, _read_charter(charter))
 
 
 def verify(session: Session, *, charter: Path) -> int:
-    """`charter verify`: exit 0 when all have signed, 1 when a signature is missing or wrong."""
+    """Run `hamkor charter verify`. Return 0 if all founders have signed, and 1 if a signature is missing or wrong."""
     signed = _read_charter(charter)
     try:
         trusted = verify_charter(signed)
@@ -133,8 +132,8 @@ def verify(session: Session, *, charter: Path) -> int:
     return 0
 
 
-def _show(session: Session, signed: SignedCharter, text: str = "") -> int:
-    """Print a charter. text: its text form, for sending."""
+def _print_charter(session: Session, signed: SignedCharter, text: str = "") -> int:
+    """Print a charter, followed by `text`, its form for sending by mail. Return exit status 0."""
     charter = signed.charter
     if session.json:
         print_json(

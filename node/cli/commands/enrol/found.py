@@ -74,13 +74,12 @@ from protocol.spoken_words import to_words
 from protocol.text_form import to_text
 from protocol.visit import SECRET_BYTES
 
-_LOOK_S: Final = 0.5
-_LAST_S: Final = 30  # for the guests to hear that all is done
-_NO: Final = b""  # sent by a guest who sees different words
+_POLL_S: Final = 0.5
+_FINAL_WAIT_S: Final = 30  # for the guests to learn that the founding is complete
+_MISMATCH: Final = b""  # sent by a guest who sees different words
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `found`."""
     runs(parser, found, "hamkor found")
     list_of(parser, "code", str, "CODE", nargs="*", text=_("address and words that the first agency was shown"))
     parser.add_argument("--mail", action="store_true", help=_("by texts that you send one another, without a link"))
@@ -97,20 +96,20 @@ def declare(parser: Parser) -> None:
 
 
 class Guests(Protocol):
-    """All other founders, as the host has to do with them."""
+    """The other founders, as the host communicates with them."""
 
     def gather(self, kind: str, count: int) -> list[bytes]:
-        """A file of that kind from each. Raises LocalError where one says no."""
+        """Wait for a file of this kind from each of `count` guests. Raises LocalError if one refuses."""
 
     def tell(self, file: bytes, *, node: PublicKey | None = None, last: bool = False) -> None:
-        """Give them a file. node: the host's, once there is one."""
+        """Send every guest a file. `node` is the key of the host's node, once it exists."""
 
 
 class Host(Protocol):
-    """The host, as a guest has to do with it."""
+    """The host, as a guest communicates with it."""
 
     def exchange(self, file: bytes, kind: str) -> bytes:
-        """Bring a file, and wait for one of that kind."""
+        """Send the host a file, and wait for one of the given kind in return."""
 
     def finish(self, file: bytes) -> bytes | None:
         """Send the last file. Returns the merged result, if the host sends one."""
@@ -118,7 +117,7 @@ class Host(Protocol):
 
 @dataclass
 class FoundingPlan(NodePlan):
-    """An agency's first node, the agency itself, and for the host the network."""
+    """The options of `found`: the agency, its first node and, for the host, the network."""
 
     title: str | None = None
     key: Path | None = None
@@ -133,24 +132,24 @@ class FoundingPlan(NodePlan):
 
 
 def found(session: Session, *, code: list[str], mail: bool, join: bool, plan: FoundingPlan) -> int:
-    """`found`: exit 1 where the words were not the same for all."""
+    """Run `hamkor found`. Return 1 if the founders did not all see the same words."""
     refuse_home(session, plan=plan)
     confirm_own_node(session)
     visit = Visit(code) if code else None
     _ask_agency(hosts=visit is None and not (mail and join), plan=plan)
     _check_plan(session, plan, hosts=visit is None and not (mail and join))
-    signer, owner, key_path = _root_key(session, plan=plan)
+    signer, owner, key_path = _open_or_create_root_key(session, plan=plan)
     card = encode_card_file(Card("agency", signer.public, owner.name, owner.agency), signer)
-    me = _Founder(session, signer, owner, key_path, plan=plan)
+    founder = _Founder(session, signer, owner, key_path, plan=plan)
     if visit is not None:
-        home = me.join(card, _Called(visit))
+        home = founder.join(card, _LiveHost(visit))
     elif mail and join:
-        home = me.join(card, _Mailed())
+        home = founder.join(card, _MailHost())
     elif mail:
-        home = me.lead(card, _Mails())
+        home = founder.lead(card, _MailGuests())
     else:
-        with _calls(session, plan=plan) as guests:
-            home = me.lead(card, guests)
+        with _host_meeting(session, plan=plan) as guests:
+            home = founder.lead(card, guests)
     if home is None:
         return 1
     if session.json:
@@ -169,7 +168,7 @@ def found(session: Session, *, code: list[str], mail: bool, join: bool, plan: Fo
 
 
 class _Founder:
-    """One agency, with its root key at hand."""
+    """One founding agency, with its root key unlocked."""
 
     def __init__(
         self, session: Session, signer: SigningKey, owner: KeyOwner, key_path: Path, *, plan: FoundingPlan
@@ -181,7 +180,7 @@ class _Founder:
         self._key_path = key_path
 
     def lead(self, card: bytes, guests: Guests) -> Home | None:
-        """The host's part."""
+        """Found the network as its host. Return the new home, or None if the words differed."""
         plan, others = self._plan, self._plan.guests
         cards = [decode_card_file(raw) for raw in (card, *(guests.gather("card", others) if others else ()))]
         now_ms = wall_ms()
@@ -201,43 +200,43 @@ class _Founder:
         for raw in guests.gather("charter", others) if others else ():
             signed = merge_charters(signed, decode_charter_file(raw))
         verify_charter(signed)
-        home = self._node(encode_charter_file(signed))
+        home = self._create_first_node(encode_charter_file(signed))
         if others:
             with _last_exchange(home):
-                guests.tell(_invitation(home), node=own_key(home))
+                guests.tell(_encode_invitation(home), node=own_key(home))
                 for raw in guests.gather("invitation", others):
                     take_in(home, decode_invitation(raw))
-            guests.tell(_invitation(open_home(home.path)), last=True)
+            guests.tell(_encode_invitation(open_home(home.path)), last=True)
         return home
 
     def join(self, card: bytes, host: Host) -> Home | None:
-        """A guest's part."""
+        """Take part in the founding as a guest. Return the new home, or None if the words differed."""
         signed = decode_charter_file(host.exchange(card, "charter"))
         if all(agency.key != self._signer.public for agency in signed.charter.agencies):
             raise LocalError("this charter does not include your agency: it is an old one, or of another network")
         hold_founding(signed.charter.founded_ms, wall_ms(), insisted=self._session.clock_is_right)
         if not self._compare_words(signed):
-            host.finish(_NO)
+            host.finish(_MISMATCH)
             return None
         signed = sign_charter(signed, self._signer)
         invitation = decode_invitation(host.exchange(encode_charter_file(signed), "invitation"))
         if verify_charter(decode_charter_file(invitation.charter_file)).network_id != signed.charter.network_id:
             raise NetworkMismatchError("this invitation is to another network than the one whose charter was signed")
-        also = host.visit.addresses() if isinstance(host, _Called) else []
-        home = self._node(invitation.charter_file)
+        host_addresses = host.visit.addresses() if isinstance(host, _LiveHost) else []
+        home = self._create_first_node(invitation.charter_file)
         with _last_exchange(home):
-            take_in(home, invitation, also)
-            seen_as = [host.visit.own_host] if isinstance(host, _Called) else []
+            take_in(home, invitation, host_addresses)
+            seen_as = [host.visit.own_host] if isinstance(host, _LiveHost) else []
             seen_at = [] if self._plan.announce else reachable_at(home.settings.listen, seen_as)
-            ours = _invitation(home, [whole_address(address, own_key(home)) for address in seen_at])
-            if (raw := host.finish(ours)) is not None:
+            own_invitation = _encode_invitation(home, [whole_address(address, own_key(home)) for address in seen_at])
+            if (raw := host.finish(own_invitation)) is not None:
                 take_in(home, decode_invitation(raw))
-            elif isinstance(host, _Called):
+            elif isinstance(host, _LiveHost):
                 _say_how_to_finish(home)
         return home
 
     def _compare_words(self, signed: SignedCharter) -> bool:
-        """Whether all founders see the same network. Without that somebody in between could found two."""
+        """Ask whether all founders see the same words. Without this check, an attacker in between could found two."""
         charter = signed.charter
         if self._session.yes:
             return True
@@ -249,8 +248,8 @@ class _Founder:
         say_words(charter)
         return agreed(_("Read the words to one another. Are they the same for all?"), default=False)
 
-    def _node(self, charter_file: bytes) -> Home:
-        """This agency's first node, certified by it. If that fails, no home stays and the key can found again."""
+    def _create_first_node(self, charter_file: bytes) -> Home:
+        """Create and certify this agency's first node. If that fails, no home remains and the key can found again."""
         with new_home(self._session, charter_file, self._plan, keeps_files=True) as home:
             try:
                 certify_own_node(self._session, home, self._signer, self._owner, self._key_path)
@@ -260,8 +259,8 @@ class _Founder:
         return home
 
     def _forget_certificate(self, home: Home) -> None:
-        """Set the key's mark back. The certificate has reached nothing but the home, which is about to be removed."""
-        with suppress(HamkorError), alone_with(self._key_path):  # the error that led here is the one to tell
+        """Reset the key's mark. The certificate has reached only the home, which is about to be removed."""
+        with suppress(HamkorError), alone_with(self._key_path):  # the error that led here is the one to report
             mark = Mark.open(mark_path(self._key_path), self._signer.public)
             if mark.seq == 0:
                 refuse_other_network(mark, home.charter().network_id)
@@ -269,16 +268,16 @@ class _Founder:
                 mark.adopt(0, None)
 
 
-def _invitation(home: Home, addresses: Sequence[str] = ()) -> bytes:
-    """The home's invitation with more addresses: no node has run and published its own yet."""
+def _encode_invitation(home: Home, addresses: Sequence[str] = ()) -> bytes:
+    """Return the home's invitation with `addresses` added, since no node has run and published its own yet."""
     invitation = invitation_of(home)[0]
-    joined = tuple(dict.fromkeys((*invitation.addresses, *addresses)))
-    return encode_invitation(replace(invitation, addresses=joined[:INVITATION_ADDRESSES_MAX]))
+    all_addresses = tuple(dict.fromkeys((*invitation.addresses, *addresses)))
+    return encode_invitation(replace(invitation, addresses=all_addresses[:INVITATION_ADDRESSES_MAX]))
 
 
 @contextmanager
 def _last_exchange(home: Home) -> Iterator[None]:
-    """The swap of certificates. The home stays if it fails: others may hold what the root key has signed."""
+    """Explain how to finish if the exchange of certificates fails. The home stays, as others may hold its entries."""
     try:
         yield
     except BaseException:
@@ -299,8 +298,8 @@ def _say_how_to_finish(home: Home) -> None:
 # -- over a call --------------------------------------------------------------------------------------------------
 
 
-class _Calls:
-    """Guests who come by a code."""
+class _LiveGuests:
+    """The guests who connect to this machine with a code."""
 
     def __init__(self, meeting: Meeting) -> None:
         self._meeting = meeting
@@ -308,48 +307,51 @@ class _Calls:
         self._seen: set[bytes] = set()
 
     def answer(self, question: bytes, come_from: str) -> bytes:
-        """The answer to a visitor."""
+        """Return the encrypted answer to a guest's question, or empty bytes for a wrong code."""
         with self._lock:
             return self._meeting.answer(question, come_from, system_entropy) or b""
 
     def gather(self, kind: str, count: int) -> list[bytes]:
-        """See `Guests`. Prints who has arrived."""
+        """Wait for a file of this kind from each guest, and print who has arrived."""
         if kind != "card":
             note(_("Waiting for the others ..."))
         while True:
             with self._lock:
-                brought = dict(self._meeting.brought)
-            if any(one.file == _NO for one in brought.values()):
+                deliveries = dict(self._meeting.brought)
+            if any(delivery.file == _MISMATCH for delivery in deliveries.values()):
                 self._meeting.state = "refused"
-                time.sleep(_LAST_S / 10)
+                time.sleep(_FINAL_WAIT_S / 10)
                 raise LocalError("one of the founders sees other words: nothing was founded; start again")
-            files = {guest: one.file for guest, one in brought.items() if _is(one.file, kind)}
+            files = {
+                guest: delivery.file for guest, delivery in deliveries.items() if _is_file_of_kind(delivery.file, kind)
+            }
             for guest in files.keys() - self._seen if kind == "card" else ():
                 self._seen.add(guest)
                 card = decode_card_file(files[guest])
-                note(f"  {card.agency:<12} {card.name}  ({brought[guest].come_from})")
+                note(f"  {card.agency:<12} {card.name}  ({deliveries[guest].come_from})")
             if len(files) == count:
                 return list(files.values())
-            time.sleep(_LOOK_S)
+            time.sleep(_POLL_S)
 
     def tell(self, file: bytes, *, node: PublicKey | None = None, last: bool = False) -> None:
-        """See `Guests`. The last call waits until every guest has the answer."""
+        """Offer the guests a file. With `last`, wait until every guest has fetched it."""
         with self._lock:
             self._meeting.file = file
             self._meeting.node = self._meeting.node or node
             if last:
                 self._meeting.state = "done"
-        for _look in range(int(_LAST_S / _LOOK_S) if last else 0):
+        for _look in range(int(_FINAL_WAIT_S / _POLL_S) if last else 0):
             with self._lock:
                 if len(self._meeting.done) == len(self._meeting.brought):
                     return
-            time.sleep(_LOOK_S)
+            time.sleep(_POLL_S)
 
 
 @contextmanager
-def _calls(session: Session, *, plan: FoundingPlan) -> Iterator[_Calls]:
+def _host_meeting(session: Session, *, plan: FoundingPlan) -> Iterator[_LiveGuests]:
+    """Listen for the other founders during the block, and print the code that they must type."""
     secret = system_entropy(SECRET_BYTES)
-    guests = _Calls(Meeting(secret, float("inf"), seats=plan.guests))
+    guests = _LiveGuests(Meeting(secret, float("inf"), seats=plan.guests))
     if not plan.guests:
         yield guests
         return
@@ -357,8 +359,8 @@ def _calls(session: Session, *, plan: FoundingPlan) -> Iterator[_Calls]:
     bound = [host for host, port in places if port == places[0][1]]
     with hosting(places[0][1], guests.answer, bound) as port:
         own = reachable_at([address_of(host, port) for host in bound], machine_hosts())
-        named = [address for address in plan.announce if host_and_port(address)[1]]
-        hosts = list(dict.fromkeys(map(as_typed, [*named, *own])))
+        announced = [address for address in plan.announce if host_and_port(address)[1]]
+        hosts = list(dict.fromkeys(map(as_typed, [*announced, *own])))
         words = to_words(secret)
         if session.json:
             print_json({"code": words, "hosts": hosts})
@@ -372,69 +374,69 @@ def _calls(session: Session, *, plan: FoundingPlan) -> Iterator[_Calls]:
         yield guests
 
 
-class _Called:
-    """A host that is reached by its code."""
+class _LiveHost:
+    """A host that this machine connects to with a code."""
 
     def __init__(self, visit: Visit) -> None:
         self.visit = visit
 
     def exchange(self, file: bytes, kind: str) -> bytes:
-        """See `Host`."""
+        """Send the host a file, and poll until it answers with one of the given kind."""
         note(_("Waiting for the others ..."))
         while True:
             answer = self.visit.again(file)
             if answer.state == "refused":
                 raise LocalError("one of the founders sees other words: nothing was founded; start again")
-            if answer.file is not None and _is(answer.file, kind):
+            if answer.file is not None and _is_file_of_kind(answer.file, kind):
                 return answer.file
-            time.sleep(_LOOK_S)
+            time.sleep(_POLL_S)
 
     def finish(self, file: bytes) -> bytes | None:
-        """See `Host`."""
-        answer = self.visit.wait(file) if file != _NO else self.visit.ask(file)
+        """Send the last file, and return the host's merged invitation if the founding succeeded."""
+        answer = self.visit.wait(file) if file != _MISMATCH else self.visit.ask(file)
         return answer.file if answer.state == "done" else None
 
 
 # -- by mail ------------------------------------------------------------------------------------------------------
 
 
-class _Mails:
-    """Guests who send texts."""
+class _MailGuests:
+    """The guests, when the founders exchange texts by mail."""
 
     def gather(self, kind: str, count: int) -> list[bytes]:
-        """See `Guests`."""
-        found: dict[bytes, None] = {}
-        while len(found) < count:
-            note(_("{count} of {all} are here.").format(count=len(found), all=count))
-            found |= dict.fromkeys(_pasted(kind))
-        return list(found)
+        """Read pasted texts until there are `count` different files of this kind."""
+        files: dict[bytes, None] = {}
+        while len(files) < count:
+            note(_("{count} of {all} are here.").format(count=len(files), all=count))
+            files |= dict.fromkeys(_read_pasted(kind))
+        return list(files)
 
     def tell(self, file: bytes, *, node: PublicKey | None = None, last: bool = False) -> None:
-        """See `Guests`. The last file is not sent: the nodes sync it."""
+        """Print a file for sending to the guests. The last one is not sent, because the nodes sync it."""
         if not last:
-            _send(file, _("Send this to the other founders, who paste it:"))
+            _print_for_sending(file, _("Send this to the other founders, who paste it:"))
 
 
-class _Mailed:
-    """The host, to whom texts are sent."""
+class _MailHost:
+    """The host, when the founders exchange texts by mail."""
 
     def exchange(self, file: bytes, kind: str) -> bytes:
-        """See `Host`."""
-        _send(file, _("Send this to the agency that gathers, and leave this window open:"))
-        while len(found := _pasted(kind)) != 1:
+        """Print a file for sending to the host, and read its pasted answer."""
+        _print_for_sending(file, _("Send this to the agency that gathers, and leave this window open:"))
+        while len(pasted := _read_pasted(kind)) != 1:
             note(_("One text is needed here."))
-        return found[0]
+        return pasted[0]
 
     def finish(self, file: bytes) -> bytes | None:
-        """See `Host`."""
-        if file == _NO:
+        """Print the last file for sending to the host, who does not answer it."""
+        if file == _MISMATCH:
             note(_("Tell the others: nothing is founded; start again."))
         else:
-            _send(file, _("Send this to the agency that gathers; it is the last:"))
+            _print_for_sending(file, _("Send this to the agency that gathers; it is the last:"))
         return None
 
 
-def _pasted(kind: str) -> Sequence[bytes]:
+def _read_pasted(kind: str) -> Sequence[bytes]:
     """Read a pasted text. After a bad paste it asks again, since other founders are waiting."""
     while True:
         try:
@@ -445,8 +447,8 @@ def _pasted(kind: str) -> Sequence[bytes]:
             note(f"hamkor: {spoken(error.told)}")
 
 
-def _send(file: bytes, told: str) -> None:
-    say(f"\n{told}\n")
+def _print_for_sending(file: bytes, instruction: str) -> None:
+    say(f"\n{instruction}\n")
     say(to_text(file))
 
 
@@ -454,6 +456,7 @@ def _send(file: bytes, told: str) -> None:
 
 
 def _ask_agency(*, hosts: bool, plan: FoundingPlan) -> None:
+    """Ask for the parts of the plan that no option gave. The network's details are asked only if `hosts` is true."""
     if plan.agency is None:
         plan.agency = ask_option("agency", _("Your agency in short, such as scc?"))
     if plan.title is None and not (plan.key or Path(f"{plan.agency}.key")).exists():  # else the key knows it
@@ -472,7 +475,7 @@ def _ask_agency(*, hosts: bool, plan: FoundingPlan) -> None:
 
 
 def _check_plan(session: Session, plan: FoundingPlan, *, hosts: bool) -> None:
-    """Raise now what would else end the call after all have signed."""
+    """Raise now any error in the plan that would otherwise end the founding after all have signed."""
     for address in (*listen_addresses(plan), *plan.announce):
         host_and_port(address)
     trial, agency = SigningKey.from_seed(bytes(SEED_BYTES)), plan.agency or ""
@@ -484,16 +487,16 @@ def _check_plan(session: Session, plan: FoundingPlan, *, hosts: bool) -> None:
     if hosts and not 0 <= (plan.threshold or 0) <= plan.guests + 1:
         raise UsageError("--threshold must be from 1 to {count}, the number of agencies", count=plan.guests + 1)
     path = session.new_home_path.absolute()
-    folder = next(one for one in (path, *path.parents) if os.path.lexists(one))
+    folder = next(ancestor for ancestor in (path, *path.parents) if os.path.lexists(ancestor))
     if not folder.is_dir() or not os.access(folder, os.W_OK | os.X_OK):
         raise HomeError("{path} cannot be made a home: this account cannot write in {folder}", path=path, folder=folder)
 
 
 def _check_root_key(path: Path, plan: FoundingPlan) -> None:
-    """Raise where a key that is there already could not certify the first node."""
+    """Raise an error if the existing root key at `path` could not certify the first node."""
     owner = read_owner(path)
     if owner.rank != "agency":
-        return  # `unlock` says so
+        return  # `unlock` reports that
     if owner.agency != plan.agency:
         raise LocalError("{path} is the key of {own}, not of {agency}", path=path, own=owner.agency, agency=plan.agency)
     mark = Mark.open(mark_path(path), owner.public)
@@ -508,8 +511,8 @@ def _check_root_key(path: Path, plan: FoundingPlan) -> None:
     mark.check(0, None)
 
 
-def _root_key(session: Session, *, plan: FoundingPlan) -> tuple[SigningKey, KeyOwner, Path]:
-    """The agency's root key: made, or the one that is there already."""
+def _open_or_create_root_key(session: Session, *, plan: FoundingPlan) -> tuple[SigningKey, KeyOwner, Path]:
+    """Unlock the agency's root key, or create it if its file does not exist. Return it with its owner and path."""
     path: Path = plan.key or Path(f"{plan.agency}.key")
     if path.exists():
         _check_root_key(path, plan)
@@ -528,5 +531,5 @@ def _root_key(session: Session, *, plan: FoundingPlan) -> tuple[SigningKey, KeyO
     return signer, KeyOwner(signer.public, "agency", card.name, card.agency, ""), path
 
 
-def _is(file: bytes, kind: str) -> bool:
+def _is_file_of_kind(file: bytes, kind: str) -> bool:
     return file.startswith(f"hamkor {kind} ".encode())

@@ -18,7 +18,6 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `init`."""
     runs(parser, init, "hamkor --home /srv/hamkor init --charter charter --name imt-4 --agency scc --unit imt-4")
     parser.add_argument("--charter", type=Path, required=True, metavar="FILE")
     parser.add_argument("--name", required=True, help=_("the node's name"))
@@ -33,7 +32,7 @@ def declare(parser: Parser) -> None:
 
 
 def init(session: Session, *, charter: Path, plan: NodePlan) -> int:
-    """`init`."""
+    """Run `hamkor init`, which creates a node's home, key and card from a charter."""
     refuse_home(session, plan=plan)
     confirm_own_node(session)
     home = make_node(session, handed(charter, "charter"), plan=plan)

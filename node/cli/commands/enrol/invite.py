@@ -1,7 +1,7 @@
 """`hamkor invite`: invite a new node: by a code for the telephone, or by a file or text.
 
-A code is good for one machine and ten minutes. The running node answers whoever types it there (`hamkor setup`); here
-one sees who it is, and certifies it with the agency's key (SPEC.md 19.3).
+A code is valid for one machine and ten minutes. The running node answers the machine on which it is typed
+(`hamkor setup`). This command shows who that is, and certifies it with the agency's key (SPEC.md 19.3).
 """
 
 import io
@@ -40,11 +40,10 @@ from protocol.limits import INVITATION_ADDRESSES_MAX
 from protocol.spoken_words import to_words
 from protocol.text_form import to_text
 
-_LOOK_S: Final = 0.5
+_POLL_S: Final = 0.5
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `invite`."""
     runs(parser, invite, "hamkor invite --key scc.key")
     one_of = parser.add_mutually_exclusive_group()
     one_of.add_argument("-o", "--output", type=Path, metavar="FILE", help=_("write a file instead"))
@@ -55,7 +54,7 @@ def declare(parser: Parser) -> None:
 
 
 def invite(session: Session, *, output: Path | None, text: bool, key: Path | None) -> int:
-    """`invite`: with -o a file, with --text a text, else a code; exit 1 where nobody came with that in time."""
+    """Run `hamkor invite`, which makes a file (-o), a text (--text) or a code. Return 1 if nobody used the code."""
     home = session.home
     _warn_of_foreign_address(home)
     if output is None and not text:
@@ -80,23 +79,33 @@ def invite(session: Session, *, output: Path | None, text: bool, key: Path | Non
 
 
 def invitation_of(home: Home) -> tuple[Invitation, int]:
-    """The charter, the logs that certify and those of nodes, and the addresses known here; and how many logs."""
+    """Build an invitation from the charter, the logs of certifiers and nodes, and the known addresses.
+
+    Returns it together with the number of logs in it.
+    """
     with open_reader(home) as ledger:
         logs = {act.key for act in ledger.acts} | set(ledger.addresses())
         buffer = io.BytesIO()
         write_bundle(ledger, buffer.write, dict.fromkeys(logs, 0))
         published, authority = ledger.addresses(), ledger.authority
-    silent = tuple(peer_id(key) for key in authority.standings if authority.is_node(key) and not published.get(key))
+    unpublished_ids = tuple(
+        peer_id(key) for key in authority.standings if authority.is_node(key) and not published.get(key)
+    )
     own = read_card(home.card_path).key
     addresses = [whole_address(address, own) for address in own_addresses(home) or published.get(own, ())]
-    addresses += [whole_address(address, key) for key, known in published.items() if key != own for address in known]
-    addresses += [address for address in home.settings.peers if address.endswith(silent)]
+    addresses += [
+        whole_address(address, key)
+        for key, node_addresses in published.items()
+        if key != own
+        for address in node_addresses
+    ]
+    addresses += [address for address in home.settings.peers if address.endswith(unpublished_ids)]
     chosen = tuple(sorted(set(addresses[:INVITATION_ADDRESSES_MAX])))
     return Invitation(home.charter_file(), buffer.getvalue(), chosen), len(logs)
 
 
 def invite_by_code(session: Session, home: Home, *, key: Path | None, for_officer: bool = False) -> int:
-    """Show a code and wait for the machine that types it. The key is opened before anybody is called."""
+    """Show a code, and wait for the machine that types it. The key is unlocked before anybody is called."""
     certifier = None
     if key is not None:
         unlocked = session.memory.unlocked
@@ -104,21 +113,21 @@ def invite_by_code(session: Session, home: Home, *, key: Path | None, for_office
     with open_node(home) as node:
         if not node.running:
             raise BusyError("a code needs a running node: hamkor run; or make a file: hamkor invite -o FILE")
-        view: Any = node.ask("visit", state="open", file=encode_invitation(invitation_of(home)[0]))
+        meeting: Any = node.ask("visit", state="open", file=encode_invitation(invitation_of(home)[0]))
         try:
-            _tell_code(session, home, view, for_officer=for_officer)
-            brought = _guest(node, view["secret"])
-            if brought is None:
+            _print_code(session, home, meeting, for_officer=for_officer)
+            delivery = _wait_for_guest(node, meeting["secret"])
+            if delivery is None:
                 note(_("nobody came; the code has expired"))
                 return 1
-            if brought["file"].startswith(b"hamkor invitation "):
-                return _take_certificate(session, home, node, view["secret"], brought)
-            status = _settle(session, home, node, view["secret"], brought, certifier, key=key)
+            if delivery["file"].startswith(b"hamkor invitation "):
+                return _take_certificate(session, home, node, meeting["secret"], delivery)
+            status = _decide_on_guest(session, home, node, meeting["secret"], delivery, certifier, key=key)
         except BaseException:
             with suppress(HamkorError):
-                node.ask("visit", secret=view["secret"], state="refused")
+                node.ask("visit", secret=meeting["secret"], state="refused")
             raise
-    card = decode_card_file(brought["file"])
+    card = decode_card_file(delivery["file"])
     is_new_node = not status and card.rank == "node" and certifier is not None and certifier[1].agency == card.agency
     if is_new_node and can_ask() and not (session.yes or session.json):
         with suppress(EOFError, KeyboardInterrupt):  # the node stays certified
@@ -127,16 +136,16 @@ def invite_by_code(session: Session, home: Home, *, key: Path | None, for_office
     return status
 
 
-def _tell_code(session: Session, home: Home, view: Any, *, for_officer: bool) -> None:
-    words = to_words(view["secret"])
+def _print_code(session: Session, home: Home, meeting: Any, *, for_officer: bool) -> None:
+    words = to_words(meeting["secret"])
     hosts = list(own_hosts(home))
     if session.json:
-        print_json({"code": words, "hosts": hosts, "left_s": view["left_s"]})
+        print_json({"code": words, "hosts": hosts, "left_s": meeting["left_s"]})
         return
     text = _("On the new machine, type within {minutes} minutes:")
     if for_officer:
         text = _("The officer types this when asked for it, within {minutes} minutes:")
-    say(text.format(minutes=-(-view["left_s"] // 60)))
+    say(text.format(minutes=-(-meeting["left_s"] // 60)))
     say()
     say(f"  {'' if for_officer else 'hamkor setup '}{(hosts or ['ADDRESS'])[0]} {words}")
     say()
@@ -147,40 +156,40 @@ def _tell_code(session: Session, home: Home, view: Any, *, for_officer: bool) ->
     say(_("Waiting for it ..."))
 
 
-def _guest(node: Node, secret: bytes) -> Any:
-    """Wait for the guest's file; None on timeout. Reports attempts with a wrong code."""
+def _wait_for_guest(node: Node, secret: bytes) -> Any:
+    """Wait for the guest's file and return it, or None if the code expires. Attempts with a wrong code are reported."""
     wrong = None
     while True:
         try:
-            view: Any = node.ask("visit", secret=secret)
+            meeting: Any = node.ask("visit", secret=secret)
         except BusyError:
             raise
         except HamkorError:
             return None
-        if view["brought"]:
-            return view["brought"][0]
-        if wrong is not None and view["wrong"] > wrong:
+        if meeting["brought"]:
+            return meeting["brought"][0]
+        if wrong is not None and meeting["wrong"] > wrong:
             note(_("somebody typed a wrong code: are the words right?"))
-        wrong = view["wrong"]
-        time.sleep(_LOOK_S)
+        wrong = meeting["wrong"]
+        time.sleep(_POLL_S)
 
 
-def _settle(
+def _decide_on_guest(
     session: Session,
     home: Home,
     node: Node,
     secret: bytes,
-    brought: Any,
+    delivery: Any,
     certifier: tuple[SigningKey, KeyOwner] | None,
     *,
     key: Path | None,
 ) -> int:
-    """Show who came, and certify them where that is wanted and can be done here."""
-    card = decode_card_file(brought["file"])
+    """Show who came, and certify them if that is wanted and possible here. Return the exit status."""
+    card = decode_card_file(delivery["file"])
     if not session.json:
-        say(_("It is here, from {host}: {card}").format(host=brought["from"], card=card_text(card)))
+        say(_("It is here, from {host}: {card}").format(host=delivery["from"], card=card_text(card)))
     if key is None or certifier is None or certifier[1].agency != card.agency:
-        return _leave(session, node, secret, card)
+        return _save_card_for_agency(session, node, secret, card)
     signer, owner = certifier
     if card.rank != "node" and session.yes:
         raise UsageError("--yes certifies nodes only, and this is the card of a person; repeat it without --yes")
@@ -196,7 +205,7 @@ def _settle(
     with misuse():
         body = encode_act(act)
     ids = session.sign(node, signer, key, "act", [("act", body, ())])
-    with suppress(HamkorError):  # its time was over meanwhile: the certificate counts all the same
+    with suppress(HamkorError):  # the code may have expired meanwhile, but the certificate is valid
         node.ask("visit", secret=secret, state="done", file=encode_invitation(invitation_of(home)[0]))
     if session.json:
         print_json({"certified": card.key, "name": card.name, "ids": ids})
@@ -211,23 +220,23 @@ def _settle(
     return 0
 
 
-def _take_certificate(session: Session, home: Home, node: Node, secret: bytes, brought: Any) -> int:
-    """Admit the certificate of a guest that had its agency's key at hand (`setup --key`). Nobody here need agree."""
-    imported = import_invitation(home, decode_invitation(brought["file"]))
+def _take_certificate(session: Session, home: Home, node: Node, secret: bytes, delivery: Any) -> int:
+    """Import the certificate of a guest that certified itself with its agency's key (`setup --key`)."""
+    imported = import_invitation(home, decode_invitation(delivery["file"]))
     node.ask("visit", secret=secret, state="done")
     if session.json:
         print_json({"imported": imported})
     else:
-        say(_("It is here, from {host}, with a certificate of its own agency.").format(host=brought["from"]))
+        say(_("It is here, from {host}, with a certificate of its own agency.").format(host=delivery["from"]))
         say_imported(imported)
     return 0
 
 
-def _leave(session: Session, node: Node, secret: bytes, card: Card) -> int:
-    """Keep the card for its agency, whose key is not here."""
-    view: Any = node.ask("visit", secret=secret, state="waits")
+def _save_card_for_agency(session: Session, node: Node, secret: bytes, card: Card) -> int:
+    """Save a guest's card in a file, for its agency to certify elsewhere."""
+    meeting: Any = node.ask("visit", secret=secret, state="waits")
     path = Path(f"{card.name}.card".replace("/", "-"))
-    write_new(path, view["brought"][0]["file"])
+    write_new(path, meeting["brought"][0]["file"])
     if session.json:
         print_json({"card": str(path), "name": card.name, "agency": card.agency})
     else:
@@ -237,14 +246,18 @@ def _leave(session: Session, node: Node, secret: bytes, card: Card) -> int:
 
 
 def own_addresses(home: Home) -> list[str]:
-    """Where this machine's node can be reached now, without its id. What it last published may be older."""
+    """Return where this machine's node can be reached now, without its id. What it last published may be older."""
     hosts = machine_hosts()
-    named = announced(home, hosts)
-    return [one for one in named if host_and_port(one)[1]] if named else reachable_at(home.settings.listen, hosts)
+    configured = announced(home, hosts)
+    return (
+        [address for address in configured if host_and_port(address)[1]]
+        if configured
+        else reachable_at(home.settings.listen, hosts)
+    )
 
 
 def own_hosts(home: Home) -> Iterator[str]:
-    """`own_addresses`, as people type them."""
+    """Return `own_addresses` in the form that people type."""
     return map(as_typed, own_addresses(home))
 
 
@@ -261,5 +274,5 @@ def _warn_of_foreign_address(home: Home) -> None:
 
 
 def interfaces() -> Iterator[str]:
-    """The IPv4 addresses at which other machines may reach this one."""
+    """Return the IPv4 addresses at which other machines may reach this one."""
     return (host for host in machine_hosts() if ":" not in host)

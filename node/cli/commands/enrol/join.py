@@ -1,4 +1,4 @@
-"""`hamkor join`: take in an invitation."""
+"""`hamkor join`: import an invitation."""
 
 from pathlib import Path
 
@@ -14,13 +14,12 @@ from protocol.invitation import decode_invitation
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `join`."""
     runs(parser, join, "hamkor --home /srv/hamkor join scc.invitation")
     parser.add_argument("invitation", type=Path)
 
 
 def join(session: Session, *, invitation: Path) -> int:
-    """`join`: the invitation's bundle goes through admission; its addresses into the settings."""
+    """Run `hamkor join`, which imports an invitation's entries and adds its addresses to the settings."""
     home = session.home
     answer, peers = take_in(home, decode_invitation(handed(invitation, "invitation")))
     if session.json:

@@ -1,4 +1,4 @@
-"""Keeps two people from bearing one name: what is sealed for a person is for every key of that name (SPEC.md 13.1)."""
+"""Stops two people from having one name, since what is sealed for a name opens for all its keys (SPEC.md 13.1)."""
 
 from collections.abc import Sequence
 from dataclasses import replace
@@ -14,24 +14,27 @@ from protocol.acts import Certify, encode_act
 
 
 def with_own_names(who: People, certifier: PublicKey, acts: Sequence[Certify], *, same_person: bool) -> list[Certify]:
-    """The certificates, with another name for each person who only shares one with somebody of the agency.
+    """Return the certificates, asking for another name where a person only shares one with somebody in the agency.
 
-    Without a terminal they stay as they are, and a warning is printed. same_person: nothing is asked or said.
+    Without a terminal they stay as they are, and a warning is printed. With `same_person`, nothing is asked or printed.
     """
     agency = who.agency(certifier)
     bearers = [act for signer, act in who.leaving.certified() if who.agency(signer) == agency and act.rank != "node"]
     settled: list[Certify] = []
     for act in acts:
-        people = [*bearers, *(one for one in settled if one.rank != "node")]
+        people = [*bearers, *(earlier for earlier in settled if earlier.rank != "node")]
         keeps_name = (standing := who.authority.of(act.subject)) is not None and standing.name == act.name
-        settled.append(act if act.rank == "node" or same_person or keeps_name else _settled(act, people))
+        settled.append(act if act.rank == "node" or same_person or keeps_name else _resolve_name_clash(act, people))
     return settled
 
 
-def _settled(act: Certify, bearers: Sequence[Certify]) -> Certify:
-    while namesakes := [one for one in bearers if one.name == act.name and one.subject != act.subject]:
+def _resolve_name_clash(act: Certify, bearers: Sequence[Certify]) -> Certify:
+    """Warn while one of `bearers` has this certificate's name, and return it with the name that the user confirms."""
+    while namesakes := [bearer for bearer in bearers if bearer.name == act.name and bearer.subject != act.subject]:
         text = _("two keys would be called {name}: this one ({unit}) and {others}. Both read what is sealed for it.")
-        others = ", ".join(dict.fromkeys(f"{one.subject.hex()[:8]} ({one.unit or one.agency})" for one in namesakes))
+        others = ", ".join(
+            dict.fromkeys(f"{bearer.subject.hex()[:8]} ({bearer.unit or bearer.agency})" for bearer in namesakes)
+        )
         note(text.format(name=act.name, unit=act.unit or act.agency, others=others))
         if not can_ask():
             note(_("If they are two people, certify this card again at once with --name and another name."))

@@ -66,7 +66,7 @@ def add_node_options(parser: argparse.ArgumentParser) -> None:
 
 
 def refuse_home(session: Session, *, plan: NodePlan) -> None:
-    """Raise HomeError where the new home would be one already, and UsageError for addresses that are none."""
+    """Raise HomeError if the new home already exists, and UsageError if an address in the plan is invalid."""
     path = session.new_home_path
     if (path / SETTINGS).exists():
         raise HomeError("{path} is a hamkor home already; nothing was changed", path=path)
@@ -76,9 +76,9 @@ def refuse_home(session: Session, *, plan: NodePlan) -> None:
 
 
 def confirm_own_node(session: Session) -> None:
-    """Warn an account that makes a node of its own beside the machine's: it has probably forgotten sudo.
+    """Warn an account that creates its own node beside the machine's, since it has probably forgotten sudo.
 
-    Raises UsageError where the person does not want that.
+    Raises UsageError if the person does not want that.
     """
     if session.new_home_path == session.home_path:
         return
@@ -89,7 +89,7 @@ def confirm_own_node(session: Session) -> None:
 
 
 def listen_addresses(plan: NodePlan) -> tuple[str, ...]:
-    """Where the node will listen: as it was told, else on every interface, with IPv6 where the machine has that."""
+    """Return where the node will listen: as planned, or else on every interface, with IPv6 if the machine has it."""
     if plan.listen:
         return tuple(plan.listen)
     has_ipv6 = any(":" in host for host in machine_hosts())
@@ -97,9 +97,9 @@ def listen_addresses(plan: NodePlan) -> tuple[str, ...]:
 
 
 def say_where_it_listens(home: Home, plan: NodePlan) -> None:
-    """Tell whoever did not choose an address that the port will be open to every network of the machine."""
+    """Warn a user who chose no address that the port will be open on every network of the machine."""
     if not plan.listen:
-        places = ", ".join("IPv6" if ":" in host_and_port(one)[0] else "IPv4" for one in home.settings.listen)
+        places = ", ".join("IPv6" if ":" in host_and_port(address)[0] else "IPv4" for address in home.settings.listen)
         text = _(
             "The node will listen at port {port} on every network of this machine ({kinds}). To change that, edit "
             "listen in {path}"
@@ -108,7 +108,7 @@ def say_where_it_listens(home: Home, plan: NodePlan) -> None:
 
 
 def make_node(session: Session, charter_file: bytes, *, plan: NodePlan) -> Home:
-    """A home with a key, a card and an empty ledger, as the options of `init` say."""
+    """Create a home with a key, a card and an empty ledger, as the plan describes."""
     with new_home(session, charter_file, plan) as home:
         return home
 
@@ -117,9 +117,10 @@ def make_node(session: Session, charter_file: bytes, *, plan: NodePlan) -> Home:
 def new_home(
     session: Session, charter_file: bytes, plan: NodePlan, *, keeps_files: bool = False, members: Sequence[str] = ()
 ) -> Iterator[Home]:
-    """As `make_node`; the home is removed again if the block fails. keeps_files: it fetches every attached file.
+    """Create a home as `make_node` does, and remove it again if the block fails.
 
-    members: the council now, where that is known; otherwise the founders are taken.
+    With `keeps_files` the node fetches every attached file. `members` is the current council, if known; otherwise the
+    founders are assumed.
     """
     path = session.new_home_path
     charter = verify_charter(decode_charter_file(charter_file))
@@ -149,7 +150,7 @@ def new_home(
     )
     cost = NO_PASSPHRASE_COST if plan.no_passphrase else COSTS[plan.kdf]
     refuse_home(session, plan=plan)  # another command may have made it while this one asked
-    new_parts = [part for part in _parts(Home(path)) if not os.path.lexists(part)]
+    new_parts = [part for part in _home_parts(Home(path)) if not os.path.lexists(part)]
     try:
         home = create_home(path, charter_file, settings)
         write_key(home.key_path, signer, secret, card, home.card_path, cost)
@@ -157,7 +158,7 @@ def new_home(
         yield home
     except BaseException:
         for part in new_parts:
-            with suppress(OSError):  # it was not made, or holds files of others
+            with suppress(OSError):  # it was never created, or holds other files
                 if part == path:
                     part.rmdir()
                 elif part.is_dir():
@@ -167,8 +168,8 @@ def new_home(
         raise
 
 
-def _parts(home: Home) -> list[Path]:
-    """What a new home consists of, in the order of removal: without its settings it is no home any more."""
+def _home_parts(home: Home) -> list[Path]:
+    """Return the paths of a new home in the order of removal. The settings go first, since they make it a home."""
     index = [Path(f"{home.search_path}{end}") for end in ("", "-wal", "-shm")]
     key = [home.key_path, home.mark_path, home.card_path]
     return [home.settings_path, *key, *index, home.store_path, home.charter_path, home.path]
@@ -185,7 +186,7 @@ def _create_store(home: Home, charter_file: bytes) -> None:
 
 
 def authority_in(invitation: Invitation) -> Authority:
-    """Who counts, by the signed acts in an invitation."""
+    """Return the council and certificates that the signed acts in an invitation establish."""
     from ledger.entries.ledger import create
     from ledger.storage.lmdb_store import open_lmdb
 
@@ -197,21 +198,23 @@ def authority_in(invitation: Invitation) -> Authority:
 
 
 def take_in(home: Home, invitation: Invitation, also: Iterable[str] = ()) -> tuple[Value, tuple[str, ...]]:
-    """Import an invitation. Returns the counts, and the peers now in the settings. also: further addresses."""
+    """Import an invitation, and add its addresses and `also` to the settings. Return the counts and all peers."""
     answer = import_invitation(home, invitation)
     settings, me = open_home(home.path).settings, peer_id(own_key(home))
-    peers = tuple(sorted(one for one in {*settings.peers, *invitation.addresses, *also} if not one.endswith(me)))
+    peers = tuple(
+        sorted(address for address in {*settings.peers, *invitation.addresses, *also} if not address.endswith(me))
+    )
     write_settings(Home(home.path, replace(settings, peers=peers)))
     return answer, peers
 
 
 def import_invitation(home: Home, invitation: Invitation) -> Value:
-    """Admit the entries in an invitation; returns what they brought. Raises NetworkMismatchError."""
-    theirs = verify_charter(decode_charter_file(invitation.charter_file)).network_id
-    if theirs != home.charter().network_id:
+    """Import the entries in an invitation, and return the counts. Raises NetworkMismatchError."""
+    invited_network_id = verify_charter(decode_charter_file(invitation.charter_file)).network_id
+    if invited_network_id != home.charter().network_id:
         raise NetworkMismatchError(
             "the invitation is to network {theirs}, this home is of {network_id}",
-            theirs=theirs.hex()[:12],
+            theirs=invited_network_id.hex()[:12],
             network_id=home.charter().network_id.hex()[:12],
         )
     renew(home)
@@ -222,5 +225,5 @@ def import_invitation(home: Home, invitation: Invitation) -> Value:
 
 
 def own_key(home: Home) -> PublicKey:
-    """The node's public key."""
+    """Return the public key of the home's node."""
     return read_owner(home.key_path).public

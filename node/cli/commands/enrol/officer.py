@@ -12,7 +12,6 @@ from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
-    """The subcommands of `officer`."""
     commands = subcommands(parser)
 
     sub = command(
@@ -47,7 +46,7 @@ def new_officer(
     output: Path | None,
     kdf: str,
 ) -> int:
-    """`officer new`. Without -o, at a terminal, it goes on to have the key certified."""
+    """Run `hamkor officer new`. At a terminal and without -o, it goes on to get the key certified."""
     if output is None and name is None and not session.json and (waiting := waiting_key(session)):
         return send_card(session, waiting)
     if agency is None or output is None:

@@ -1,4 +1,4 @@
-"""An officer's key by questions, and its card to the agency by a code on the telephone (SPEC.md 19.3)."""
+"""Creates an officer's key interactively, and sends its card to the agency with a code (SPEC.md 19.3)."""
 
 import re
 from contextlib import suppress
@@ -23,7 +23,7 @@ from protocol.invitation import decode_invitation
 
 
 def node_place(session: Session) -> tuple[str, str]:
-    """The agency and the unit of this machine's node; both are empty where it has none."""
+    """Return the agency and unit of this machine's node, or two empty strings if it has none."""
     with suppress(HamkorError):  # no node, or one of another account
         card = read_card(session.home.card_path)
         return card.agency, card.unit
@@ -35,7 +35,7 @@ def node_place(session: Session) -> tuple[str, str]:
 
 
 def new_key_path(name: str) -> Path:
-    """A free name for an officer's key in this account's folder, where commands at a terminal find it."""
+    """Return an unused path for an officer's key in this account's folder, where commands look for keys."""
     stem = "-".join(re.findall("[a-z0-9]+", fold(name)))[:40] or "officer"
     paths = numbered_paths(account_folder() / stem, ".key")
     return next(path for path in paths if not path.exists() and not card_path(path).exists())
@@ -51,7 +51,7 @@ def ask_for_key(
     roles: tuple[str, ...] = (),
     in_call: bool = False,
 ) -> int:
-    """Make the key of whoever types, and have it certified, as `send_card` does."""
+    """Ask for the officer's name, create their key, and get it certified with `send_card`. Return the exit status."""
     note(_("The key will be of {agency}, unit {unit}.").format(agency=agency, unit=unit or "-"))
     name = text_of([] if name is None else [name], _("Your name?"))
     path, rank = new_key_path(name), "admin" if "admin" in roles else "officer"
@@ -60,7 +60,7 @@ def ask_for_key(
 
 
 def waiting_key(session: Session) -> Path | None:
-    """A key of this account that the node knows no certificate of, and whose card the person wants to send now."""
+    """Return an uncertified key of this account whose card the user wants to send now, or None."""
     try:
         with session.node() as node:
             authority = fetch_people(session.home.charter(), node).authority
@@ -75,9 +75,9 @@ def waiting_key(session: Session) -> Path | None:
 
 
 def send_card(session: Session, key_path: Path, *, in_call: bool = False) -> int:
-    """Bring a key's card to its agency by a code, else print it as text. Exit 1 if the agency says no.
+    """Send a key's card to its agency with a code, or else print it as text. Return 1 if the agency refuses.
 
-    in_call: the agency is on the telephone already.
+    `in_call` means that the agency is already on the telephone.
     """
     card = read_card(card_path(key_path))
     if in_call:
@@ -87,7 +87,7 @@ def send_card(session: Session, key_path: Path, *, in_call: bool = False) -> int
     note(text.format(agency=card.agency))
     note(f"  hamkor invite --key {card.agency}.key")
     note(_("Type the address and the five words that they tell you. Enter alone: send a text instead."))
-    state = _by_code(session, card_path(key_path).read_bytes())
+    state = _send_card_by_code(session, card_path(key_path).read_bytes())
     if state == "done":
         say(
             _("{agency} has certified the key of {name}. Commands in any window of this account find it.").format(
@@ -101,19 +101,20 @@ def send_card(session: Session, key_path: Path, *, in_call: bool = False) -> int
     return int(state == "refused")
 
 
-def _by_code(session: Session, card_file: bytes) -> str:
-    """Ask for a code until one works; returns how the visit ended, or "" if the person has no code."""
+def _send_card_by_code(session: Session, card_file: bytes) -> str:
+    """Ask for a code until one works. Return how the visit ended, or "" if the user has no code."""
     typed = ""
     with suppress(EOFError):
         while typed := line("  > ", typed):
             try:
-                return _visit(session, Visit(typed.removeprefix("hamkor setup").split() or [typed]), card_file)
+                return _deliver_card(session, Visit(typed.removeprefix("hamkor setup").split() or [typed]), card_file)
             except HamkorError as error:
                 alarm(spoken(error.told))
     return ""
 
 
-def _visit(session: Session, visit: Visit, card_file: bytes) -> str:
+def _deliver_card(session: Session, visit: Visit, card_file: bytes) -> str:
+    """Check that the code is for this network, send the card, and return the state in which the visit ended."""
     offered = visit.ask().file
     if offered is None or not offered.startswith(b"hamkor invitation "):
         raise LocalError("this code is for founding a network: hamkor found")
@@ -123,6 +124,6 @@ def _visit(session: Session, visit: Visit, card_file: bytes) -> str:
     say(_("Waiting for {host} to confirm ...").format(host=visit.host))
     answer = visit.wait(card_file)
     if answer.state == "done" and answer.file is not None:
-        with suppress(HamkorError, OSError):  # the node is another account's: its links bring the certificate
+        with suppress(HamkorError, OSError):  # if the node is another account's, sync brings it the certificate
             import_invitation(session.home, decode_invitation(answer.file))
     return answer.state

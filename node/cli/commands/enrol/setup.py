@@ -1,8 +1,8 @@
 """`hamkor setup`: create this machine's node from a code or an invitation.
 
-With a code nothing else need be sent: the node that invites gives what is needed, is shown this one's card, and tells
-when it is certified (SPEC.md 19.3). With --key the node is certified here and brings its certificate instead: so an
-agency whose only node has died comes back through any other.
+With a code, nothing else has to be sent. The inviting node provides the invitation, receives this node's card, and
+reports when it is certified (SPEC.md 19.3). With --key, the node is certified here and sends its certificate instead,
+so an agency whose only node has died can come back through any other.
 """
 
 from io import BytesIO
@@ -47,7 +47,6 @@ from protocol.visit import Answer
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `setup`."""
     runs(parser, setup, "hamkor setup 192.0.2.7 lusab-gutuh-tobog-dufah-hapid")
     list_of(parser, "invitation", str, "CODE_OR_FILE", text=_("address and words; or a file, - for a paste"))
     parser.add_argument("--agency", help=_("who will certify it"))
@@ -59,12 +58,12 @@ def declare(parser: Parser) -> None:
 
 
 def setup(session: Session, *, invitation: list[str], plan: NodePlan) -> int:
-    """`setup`: asks for missing options. Exit 1 if it is the wrong network, or the host refuses."""
+    """Run `hamkor setup`, asking for missing options. Return 1 if it is the wrong network or the host refuses."""
     refuse_home(session, plan=plan)
     confirm_own_node(session)
     words: list[str] = invitation
     if len(words) > 1:
-        return _by_code(session, Visit(words), plan=plan)
+        return _set_up_by_code(session, Visit(words), plan=plan)
     path = Path(words[0])
     if path != Path("-") and not path.exists():
         raise UsageError("{word} is not a file here; a code is an address and five words", word=words[0])
@@ -80,18 +79,19 @@ def setup(session: Session, *, invitation: list[str], plan: NodePlan) -> int:
     return 0
 
 
-def _by_code(session: Session, visit: Visit, *, plan: NodePlan) -> int:
+def _set_up_by_code(session: Session, visit: Visit, *, plan: NodePlan) -> int:
+    """Create the node with the invitation from a host, and wait for the host to certify it. Return the exit status."""
     answer = visit.ask()
     if answer.file is None:
         raise LocalError("this code is for founding a network: hamkor found")
     invitation = decode_invitation(answer.file)
     charter = verify_charter(decode_charter_file(invitation.charter_file))
     if not session.json:
-        say(_("Network {name}, of {agencies}").format(name=charter.network, agencies=_names(charter)))
+        say(_("Network {name}, of {agencies}").format(name=charter.network, agencies=_agency_names(charter)))
     home, file = _create_node(session, invitation, visit.addresses(), plan=plan, inviter=answer.node)
     if not session.json:
         say(_("Waiting for {host} to confirm ...").format(host=visit.host))
-    answer = _wait(visit, file)
+    answer = _wait_for_decision(visit, file)
     if answer.state == "done" and answer.file is not None:
         take_in(home, decode_invitation(answer.file))
     if session.json:
@@ -107,7 +107,7 @@ def _by_code(session: Session, visit: Visit, *, plan: NodePlan) -> int:
 
 def _offer_key(session: Session, plan: NodePlan) -> None:
     """Offer to make an officer's key while the agency is on the telephone, and say how to run the node."""
-    is_own = not is_service_home(session.home_path)  # else root is typing, and the key would be root's
+    is_own = not is_service_home(session.home_path)  # otherwise root is typing, and the key would belong to root
     if not can_ask() or session.yes or session.passphrase_fd is not None or session.key_option or not is_own:
         say(_("{agency} has certified it. Run it:").format(agency=plan.agency))
         say_how_to_run(session, plan)
@@ -119,7 +119,7 @@ def _offer_key(session: Session, plan: NodePlan) -> None:
             has_key = not ask_for_key(session, plan.agency or "", plan.unit or "", kdf=plan.kdf, in_call=True)
     except (EOFError, KeyboardInterrupt):
         note("")
-    except HamkorError as error:  # the node is made all the same
+    except HamkorError as error:  # the node exists regardless
         alarm(spoken(error.told))
     if not has_key:
         say(_("An officer's key, at any time: hamkor officer new"))
@@ -127,8 +127,8 @@ def _offer_key(session: Session, plan: NodePlan) -> None:
     say_how_to_run(session, plan)
 
 
-def _wait(visit: Visit, file: bytes) -> Answer:
-    """What the host decides. If it is gone, the node stays, and the file goes by mail."""
+def _wait_for_decision(visit: Visit, file: bytes) -> Answer:
+    """Wait for the host's decision. If the connection breaks, print the file for sending by mail, and re-raise."""
     try:
         return visit.wait(file)
     except LocalError:
@@ -138,7 +138,7 @@ def _wait(visit: Visit, file: bytes) -> Answer:
 
 
 def announce(own_host: str, *, plan: NodePlan) -> None:
-    """Fix the address that a new node publishes, unless its options do. For programs: commands let it roam."""
+    """Set the plan's `announce` to `own_host`, unless its options fix an address. Only programs use this."""
     port = (plan.listen or ["/ip4/0.0.0.0/tcp/4090"])[0].rpartition("/")[2]
     if own_host and not plan.announce and (not plan.listen or "/0.0.0.0/" in plan.listen[0]):
         plan.announce = [address_of(own_host, int(port))]
@@ -152,7 +152,7 @@ def _create_node(
     plan: NodePlan,
     inviter: PublicKey | None = None,
 ) -> tuple[Home, bytes]:
-    """Ask for what is not given and make the node; returns it, and its card or, with --key, its certificate."""
+    """Ask for missing options and create the node. Return its home and its card or, with --key, its certificate."""
     authority, key_path = authority_in(invitation), session.key_option
     names, host = sorted(authority.council.members), authority.of(inviter) if inviter else None
     if key_path is not None:
@@ -170,7 +170,7 @@ def _create_node(
 
 
 def _ask_agency(names: list[str], inviting: str) -> str:
-    """Enter takes the agency whose node gave the code; where that is unknown, none. Another one is asked about."""
+    """Ask which agency the machine belongs to. The default is the inviting one, and another must be confirmed."""
     offered = Likeliest(names, names.index(inviting)) if inviting in names else Unranked(names)
     while True:
         agency = names[choose(_("Which agency does this machine belong to?"), offered)]
@@ -188,13 +188,13 @@ def _ask_agency(names: list[str], inviting: str) -> str:
 
 
 def _certify(session: Session, home: Home, key_path: Path, *, by_code: bool) -> bytes:
-    """Certify the node; returns an invitation that holds only what the others lack, and so fits into a visit."""
+    """Certify the new node, and return an invitation with only that certificate, which fits into a visit."""
     signer, owner = session.unlock(key_path, "agency", "admin")
     with open_reader(home) as ledger:
         head = ledger.heads.get(signer.public)
     with alone_with(key_path):
         mark = Mark.open(mark_path(key_path), signer.public)
-        if mark.lost and by_code:  # the host has just given all that it holds of this log; a file may be old
+        if mark.lost and by_code:  # the host has just sent all that it holds of this log, whereas a file may be old
             mark.adopt(head.size, head.id)
     certify_own_node(session, home, signer, owner, key_path)
     bundle = BytesIO()
@@ -204,7 +204,7 @@ def _certify(session: Session, home: Home, key_path: Path, *, by_code: bool) -> 
 
 
 def ask_names(*, plan: NodePlan) -> None:
-    """Ask for the node's name and unit, where they are not given. Raises UsageError where nobody can be asked."""
+    """Ask for the node's name and unit if they are missing. Raises UsageError if nobody can be asked."""
     if plan.name is None:
         plan.name = ask_option("name", _("What is the node called?"))
     if plan.unit is None:
@@ -212,7 +212,10 @@ def ask_names(*, plan: NodePlan) -> None:
 
 
 def _ask_unit(node_name: str) -> str:
-    """A unit's code. Enter takes the node's name: a node of no unit gets nothing that is sealed for its team."""
+    """Ask for a unit's code.
+
+    The default is the node's name, since a node without a unit gets nothing sealed for one.
+    """
     offered = node_name.lower() if _is_code(node_name.lower()) else ""
     question = _("Which unit is this machine for?") + (f" [{offered}]" if offered and can_ask() else "")
     while True:
@@ -233,7 +236,7 @@ def _is_code(text: str) -> bool:
 
 
 def ask_option(name: str, question: str, *, may_be_empty: bool = False) -> str:
-    """Ask for an option that was not given. Raises UsageError where nobody can be asked."""
+    """Ask for the value of the missing option `name`. Raises UsageError if nobody can be asked."""
     if not can_ask():
         raise UsageError("{question} Say it with --{name}", question=question, name=name)
     return line(f"  {question} > ") if may_be_empty else needed(question)
@@ -265,23 +268,23 @@ def say_how_to_run(session: Session, plan: NodePlan) -> None:
 
 
 def run_command(session: Session) -> str:
-    """The command that starts the new node."""
+    """Return the command that starts the new node."""
     if is_service_home(session.home_path):
         return systemctl_line("enable --now")
     return f"hamkor --home {session.home_path} run" if session.home_option else "hamkor run"
 
 
 def is_theirs(charter: Charter) -> bool:
-    """Whether this is the network that the others mean: its words are compared on the telephone."""
+    """Print the network's words, and ask whether the others on the telephone have the same."""
     say_words(charter)
     return agreed(_("Do the others have the same words?"), default=False)
 
 
 def say_words(charter: Charter) -> None:
     """Print the words by which people confirm that they have the same network."""
-    say(_("Network {name}, of {agencies}. Its words:").format(name=charter.network, agencies=_names(charter)))
+    say(_("Network {name}, of {agencies}. Its words:").format(name=charter.network, agencies=_agency_names(charter)))
     say(f"  {to_words(charter.network_id[:WORDS_BYTES])}")
 
 
-def _names(charter: Charter) -> str:
+def _agency_names(charter: Charter) -> str:
     return ", ".join(agency.name for agency in charter.agencies)

@@ -11,13 +11,12 @@ from protocol.text_form import to_text
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `text`."""
     runs(parser, text, "hamkor text scc.card")
     list_of(parser, "files", Path, "FILE")
 
 
 def text(session: Session, *, files: list[Path]) -> int:
-    """`text`: the text form of a card, a charter or an invitation."""
+    """Run `hamkor text`, which prints a card, a charter or an invitation as text."""
     texts = {str(path): to_text(read_file(path, INVITATION_BYTES_MAX + 64, "an invitation")) for path in files}
     if session.json:
         print_json(texts)

@@ -1,4 +1,4 @@
-"""The guest's side of a visit: a machine without a certificate that was told a code (SPEC.md 19.3)."""
+"""The guest's side of enrolment: a machine without a certificate that was given a code (SPEC.md 19.3)."""
 
 import time
 from contextlib import suppress
@@ -14,13 +14,13 @@ from node.home.layout import whole_address
 from protocol.spoken_words import from_words
 from protocol.visit import GUEST_BYTES, SECRET_BYTES, Answer, GuestQuestion, open_answer, seal_question
 
-_LOOK_S: Final = 1.0
-_LOOKS_MAX: Final = 600
-_FAILED_MAX: Final = 5  # looks one after another
+_POLL_S: Final = 1.0
+_POLLS_MAX: Final = 600
+_FAILED_MAX: Final = 5  # consecutive failed polls
 
 
 class Visit:
-    """This machine as the guest of a host whose code it has."""
+    """The connection of this machine, as a guest, to the host whose address and code are in `words`."""
 
     def __init__(self, words: list[str]) -> None:
         address, *code = words
@@ -38,7 +38,7 @@ class Visit:
             )
         self._guest = system_entropy(GUEST_BYTES)
         self._node: PublicKey | None = None
-        self.own_host = ""  # as the host sees this machine
+        self.own_host = ""  # this machine's address on the connection to the host
 
     def ask(self, file: bytes | None = None) -> Answer:
         """Send a file, if any, and return the host's answer."""
@@ -57,27 +57,27 @@ class Visit:
         return answer
 
     def again(self, file: bytes) -> Answer:
-        """Like `ask`, for a host that answered before: retries if the link is briefly lost."""
+        """Send a file as `ask` does, retrying if the link is briefly lost. Use it once the host has answered before."""
         for _try in range(_FAILED_MAX):
             try:
                 return self.ask(file)
             except BusyError:
                 raise
             except LocalError:
-                time.sleep(_LOOK_S)
+                time.sleep(_POLL_S)
         return self.ask(file)
 
     def wait(self, file: bytes) -> Answer:
         """Send a file and wait for the host's decision. The state stays "open" if none comes in ten minutes."""
         answer = self.ask(file)
-        with suppress(HamkorError):  # the code's time is over there
-            for _look in range(_LOOKS_MAX):
+        with suppress(HamkorError):  # the code has expired at the host
+            for _look in range(_POLLS_MAX):
                 if answer.state != "open":
                     break
-                time.sleep(_LOOK_S)
+                time.sleep(_POLL_S)
                 answer = self.again(file)
         return answer
 
     def addresses(self) -> list[str]:
-        """The address at which this machine reached the node that answered last."""
+        """Return the address at which this machine reached the node that answered last, if one did."""
         return [whole_address(address_of(self.host, self.port), self._node)] if self._node is not None else []
