@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Final, cast
+from typing import Final
 
 from keys.errors import FormatError, LocalError, NetworkMismatchError, StorageError
 from keys.signing import PublicKey
@@ -112,11 +112,3 @@ def read_heads(path: Path, network_id: bytes) -> Mapping[PublicKey, int]:
             return {PublicKey(head[:32]): int.from_bytes(head[32:], "big") for head in heads}
         case _:
             raise FormatError("{path} is damaged", hint=told("write it again with: hamkor heads -o FILE"), path=path)
-
-
-def say_imported(answer: object) -> None:
-    """Print the answer to an import. New code calls `print_admitted`."""
-    from node.cli.views.bundles import print_admitted
-
-    if isinstance(answer, dict):
-        print_admitted(cast("ImportAnswer", answer))

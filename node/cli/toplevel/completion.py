@@ -9,8 +9,10 @@ from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
 from keys.errors import HamkorError
+from node.api.calls.search import FindRequest
+from node.api.calls.status import StatusRequest
+from node.api.request import send
 from node.app.core.session import Session
-from node.app.reading.reader import answer_map, answer_rows
 from node.cli.parsing.arguments import Parser, list_of, runs
 from node.cli.parsing.table import COMMANDS
 from node.cli.toplevel.errors import Chosen
@@ -124,10 +126,10 @@ def _match_commands(unfinished: str) -> list[str]:
 
 
 def _list_recent_ids(node: Node) -> Iterator[str]:
-    answer = answer_map(node.ask("find", words="since:1971", limit=_IDS_MAX))
-    yield from (str(hit["short"]) for hit in answer_rows(answer["hits"]))
+    answer = send(node, FindRequest(words="since:1971", limit=_IDS_MAX))
+    yield from (match["short"] for match in answer["hits"])
 
 
 def _list_units(node: Node) -> Iterator[str]:
-    attested: Any = answer_map(node.ask("status")).get("checkpoints")
-    yield from sorted({str(row["unit"]) for row in attested["nodes"] if row["unit"]} if attested else ())
+    attested = send(node, StatusRequest()).get("checkpoints")
+    yield from sorted({row["unit"] for row in attested["nodes"] if row["unit"]} if attested else ())

@@ -6,8 +6,9 @@ from typing import Final
 
 from keys.errors import BusyError, UsageError
 from ledger.proof.verdict import PROVEN, Verdict
+from node.api.calls.checkpoints import AttestRequest
+from node.api.request import send
 from node.app.core.session import Session
-from node.app.reading.reader import answer_map
 from node.cli.terminal.output import note
 from node.text.i18n import _
 
@@ -36,7 +37,6 @@ def await_proof(session: Session, verdict: Verdict, again: Callable[[], Verdict]
 def _request_checkpoints(session: Session, attesting: tuple[str, ...]) -> list[str]:
     """Ask the agencies not in `attesting` for a checkpoint, and return those reached. A stopped node reaches none."""
     try:
-        called = answer_map(session.ask("attest", but=[*attesting]))["agencies"]
+        return send(session, AttestRequest(but=attesting))["agencies"]
     except (BusyError, UsageError):
         return []
-    return [str(agency) for agency in called] if isinstance(called, list) else []

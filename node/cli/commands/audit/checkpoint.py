@@ -1,13 +1,12 @@
 """`hamkor checkpoint`: what nodes attest that they hold."""
 
-from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
 
 from keys.errors import LocalError, UsageError
 from keys.files import replace_file
+from node.api.calls.checkpoints import CheckpointAnswer, CheckpointRequest, CheckpointsRequest, NoteRequest
+from node.api.request import send
 from node.app.core.session import Session
-from node.app.reading.reader import answer_map, answer_rows
 from node.cli.parsing.arguments import Parser, command, subcommands
 from node.cli.terminal.output import note, print_json, say, table
 from node.requests.status.checkpoint_lines import verdict_text
@@ -49,18 +48,18 @@ def show(session: Session, *, name: str | None) -> int:
     """Run `hamkor checkpoint show`, for every node's last checkpoint or one in full. Return 1 if there is none."""
     if not name:
         return _show_all(session)
-    answer = session.ask("checkpoint", name=name)
+    answer = send(session, CheckpointRequest(name=name))
     if session.json:
         print_json(answer)
     elif answer is None:
         note(_("no checkpoint of {name} is here").format(name=name))
     else:
-        _show_one(answer_map(answer))
+        _show_one(answer)
     return 0 if answer is not None else 1
 
 
 def _show_all(session: Session) -> int:
-    rows = answer_rows(session.ask("checkpoints"))
+    rows = send(session, CheckpointsRequest())
     if session.json:
         print_json(rows)
     else:
@@ -70,7 +69,7 @@ def _show_all(session: Session) -> int:
                 (
                     row["name"],
                     row["unit"],
-                    str(last["id"])[:12],
+                    last["id"][:12],
                     when(last["time_ms"]),
                     last["entries"],
                     verdict_text(last),
@@ -83,12 +82,12 @@ def _show_all(session: Session) -> int:
     return 0 if any(row["checkpoint"] for row in rows) else 1
 
 
-def _show_one(checkpoint: Mapping[str, Any]) -> None:
+def _show_one(checkpoint: CheckpointAnswer) -> None:
     author = checkpoint["author"]
-    status = str(checkpoint["status"])
+    status = checkpoint["status"]
     verdict = _(status) if status != "ok" else verdict_text(checkpoint)
     pairs = [
-        (_("checkpoint"), str(checkpoint["id"])),
+        (_("checkpoint"), checkpoint["id"]),
         (_("node"), f"{author['name'] or author['key']} ({author['agency'] or _('uncertified')})"),
         (_("written"), when(checkpoint["time_ms"])),
     ]
@@ -120,19 +119,19 @@ def _say_pairs(pairs: list[tuple[str, str]]) -> None:
 def export(session: Session, *, name: str | None, output: Path | None, old: int | None, key_only: bool) -> int:
     """Run `hamkor checkpoint export`, which writes a checkpoint as a signed note. Return 1 if there is none."""
     with session.node() as node:
-        answer = node.ask("checkpoint", name=name or "")
+        answer = send(node, CheckpointRequest(name=name or ""))
         witness_note = None
-        if isinstance(answer, dict) and answer["note"] is not None and not key_only:
-            witness_note = node.ask("note", id=answer["id"], old=old)
-    if not isinstance(answer, dict) or answer["note"] is None:
+        if answer is not None and answer["note"] is not None and not key_only:
+            witness_note = send(node, NoteRequest(id=answer["id"], old=old))
+    if answer is None or answer["note"] is None:
         note(_("no checkpoint of {name} is here").format(name=name or _("this node")))
         return 1
     if key_only:
-        say(str(answer["vkey"]))
+        say(answer["vkey"])
         return 0
     if witness_note is None and old is not None:
         raise UsageError("only the running node can sign a note for a witness: ask at that node")
-    text = str(answer["note"] if witness_note is None else witness_note)
+    text = answer["note"] if witness_note is None else witness_note
     if output is not None:
         try:
             replace_file(output, text.encode())
@@ -143,7 +142,7 @@ def export(session: Session, *, name: str | None, output: Path | None, old: int 
     elif output is None:
         say(text.removesuffix("\n"))
     else:
-        say(_("{file}: the note of checkpoint {id}").format(file=output, id=str(answer["short"])))
+        say(_("{file}: the note of checkpoint {id}").format(file=output, id=answer["short"]))
     if not session.json:
         if witness_note is None:
             note(_("witnesses cannot follow this note; for them, export it at the node itself while it runs"))

@@ -1,5 +1,7 @@
 """`hamkor forks`: keys that signed two entries at one place, with the proof."""
 
+from node.api.calls.logs import ForksRequest
+from node.api.request import send
 from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import print_json, say
@@ -12,17 +14,15 @@ def declare(parser: Parser) -> None:
 
 def forks(session: Session) -> int:
     """Run `hamkor forks`. Return 1 if no key is known to have forked."""
-    rows = session.ask("forks")
-    listed = [row for row in rows if isinstance(row, dict)] if isinstance(rows, list) else []
+    rows = send(session, ForksRequest())
     if session.json:
-        print_json(listed)
-    elif listed:
-        for row in listed:
-            author, ids = row["author"], row["ids"]
-            name = author["name"] or author["key"] if isinstance(author, dict) else "?"
+        print_json(rows)
+    elif rows:
+        for row in rows:
+            name = row["author"]["name"] or row["author"]["key"]
             say(_("{name} signed two entries with seq {seq}:").format(name=name, seq=row["seq"]))
-            for entry_id in ids if isinstance(ids, list) else []:
+            for entry_id in row["ids"]:
                 say(f"  {entry_id}")
     else:
         say(_("no key is known to have forked its log"))
-    return 0 if listed else 1
+    return 0 if rows else 1

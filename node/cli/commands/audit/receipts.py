@@ -1,11 +1,9 @@
 """`hamkor receipts`: which nodes attest that they hold a record, and since when."""
 
-from collections.abc import Mapping
-from typing import Any
-
+from node.api.calls.checkpoints import ReceiptsRequest, ReceiptsRow
+from node.api.request import send
 from node.app.core.input_errors import digits
 from node.app.core.session import Session
-from node.app.reading.reader import answer_rows
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import note, print_json, say, table
 from node.requests.status.checkpoint_lines import verdict_text
@@ -21,11 +19,10 @@ def declare(parser: Parser) -> None:
 
 def receipts(session: Session, *, id_: str, all_: bool) -> int:
     """Run `hamkor receipts`, which lists the first checkpoint of each node to cover an entry. Return 1 if unknown."""
-    answer = session.ask("receipts", prefix=digits(id_), all=all_)
-    if answer is None:
+    rows = send(session, ReceiptsRequest(prefix=digits(id_), all=all_))
+    if rows is None:
         note(_("nothing is known here of {id}").format(id=id_))
         return 1
-    rows = answer_rows(answer)
     if session.json:
         print_json(rows)
         return 0
@@ -36,7 +33,7 @@ def receipts(session: Session, *, id_: str, all_: bool) -> int:
     return 0
 
 
-def _say_receipts(row: Mapping[str, Any]) -> None:
+def _say_receipts(row: ReceiptsRow) -> None:
     nodes = row["nodes"]
     attested = [node for node in nodes if node["checkpoint"] is not None]
     head = _("{id} ({kind}) of {time}: attested by {count} of {all} nodes")

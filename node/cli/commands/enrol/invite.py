@@ -9,16 +9,17 @@ import time
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
-from typing import Any, Final
+from typing import Final
 
 from keys.errors import BusyError, HamkorError, UsageError
 from keys.keyfile import KeyOwner
 from keys.signing import SigningKey
+from node.api.calls.members import VisitAnswer, VisitorFile, VisitRequest
+from node.api.request import send
 from node.app.core.files import read_card, rewrite, write_new
 from node.app.core.input_errors import misuse
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.session import Session
-from node.app.reading.bundles import say_imported
 from node.app.reading.store import open_reader, write_bundle
 from node.cli.commands.enrol.cards import card_text
 from node.cli.commands.enrol.certify import certificate
@@ -26,6 +27,7 @@ from node.cli.commands.enrol.namesakes import with_own_names
 from node.cli.commands.enrol.new_node import import_invitation
 from node.cli.parsing.arguments import Parser, add_signing, runs
 from node.cli.terminal.output import note, print_json, say
+from node.cli.views.bundles import print_admitted
 from node.client import Node, open_node
 from node.client.sealed_access import fetch_people
 from node.home import Home
@@ -113,7 +115,7 @@ def invite_by_code(session: Session, home: Home, *, key: Path | None, for_office
     with open_node(home) as node:
         if not node.running:
             raise BusyError("a code needs a running node: hamkor run; or make a file: hamkor invite -o FILE")
-        meeting: Any = node.ask("visit", state="open", file=encode_invitation(invitation_of(home)[0]))
+        meeting = send(node, VisitRequest(state="open", file=encode_invitation(invitation_of(home)[0])))
         try:
             _print_code(session, home, meeting, for_officer=for_officer)
             delivery = _wait_for_guest(node, meeting["secret"])
@@ -125,7 +127,7 @@ def invite_by_code(session: Session, home: Home, *, key: Path | None, for_office
             status = _decide_on_guest(session, home, node, meeting["secret"], delivery, certifier, key=key)
         except BaseException:
             with suppress(HamkorError):
-                node.ask("visit", secret=meeting["secret"], state="refused")
+                send(node, VisitRequest(secret=meeting["secret"], state="refused"))
             raise
     card = decode_card_file(delivery["file"])
     is_new_node = not status and card.rank == "node" and certifier is not None and certifier[1].agency == card.agency
@@ -136,7 +138,7 @@ def invite_by_code(session: Session, home: Home, *, key: Path | None, for_office
     return status
 
 
-def _print_code(session: Session, home: Home, meeting: Any, *, for_officer: bool) -> None:
+def _print_code(session: Session, home: Home, meeting: VisitAnswer, *, for_officer: bool) -> None:
     words = to_words(meeting["secret"])
     hosts = list(own_hosts(home))
     if session.json:
@@ -156,12 +158,12 @@ def _print_code(session: Session, home: Home, meeting: Any, *, for_officer: bool
     say(_("Waiting for it ..."))
 
 
-def _wait_for_guest(node: Node, secret: bytes) -> Any:
+def _wait_for_guest(node: Node, secret: bytes) -> VisitorFile | None:
     """Wait for the guest's file and return it, or None if the code expires. Attempts with a wrong code are reported."""
     wrong = None
     while True:
         try:
-            meeting: Any = node.ask("visit", secret=secret)
+            meeting = send(node, VisitRequest(secret=secret))
         except BusyError:
             raise
         except HamkorError:
@@ -179,7 +181,7 @@ def _decide_on_guest(
     home: Home,
     node: Node,
     secret: bytes,
-    delivery: Any,
+    delivery: VisitorFile,
     certifier: tuple[SigningKey, KeyOwner] | None,
     *,
     key: Path | None,
@@ -197,7 +199,7 @@ def _decide_on_guest(
         if not can_ask():
             raise UsageError("there is no terminal to confirm the new node on: add --yes")
         if not agreed(_("Certify it?"), default=set(card.roles) <= {"officer"} and card.rank in ("node", "officer")):
-            node.ask("visit", secret=secret, state="refused")
+            send(node, VisitRequest(secret=secret, state="refused"))
             return 1
     act = certificate(card, owner)
     if card.rank != "node":
@@ -206,7 +208,7 @@ def _decide_on_guest(
         body = encode_act(act)
     ids = session.sign(node, signer, key, "act", [("act", body, ())])
     with suppress(HamkorError):  # the code may have expired meanwhile, but the certificate is valid
-        node.ask("visit", secret=secret, state="done", file=encode_invitation(invitation_of(home)[0]))
+        send(node, VisitRequest(secret=secret, state="done", file=encode_invitation(invitation_of(home)[0])))
     if session.json:
         print_json({"certified": card.key, "name": card.name, "ids": ids})
     elif card.rank != "node":
@@ -220,21 +222,21 @@ def _decide_on_guest(
     return 0
 
 
-def _take_certificate(session: Session, home: Home, node: Node, secret: bytes, delivery: Any) -> int:
+def _take_certificate(session: Session, home: Home, node: Node, secret: bytes, delivery: VisitorFile) -> int:
     """Import the certificate of a guest that certified itself with its agency's key (`setup --key`)."""
     imported = import_invitation(home, decode_invitation(delivery["file"]))
-    node.ask("visit", secret=secret, state="done")
+    send(node, VisitRequest(secret=secret, state="done"))
     if session.json:
         print_json({"imported": imported})
     else:
         say(_("It is here, from {host}, with a certificate of its own agency.").format(host=delivery["from"]))
-        say_imported(imported)
+        print_admitted(imported)
     return 0
 
 
 def _save_card_for_agency(session: Session, node: Node, secret: bytes, card: Card) -> int:
     """Save a guest's card in a file, for its agency to certify elsewhere."""
-    meeting: Any = node.ask("visit", secret=secret, state="waits")
+    meeting = send(node, VisitRequest(secret=secret, state="waits"))
     path = Path(f"{card.name}.card".replace("/", "-"))
     write_new(path, meeting["brought"][0]["file"])
     if session.json:

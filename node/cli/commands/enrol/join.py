@@ -4,10 +4,10 @@ from pathlib import Path
 
 from node.app.core.file_input import handed
 from node.app.core.session import Session
-from node.app.reading.bundles import say_imported
 from node.cli.commands.enrol.new_node import take_in
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import print_json, say
+from node.cli.views.bundles import print_admitted
 from node.home.layout import SETTINGS, is_alive
 from node.text.i18n import _
 from protocol.invitation import decode_invitation
@@ -25,7 +25,7 @@ def join(session: Session, *, invitation: Path) -> int:
     if session.json:
         print_json({"imported": answer, "peers": list(peers)})
     else:
-        say_imported(answer)
+        print_admitted(answer)
         say(_("{count} addresses to dial are in {path}").format(count=len(peers), path=home.path / SETTINGS))
         if is_alive(home):
             say(_("the running node reads them when it is started again"))

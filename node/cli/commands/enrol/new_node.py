@@ -16,6 +16,8 @@ from keys.keyfile import COSTS, KdfCost, read_owner
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
 from keys.translatable import told
 from ledger.authority.evaluate import Authority
+from node.api.calls.imports import ImportAnswer, ImportRequest
+from node.api.request import send
 from node.api.submit import commit_bundle
 from node.app.core.files import write_key
 from node.app.core.input_errors import misuse
@@ -32,7 +34,6 @@ from node.system.interfaces import machine_hosts
 from node.text.i18n import _
 from protocol.card import Card, encode_card_file
 from protocol.charter import decode_charter_file, verify_charter
-from protocol.codec import Value
 from protocol.invitation import Invitation
 from protocol.limits import FILE_BYTES_MAX
 
@@ -197,7 +198,7 @@ def authority_in(invitation: Invitation) -> Authority:
         return ledger.authority
 
 
-def take_in(home: Home, invitation: Invitation, also: Iterable[str] = ()) -> tuple[Value, tuple[str, ...]]:
+def take_in(home: Home, invitation: Invitation, also: Iterable[str] = ()) -> tuple[ImportAnswer, tuple[str, ...]]:
     """Import an invitation, and add its addresses and `also` to the settings. Return the counts and all peers."""
     answer = import_invitation(home, invitation)
     settings, me = open_home(home.path).settings, peer_id(own_key(home))
@@ -208,7 +209,7 @@ def take_in(home: Home, invitation: Invitation, also: Iterable[str] = ()) -> tup
     return answer, peers
 
 
-def import_invitation(home: Home, invitation: Invitation) -> Value:
+def import_invitation(home: Home, invitation: Invitation) -> ImportAnswer:
     """Import the entries in an invitation, and return the counts. Raises NetworkMismatchError."""
     invited_network_id = verify_charter(decode_charter_file(invitation.charter_file)).network_id
     if invited_network_id != home.charter().network_id:
@@ -221,7 +222,7 @@ def import_invitation(home: Home, invitation: Invitation) -> Value:
     with tempfile.NamedTemporaryFile(dir=home.path, suffix=".bundle") as file, open_node(home) as node:
         file.write(invitation.bundle)
         file.flush()
-        return node.ask("import", path=file.name)
+        return send(node, ImportRequest(path=file.name))
 
 
 def own_key(home: Home) -> PublicKey:

@@ -6,6 +6,8 @@ from pathlib import Path
 
 from keys.errors import HamkorError, LocalError
 from ledger.search.language.folding import fold
+from node.api.calls.status import StatusRequest
+from node.api.request import send
 from node.app.core.files import card_path, numbered_paths, read_card
 from node.app.core.interaction import agreed
 from node.app.core.session import Session
@@ -28,9 +30,8 @@ def node_place(session: Session) -> tuple[str, str]:
         card = read_card(session.home.card_path)
         return card.agency, card.unit
     with suppress(HamkorError):
-        status = session.ask("status")
-        if isinstance(status, dict) and isinstance(node := status.get("node"), dict):
-            return str(node.get("agency") or ""), str(node.get("unit") or "")
+        if node := send(session, StatusRequest())["node"]:
+            return node["agency"], node["unit"]
     return "", ""
 
 

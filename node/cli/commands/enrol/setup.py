@@ -178,9 +178,8 @@ def _ask_agency(names: list[str], inviting: str) -> str:
             return agency
         alarm(
             _(
-                "The code is from {inviting}, and only {agency} can certify a machine of {agency}. If you go "
-                "on, the code "
-                "is used up, and the machine cannot work until {agency} has certified it."
+                "The code is from {inviting}, and only {agency} can certify a machine of {agency}. If you go on, "
+                "the code is used up, and the machine cannot work until {agency} has certified it."
             ).format(inviting=inviting, agency=agency)
         )
         if agreed("  " + _("Is it really a machine of {agency}?").format(agency=agency), default=False):
