@@ -12,7 +12,7 @@ from node.api.calls.teamwork import CustodyMove, MoveRow, MovesRequest
 from node.api.errors import not_understood
 from node.api.request import send
 from node.app.core.session import Session
-from node.app.reading.purpose import ask_to_write
+from node.app.reading.purpose import send_signed, to_write
 from node.app.records.write import Target
 
 
@@ -22,7 +22,7 @@ def moves_of(session: Session, target: Target) -> list[MoveRow]:
     if target.mine is not None:
         return request.answer_from(target.mine.desk.look_up(request.as_map()))
     with session.node() as node:
-        return request.answer_from(ask_to_write(session, node, request.op, **request.fields()))
+        return send_signed(session, node, request.with_purpose(to_write(session)))
 
 
 def holders(registrar: Author, moves: Sequence[CustodyMove]) -> list[Author]:

@@ -3,6 +3,7 @@
 from dataclasses import dataclass
 
 from node.api.calls.news import NewsRequest, NewsRow
+from node.api.calls.status import StatusAnswer
 from node.api.calls.teamwork import (
     AlertRow,
     AlertsRequest,
@@ -17,7 +18,7 @@ from node.app.core.session import Session
 from node.app.reading.gaps import cut_sentence
 from node.app.teamwork.alerts import is_in_force
 from node.app.teamwork.inbox import InboxRow, inbox_row, start_of
-from node.app.teamwork.waiting import StatusAnswer, load_waiting, own_unit, receiver_names, unlisted_count
+from node.app.teamwork.waiting import load_waiting, own_unit, receiver_names, unlisted_count
 from node.client import Node
 from node.requests.handlers.waiting import given_to, holder, units_owing
 

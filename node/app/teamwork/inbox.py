@@ -6,17 +6,17 @@ What waits stays until the unit has acted (see waiting.py). Everything else is n
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
-from typing import Any, Final, cast
+from typing import Final, cast
 
 from keys.errors import UsageError
 from ledger.search.language.moments import span
 from node.api.arguments import LIMIT_MAX
-from node.api.calls import news
-from node.api.calls.news import LostStepsRow, NewsAnswer, NewsRequest, NewsStep
+from node.api.calls.news import LostStepsRow, NewsAnswer, NewsRequest, NewsRow, NewsStep
 from node.api.calls.rows import FieldValue, SummaryRow
 from node.api.calls.sealed import UnreadForAnswer, UnreadForRequest
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.calls.seizures import SeizureBrief, SeizureQuestionsRequest
+from node.api.calls.status import StatusAnswer
 from node.api.calls.teamwork import AlertRow, AlertUnit, CustodyMove, CustodyStep, RfiRow, RfiUnit, WaitingRequest
 from node.api.request import send
 from node.app.core.officer_files import (
@@ -28,7 +28,8 @@ from node.app.core.officer_files import (
     unopened_at_last_look,
 )
 from node.app.core.session import Session
-from node.app.teamwork.waiting import StatusAnswer, is_duty, load_waiting, own_unit, receiver_names, unlisted_count
+from node.app.reading.reader import ReadingNode
+from node.app.teamwork.waiting import is_duty, load_waiting, own_unit, receiver_names, unlisted_count
 from node.client import Node
 from node.requests.handlers.waiting import given_to, units_owing
 from node.text.formatting import time_left
@@ -41,7 +42,6 @@ _OWN_SUFFIX: Final = " own"  # marks a node's second cursor, for the entries tha
 _QUIET_STEPS: Final = frozenset({"ack", "receipt", "read"})  # they are news only if they have a text
 _ANSWER_STEPS: Final = ("reply", "refuse", "delay")
 _NO_DEADLINE_MS: Final = 2**53
-NewsRow = Any  # any row of an inbox, for the views that do not tell their types apart
 
 
 class InboxRow(SummaryRow, total=False):
@@ -125,7 +125,7 @@ def gathered(
         news_rows = [row for row in news_rows if row["type"] != "inject"]
     unsorted = {row["id"]: inbox_row(row, steps=[*filter(_is_worth_reading, row["steps"] or ())]) for row in news_rows}
     _add_waiting(inbox, node, request, unsorted)
-    inbox.own_entries = session.memory.own_rows or set()
+    inbox.own_entries = _own_entries(session, node) or set()
     search_names = _match_saved_searches(session, node, inbox.answer.get("start", cursor))
     for row in unsorted.values():
         _add_news(inbox, row, search_names, unit)
@@ -215,7 +215,7 @@ def _deadline_ms(unit: AlertUnit | RfiUnit) -> int:
 
 def _load_news(
     session: Session, node: Node, status: StatusAnswer, since: str | None, limit: int | None
-) -> tuple[Gathered, list[news.NewsRow]]:
+) -> tuple[Gathered, list[NewsRow]]:
     """Return an inbox whose groups are still empty, and the rows of the news.
 
     These include sealed entries from before the last look that could not be opened then: because the officer's key was
@@ -232,14 +232,14 @@ def _load_news(
     newly_keyed = unopened - keyless
     unread = [arrival for arrival in for_officer if arrival > own_cursor or arrival in newly_keyed][-_ARRIVALS_MAX:]
 
-    def rows_after(arrival: int) -> list[news.NewsRow]:
+    def rows_after(arrival: int) -> list[NewsRow]:
         return send(node, NewsRequest(after=arrival, by=officer_key, **purpose))["rows"]
 
     answer = send(node, NewsRequest(after=cursor, since=since, closed=unread, limit=limit, by=officer_key, **purpose))
     inbox = Gathered(None if since else since_ms, answer["now_ms"], answer, sealed_facts=facts)
     inbox.lost, inbox.unlisted = answer.get("lost_steps", []), unlisted_count(answer)
     rows = [*answer["rows"]]
-    if session.memory.own_rows is None:
+    if _own_entries(session, node) is None:
         inbox.closed = answer.get("closed", 0)
     elif missed := {arrival for arrival in unread if arrival <= cursor}:  # the key was locked at the last look
         rows += [row for row in rows_after(own_cursor) if row["arrival"] in missed]
@@ -252,6 +252,11 @@ def _load_news(
     is_incomplete = answer.get("must_run") or node.coverage.is_partial
     inbox.unopened = keyless.union(unread if inbox.closed else (), newly_keyed if is_incomplete else ())
     return inbox, rows
+
+
+def _own_entries(session: Session, node: Node) -> set[bytes] | None:
+    """Return `ReadingNode.own_entries`. The wrapper that the page puts around that node lacks it."""
+    return node.own_entries if isinstance(node, ReadingNode) else session.memory.own_rows
 
 
 def _load_sealed_facts(node: Node, officer_key: bytes | None, status: StatusAnswer) -> UnreadForAnswer:

@@ -3,11 +3,12 @@
 from node.api.calls.members import WhoRequest
 from node.api.calls.news import NewsRequest, NewsRow
 from node.api.calls.sealed import UnreadForRequest
+from node.api.calls.status import StatusAnswer
 from node.api.request import send
 from node.app.core.officer_files import last_look, officer_of
 from node.app.core.session import Session
 from node.app.teamwork.inbox import Gathered, cursor_name
-from node.app.teamwork.waiting import StatusAnswer, own_unit
+from node.app.teamwork.waiting import own_unit
 from node.client import Node
 from node.text.access import crossing_text, list_change_text
 from node.text.i18n import _

@@ -1,4 +1,4 @@
-"""List the records that are due for review, keep or erase them, and set how often that is (SPEC.md 10.3)."""
+"""List the records that are due for review, keep them, and set the review terms (SPEC.md 10.3)."""
 
 from collections.abc import Sequence
 
@@ -64,13 +64,6 @@ def keep_records(session: Session, ids: Sequence[str], reason: str, *, until: st
     if session.json:
         return written
     return written.with_notices(Notice(_("next review on {days}").format(days=", ".join(sorted(days)))))
-
-
-def erase_expired(session: Session, ids: list[str], reason: str) -> int:
-    """Order records to be erased, on the ground that their time is over."""
-    from node.cli.commands.access.erase import erase  # imported late: most reviewed records are kept
-
-    return erase(session, ground="expired", undo=False, void=None, ids=ids, reason=reason)
 
 
 def set_review_term(

@@ -3,11 +3,9 @@
 These wait until the unit has acted, however often they were listed.
 """
 
-from collections.abc import Mapping
-from typing import Any
-
 from keys.errors import UsageError
 from node.api.calls.news import NewsAnswer
+from node.api.calls.status import StatusAnswer
 from node.api.calls.teamwork import (
     AlertsRequest,
     CustodyRequest,
@@ -23,15 +21,13 @@ from node.client import Node
 from node.requests.handlers.waiting import given_to, units_owing
 from node.system.clock import wall_ms
 
-StatusAnswer = Mapping[str, Any]  # the page and `watch` still pass the answer to "status" without its type
-
 
 def own_unit(session: Session, status: StatusAnswer) -> str:
     """Return the officer's unit, or else the node's."""
     officer, own_node = officer_of(session), status.get("node")
     if officer and officer[1].unit:
         return officer[1].unit
-    return str(own_node["unit"] or own_node["name"]) if own_node else ""
+    return (own_node["unit"] or own_node["name"]) if own_node else ""
 
 
 def receiver_names(session: Session, unit: str) -> list[str]:

@@ -4,7 +4,7 @@ import os
 import re
 from itertools import takewhile
 from pathlib import Path
-from typing import Any, Final
+from typing import TYPE_CHECKING, Final
 
 from keys.errors import UsageError
 from node.api.calls.records import ShowRequest
@@ -15,6 +15,7 @@ from node.app.core.session import Session
 from node.app.reading.local_cleanup import drop_leftovers
 from node.cli.parsing.table import COMMANDS
 from node.cli.terminal.output import bold, hanging, height, red, room, say, say_lines
+from node.cli.terminal.prompter import print_notices
 from node.cli.toplevel.dispatch import dispatch
 from node.cli.toplevel.errors import near
 from node.cli.toplevel.parser import parse
@@ -23,6 +24,9 @@ from node.system.clock import wall_ms
 from node.system.systemd import start_command
 from node.text.formatting import when
 from node.text.i18n import _
+
+if TYPE_CHECKING:
+    from node.api.calls.status import StatusAnswer
 
 _LINES_MAX: Final = 60
 _RARE: Final = ("stolen", "import", "watch")  # left out first if not all commands can be named
@@ -35,7 +39,7 @@ def here(session: Session) -> int:
         return _print_welcome(session)
     # Imported late: a machine without a node, and a mistyped command, need none of this.
     from node.api.calls.status import StatusRequest
-    from node.app.hits.news import hit_news
+    from node.app.hits.news import read_hit_news
     from node.app.reading.freshness import freshness
     from node.app.reading.reader import open_reading
     from node.app.teamwork.inbox import gathered
@@ -53,13 +57,13 @@ def here(session: Session) -> int:
             inbox = gathered(session, node, status)
         except UsageError:
             inbox = None  # a node that still runs an older version has no news
-        hits = hit_news(session, node)
+        hits = read_hit_news(session, node)
         warnings = [notice.with_advice() for notice in certificate_notices(session, node)]
     lines = _node_lines(session, status, stale_warning, silent_links)
     for warning in filter(None, [*warnings, unsent]):
         lines += hanging("", warning, 2, red)
-    if hits:
-        lines.append(red(beside(f"{_('hits')}: {len(hits)}", "hamkor news", 0)))
+    if hits.rows:
+        lines.append(red(beside(f"{_('hits')}: {len(hits.rows)}", "hamkor news", 0)))
     review_due = status.get("review_due")
     review_lines = [beside(f"{_('to review')}: {review_due}", "hamkor review", 0)] if review_due else []
     if inbox is not None:
@@ -67,10 +71,11 @@ def here(session: Session) -> int:
     lines += review_lines
     free_lines = height() - len(lines) - 2  # news comes before hints; the time zone may be named below
     say_lines([*lines, "", *_command_hints(free_lines)] if free_lines > 0 else lines)
+    print_notices(hits.notices)
     return 0
 
 
-def _node_lines(session: Session, status: Any, stale_warning: str, silent_links: int) -> list[str]:
+def _node_lines(session: Session, status: "StatusAnswer", stale_warning: str, silent_links: int) -> list[str]:
     """Return the heading with the node, the officer and the links, and in red whatever is wrong with the node."""
     from node.app.reading.status import links, sentence, troubles
     from node.requests.status.facts import needs_somebody

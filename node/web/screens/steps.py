@@ -28,6 +28,7 @@ from node.text.i18n import _, noted
 from node.text.labels import label
 from node.web.core.request import PageCall
 from node.web.screens.files import attach_uploads
+from node.web.screens.now import node_status
 from protocol.codec import Value
 
 _TITLES: Final = {
@@ -68,7 +69,7 @@ class StepForm(NamedTuple):
 
 def offered_steps(call: PageCall, record: ShowAnswer) -> list[StepForm]:
     """Return a form for each step that the officer is offered on a record."""
-    steps = available_steps(record, unit=own_unit(call.session, call.status), agency=call.shift.owner.agency)
+    steps = available_steps(record, unit=own_unit(call.session, node_status(call)), agency=call.shift.owner.agency)
     return [StepForm(step, _(_TITLES[step]), _build_questions(record["type"], step)) for step in steps]
 
 
@@ -149,7 +150,7 @@ _ACTIONS: Final[Mapping[str, Callable[[PageCall, str], object]]] = {
     "attach": attach_uploads,
     "settle": _settle,
     "review": _review,
-    "comment": lambda call, id_: comment(call.session, id_=id_, text=[_require(call, "text")], edit=False),
+    "comment": lambda call, id_: comment(call.session, id_=id_, text=[_require(call, "text")]),
     "retract": lambda call, id_: retract(call.session, id_=id_, reason=[_require(call, "reason")], undo=False),
     "restore": lambda call, id_: retract(call.session, id_=id_, reason=[], undo=True),
     "accept": lambda call, id_: accept(call.session, id_=id_, decline="" if call.field("no") else None),

@@ -144,7 +144,8 @@ def _print_move(move: CustodyMove) -> None:
         if side is not None:
             to = f" → {side['to']}" if "to" in side else ""
             say_row(f"    {side['short']}  {when(side['time_ms'])}  {verb}{to}  {who_of(side)}  {seal_text(side)}")
-    for warning in (
-        [_("pending: not taken yet")] if take is None else difference_lines(cast("Any", give), cast("Any", take))
-    ):
-        say_row("        " + red(warning))
+    if take is None:
+        say_row("        " + red(_("pending: not taken yet")))
+        return
+    for difference in difference_lines(cast("Any", give), cast("Any", take)):
+        say_row("        " + red(difference))

@@ -11,7 +11,7 @@ from node.api.calls.status import StatusRequest
 from node.api.request import as_value, send
 from node.app.core.interaction import can_ask
 from node.app.core.session import Session
-from node.app.hits.news import hit_news, mark_seen
+from node.app.hits.news import mark_seen, read_hit_news
 from node.app.reading.freshness import freshness
 from node.app.reading.local_cleanup import drop_leftovers
 from node.app.reading.reader import open_reading
@@ -52,11 +52,13 @@ def news(session: Session, *, since: str | None, limit: int, period: Sequence[st
         inbox = gathered(session, node, status, since=since)
         start_ms = start_of(since, inbox.now_ms) if since else inbox.since_ms
         list_notices = reader_list_notices(session, node, status, inbox)
-        hits = hit_news(session, node, since_ms=start_ms if since else None)
+        hit_news = read_hit_news(session, node, since_ms=start_ms if since else None)
+        hits = [*hit_news.rows]
         is_for_person = sys.stdout.isatty() and not session.json
         unit_news = own_unit_news(session, node, status, since) if since and is_for_person else []
     if session.json:
         print_json(as_value({**inbox.answer, "hits": hits} if hits else inbox.answer))
+        print_notices(hit_news.notices)
         return 0 if inbox.answer["rows"] or hits else 1
 
     rows = [*inbox.questions, *inbox.answers, *inbox.mine, *(row for _name, row in inbox.watched), *inbox.others]
@@ -92,6 +94,7 @@ def news(session: Session, *, since: str | None, limit: int, period: Sequence[st
     tell_masked([*inbox.alerts, *rows, *unit_rows])
     if warning:
         alarm(warning)
+    print_notices(hit_news.notices)
     return 0 if has_news else 1
 
 

@@ -7,7 +7,7 @@ from node.api.request import as_value, send
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
-from node.app.teamwork.reviews import erase_expired, keep_records, load_due_records, set_review_term
+from node.app.teamwork.reviews import keep_records, load_due_records, set_review_term
 from node.cli.parsing.arguments import Parser, add_key, add_own_key, add_why, command, list_of, runs
 from node.cli.terminal.output import note, print_json, table, type_shown
 from node.cli.views.gaps import tell_cut, tell_masked, tell_unread
@@ -102,7 +102,10 @@ def keep(session: Session, *, until: str | None, ids: list[str], reason: str) ->
 
 
 def erase(session: Session, *, ids: list[str], reason: str) -> int:
-    return erase_expired(session, ids, reason)
+    """Erase records as `hamkor erase` does, on the ground that their time is over."""
+    from node.cli.commands.access import erase as erase_command  # imported late: most reviewed records are kept
+
+    return erase_command.erase(session, ids=ids, reason=reason, ground="expired")
 
 
 def terms(
