@@ -25,6 +25,7 @@ from typing import (
     Generic,
     Protocol,
     Self,
+    TypedDict,
     TypeVar,
     Union,
     cast,
@@ -41,7 +42,6 @@ from protocol.codec import Value
 Answer = TypeVar("Answer")
 Context = TypeVar("Context")
 Handler = Callable[[Context, Mapping[str, Value]], object]  # checks a map from the socket, and answers it
-Purpose = dict[str, Any]  # the arguments "why" and "command", to pass on with `**`; empty if no purpose was given
 
 
 class RequestTarget(Protocol):
@@ -74,6 +74,13 @@ def follow(node: StreamTarget, request: "StreamRequest[Answer]") -> Iterator[Ans
 def as_value(answer: object) -> Value:
     """Return an answer, or a part of one, as the plain value that it is, for code that encodes or prints any value."""
     return cast("Value", answer)
+
+
+class Purpose(TypedDict, total=False):
+    """The arguments that say why marked records are read, to pass on with `**`. Empty if no purpose was given."""
+
+    why: str
+    command: str
 
 
 @dataclass_transform(kw_only_default=True, frozen_default=True)

@@ -284,4 +284,4 @@ def _print_next_steps(narrator: Narrator, running: Network | None, case: Case) -
         )
         pids = " ".join(str(node.process.pid) for node in running.nodes.values() if node.process is not None)
         narrator.detail(_("Stop it with: {command}").format(command=unbroken(f"kill {pids}")))
-    narrator.detail(_("To build a network yourself, follow {page}.").format(page="docs/tutorial.md"))
+    narrator.detail(_("To build a network yourself, follow {page}.").format(page="docs/setup.md"))

@@ -72,7 +72,6 @@ PACKAGES: dict[str, set[str]] = {  # which other packages of its layer a package
     "node.compat": BASICS | {"node.app", "node.cli", "node.client", "node.requests", "node.files", "node.daemon"},
 }
 LAUNCHER = "node/web/command.py"  # it declares `hamkor page`, so it alone may import the command line
-STILL_USING_THE_TERMINAL = ("node/app/", "node/web/", "node/text/", "node/client/", "node/reports/")
 PURE = ("protocol", "ledger", "node/engine", "sim/vectors")
 IMPURE = (
     "ledger/storage/lmdb_store.py",
@@ -176,7 +175,7 @@ def test_file_stays_independent(relative: str) -> None:
 def test_package_imports_only_the_packages_that_it_may(module: str) -> None:
     own = package_of(module)
     beside = {package for package in PACKAGES if package.partition(".")[0] == module.partition(".")[0]} - {own}
-    if MODULES[module] == LAUNCHER or MODULES[module].startswith(STILL_USING_THE_TERMINAL):
+    if MODULES[module] == LAUNCHER:
         beside.discard("node.cli")
     for name in imports(ROOT / MODULES[module]) if own in PACKAGES else ():
         assert package_of(name) not in beside - PACKAGES[own], f"{module} may not import {name}"
@@ -244,7 +243,7 @@ def test_no_cycle_between_folders_at_any_depth() -> None:
     for path in FILES:
         for name in imports(ROOT / path) & MODULES.keys():
             ours, theirs = path.split("/"), MODULES[name].split("/")
-            if path.startswith(STILL_USING_THE_TERMINAL) and within(name, {"node.cli"}):
+            if path == LAUNCHER and within(name, {"node.cli"}):
                 continue
             if ours != theirs:
                 depth = next(at for at, (a, b) in enumerate(zip(ours, theirs, strict=False), 1) if a != b)

@@ -51,7 +51,7 @@ def test_demonstration_is_told_as_an_exercise_and_fits_no_real_ledger(
     story, _heading, next_steps = done.stderr.partition("The network is left running")
     assert max(map(len, story.splitlines())) <= 80
     assert re.findall(r"^(\d)\. ", story, re.MULTILINE) == list("1234567")
-    assert ("27 of 27" in story, "docs/tutorial.md" in next_steps) == (True, True)
+    assert ("27 of 27" in story, "docs/setup.md" in next_steps) == (True, True)
     apart = re.findall(r"^   \S+ +([0-9a-f]{32})$", story.partition("\n5. ")[0], re.MULTILINE)
     assert len(set(apart)) == 2, "the two sides of the cut have different roots"
     assert "Every node has both comments" in story

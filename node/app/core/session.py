@@ -1,7 +1,7 @@
 """The session that every action gets: the home, its node, the officer's key and the purpose for reading."""
 
 import os
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -49,17 +49,11 @@ class SessionMemory:
     unlocked: dict[Path, tuple[SigningKey, KeyOwner]] = field(default_factory=dict)
     # decrypted views, by the entry that was wanted; None: all entries
     opened: "dict[EntryId | None, Mine | None]" = field(default_factory=dict)
-    own_rows: set[bytes] | None = None  # the entries in answers that only the officer's key opened; None: it read none
     choices: dict[tuple[str, tuple[str, ...]], int] = field(default_factory=dict)  # (question, options) -> answer
     exercise_named: bool = False
     readers_shown: str = ""  # the sentence on who will read, if the person has seen it already
     has_answers: bool = False  # the person has typed something that a failure would lose
     asks_to_open: bool = True  # whether to ask for a passphrase in order to read sealed records
-    last_words: list[str] = field(default_factory=list)  # notes for when the command has printed its answer
-
-    def note_own(self, entries: Iterable[bytes]) -> None:
-        """The officer's key has read, and opened these entries of an answer."""
-        self.own_rows = {*(self.own_rows or ()), *entries}
 
 
 @dataclass(slots=True, kw_only=True)

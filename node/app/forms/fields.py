@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import BinaryIO, Final
 
 from keys.errors import FormatError, LocalError, UsageError
+from keys.translatable import told
 from node.system.encodings import encoding_of
 from protocol.codec import Value
 
@@ -169,7 +170,8 @@ def _parse_assignments(words: list[str]) -> Iterator[tuple[str, Value]]:
         name, equals, text = word.partition("=")
         if not equals or not name.strip(":"):
             raise UsageError(
-                "{word} is not FIELD=VALUE; hamkor new and hamkor fix ask for the fields if none is given",
+                "{word} is not FIELD=VALUE",
+                hint=told("hamkor new and hamkor fix ask for the fields if none is given"),
                 word=repr(word),
             )
         value: Value = text

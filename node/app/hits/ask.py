@@ -49,7 +49,9 @@ def ask_agencies(
         raise UsageError("{text} is not a telephone number", text=repr(phone[: PHONE_BYTES_MAX * 2]), hint=hint)
     why = (session.why or "").strip()
     if not why and not can_ask():
-        raise UsageError("say why you ask, with --why: your desk reads it, and whoever keeps the same target")
+        raise UsageError(
+            "say why you ask: your desk reads it, and whoever keeps the same target", hint=told("give it with --why")
+        )
     why = why or text_of([], _("Why do you ask?"))
     targets = pack_targets(selectors, mode, why, callback_phone(session, phone))
     with session.node() as node:

@@ -40,7 +40,7 @@ def keep_named(session: Session, node: Node, type_name: str, records: Sequence[S
     In the automatic mode they are written only if a person is there, the agency has a desk, and the record is not
     TLP RED. The records are already written, so a failure is reported as a notice and not raised.
     """
-    setting = session.hit or (_AUTOMATIC if session.command == "page" else "")  # the page has no option for it
+    setting = session.hit
     if not setting:
         return []
     is_explicit, mode = setting != _AUTOMATIC, SILENT if setting == SILENT else KEEP

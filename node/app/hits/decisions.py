@@ -29,7 +29,7 @@ def find_approvable(session: Session, node: Node, words: Sequence[str]) -> list[
     if not answer.get("at_desk"):
         raise LocalError("{name} does not serve at the desk", name=owner.name, hint=told("who does: hamkor desk"))
     if not words and not (can_ask() or session.yes):
-        raise UsageError("name the ids or agencies that may pass, or give --yes for all that waits")
+        raise UsageError("name the ids or agencies that may pass", hint=told("or give --yes for all that waits"))
     groups = [group for group in answer["waiting"] if not words or any(_is_named(group, word) for word in words)]
     for word in words:
         if not any(_is_named(group, word) for group in groups):

@@ -70,13 +70,6 @@ def read_hit_news(
     return HitNews(rows, [approval_notice()] if needs_approval else [])
 
 
-def hit_news(session: Session, node: Node, *, since_ms: int | None = None) -> list[Any]:
-    """Return the rows of `read_hit_news`, and leave its notices to be printed when the command ends."""
-    news = read_hit_news(session, node, since_ms=since_ms)
-    session.memory.last_words += [notice.with_advice() for notice in news.notices]
-    return [*news.rows]
-
-
 def mark_seen(session: Session, rows: Iterable[HitTargetRow], *, await_rest: bool = False) -> None:
     """Remember that these rows were shown. With `await_rest`, an open target is news again once all have answered."""
     path = own_file(session, "hits")

@@ -9,7 +9,7 @@ refuses.
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, cast
 
 from keys.errors import UsageError
 from keys.keyfile import read_owner
@@ -104,7 +104,7 @@ def same_in_plain(
     """Return the plain reports of the same seizures as these sealed records, read for the purpose in `request`."""
     from node.api.calls.seizures import SameRequest  # imported late: only statistics need it
 
-    purpose: Purpose = {name: request[name] for name in ("why", "command") if name in request}
+    purpose = cast("Purpose", {name: request[name] for name in ("why", "command") if name in request})
     try:
         return send_signed(session, node, SameRequest(records=sorted(records), **purpose))["rows"]
     except UsageError:  # the node has not been restarted since the upgrade that added this request
@@ -168,4 +168,4 @@ def ask_to_write(session: Session, node: Node, op: str, **fields: Value) -> Valu
 
     The reading is logged and signed like any other.
     """
-    return ask(session, node, op, {**fields, **to_write(session)})
+    return ask(session, node, op, {**fields, **cast("dict[str, Value]", to_write(session))})

@@ -62,7 +62,6 @@ class ReadingNode:
         joined_answer, own_entries = self._join_own_records({"op": op, **fields}, answer)
         if own_entries is not None:
             self.own_entries = {*(self.own_entries or ()), *own_entries}
-            self._session.memory.note_own(own_entries)
         return joined_answer
 
     def _join_own_records(self, request: Mapping[str, Value], answer: Value) -> tuple[Value, frozenset[bytes] | None]:

@@ -1,7 +1,6 @@
 """Describe the node's state and its problems in sentences."""
 
-from collections.abc import Iterator, Mapping
-from typing import Any, cast
+from collections.abc import Iterator
 
 from keys.translatable import split_advice
 from node.api.calls.status import StatusAnswer
@@ -37,9 +36,9 @@ def status_notice(answer: StatusAnswer, start: str = "hamkor run") -> Notice:
     return Notice(text + (_(", all hold the same") if _all_nodes_agree(answer) else ""))
 
 
-def sentence(answer: Mapping[str, Any], start: str = "hamkor run") -> str:
+def sentence(answer: StatusAnswer, start: str = "hamkor run") -> str:
     """Return `status_notice` as a terminal shows it."""
-    return status_notice(cast("StatusAnswer", answer), start).with_advice()
+    return status_notice(answer, start).with_advice()
 
 
 def links(answer: StatusAnswer) -> tuple[int, int]:
@@ -57,7 +56,7 @@ def _all_nodes_agree(answer: StatusAnswer) -> bool:
     )
 
 
-def troubles(answer: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
+def troubles(answer: StatusAnswer) -> Iterator[tuple[str, str]]:
     """Yield the label and text of each problem that somebody has to look at, the gravest first."""
     return ((label, notice.with_advice()) for label, notice in _list_problems(answer))
 
@@ -69,6 +68,6 @@ def trouble_notices(answer: StatusAnswer) -> Iterator[Notice]:
         yield Notice(f"{label}: {text}", advice or notice.advice, notice.command, is_alarm=True)
 
 
-def _list_problems(answer: Mapping[str, Any]) -> Iterator[tuple[str, Notice]]:
+def _list_problems(answer: StatusAnswer) -> Iterator[tuple[str, Notice]]:
     yield from status_notices(answer, "trouble")
     yield from status_notices(answer, "lag")

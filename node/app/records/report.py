@@ -34,6 +34,12 @@ _SUMMARY_CHARS_MAX: Final = 600
 _NO_DEADLINE_MS: Final = 2**53
 
 
+class _Scope(Purpose, total=False):
+    """The arguments that all requests of one report share."""
+
+    plain: bool
+
+
 def gather_report(session: Session, words: str, *, sealed: bool, full: bool) -> ReportContent:
     """Return the figures and records that match the query `words`.
 
@@ -42,7 +48,9 @@ def gather_report(session: Session, words: str, *, sealed: bool, full: bool) -> 
     """
     words = with_period(words, wall_ms())
     query = parse_query(words, wall_ms())
-    scope: Purpose = session.purpose() | ({} if sealed else {"plain": True})
+    scope: _Scope = {**session.purpose()}
+    if not sealed:
+        scope["plain"] = True
     with open_reading(session) as node:
         status, titles = send(node, StatusRequest()), agency_titles(node)
         search = _find(node, words or "since:1970", scope)
@@ -111,11 +119,11 @@ def gather_report(session: Session, words: str, *, sealed: bool, full: bool) -> 
     }
 
 
-def _find(node: Node, words: str, scope: Purpose) -> FindAnswer:
+def _find(node: Node, words: str, scope: _Scope) -> FindAnswer:
     return send(node, FindRequest(words=words, limit=_REPORT_ROWS_MAX, total=True, **scope))
 
 
-def _only_seizures(search: FindAnswer, node: Node, words: str, scope: Purpose) -> FindAnswer:
+def _only_seizures(search: FindAnswer, node: Node, words: str, scope: _Scope) -> FindAnswer:
     """Return only the seizures of a search. If its list was cut, some may be missing, so search again."""
     if search.get("total", 0) > len(search["hits"]):
         return _find(node, f"type:seizure {words}", scope)

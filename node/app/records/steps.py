@@ -1,7 +1,5 @@
 """Comments on a record, retracts it or restores it."""
 
-from typing import Literal
-
 from keys.errors import UsageError
 from keys.translatable import told, with_advice
 from ledger.records.document import RETRACTED
@@ -21,7 +19,6 @@ def comment(
     id_: str,
     text: list[str],
     readers: list[str] | None = None,
-    edit: Literal[False] = False,
 ) -> WriteResult:
     """Add a comment to a record, asking for the text if there is none. With `readers`, it is sealed for them."""
     target = comment_target(session, id_, readers)
@@ -44,7 +41,7 @@ def comment_target(session: Session, id_: str, readers: list[str] | None) -> Tar
 def write_comment(session: Session, target: Target, text: Value) -> WriteResult:
     """Write a comment that all readers of the record can read. Raises UsageError if the text is empty."""
     if not text:
-        raise UsageError("a comment needs words, or --edit")
+        raise UsageError("a comment needs words", hint=told("--edit opens an editor"))
     return write_step(session, target, "comment", {"text": text})
 
 
@@ -61,11 +58,14 @@ def retract(
     if undo:
         return write_step(session, target, "retract", {"undo": True}, refs)
     if not any(reason) and (reason or not can_ask()):
-        raise UsageError("give the reason, or --undo")
+        raise UsageError("give the reason", hint=told("--undo restores the record"))
     with text_to_sign(session, reason, _("Why?"), target.record.hex(), secret=target.is_secret) as text:
         can_hide = target.mine is not None and session.key[1].agency == target.agency
         if hide and not can_hide:
-            raise UsageError("--hide is for sealed records of your own agency; `hamkor erase` removes other texts")
+            raise UsageError(
+                "only sealed records of your own agency can be hidden",
+                hint=told("leave out --hide; `hamkor erase` removes other texts"),
+            )
         if target.mine is None or keep_text or not can_hide or not (hide or can_ask()):
             written = write_step(session, target, "retract", {"reason": text}, refs)
             if can_hide and not keep_text:
@@ -73,7 +73,6 @@ def retract(
                 return written.with_notices(Notice(_("Its readers still see its text."), advice))
             return written
         written = write_step(session, target, "retract", {"reason": text, "hide": True}, refs)
-    from node.app.sealing.withdrawal import report_withdrawal  # imported late: most records are plain
+    from node.app.sealing.withdrawal import withdrawal_notices  # imported late: most records are plain
 
-    report_withdrawal(session, target.mine, target.record)
-    return written
+    return written.with_notices(*withdrawal_notices(session, target.mine, target.record))

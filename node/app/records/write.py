@@ -109,7 +109,9 @@ def write_records(
     secrecy = [is_sealed(fields, readers=readers) for fields, _draft in records]
     if not any(secrecy):
         if session.hit not in ("", "auto"):
-            raise UsageError("--hit and --silent go with --to: what is in plain, every agency finds by itself")
+            raise UsageError(
+                "every agency finds an unsealed record by itself", hint=told("--hit and --silent go with --to")
+            )
         return WriteResult(tuple(session.write("record", [draft for _fields, draft in records])), addressees)
     from node.app.sealing.seal import write_sealed  # imported late: few commands seal
 

@@ -98,7 +98,9 @@ def warn_of_old_nodes(node: Node, sealed: Sealed, audience: Definition, capabili
 
 def unconfirmed_readers_error() -> UsageError:
     """Return the error for a script that gives new readers access without having confirmed them."""
-    return UsageError("nothing was written: confirm these readers once, at the prompt or with --yes")
+    return UsageError(
+        "nothing was written: these readers must be confirmed once", hint=told("do that at the prompt or with --yes")
+    )
 
 
 def _clarify_readers(session: Session, node: Node, directory: Directory, readers: Readers) -> Readers:

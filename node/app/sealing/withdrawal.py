@@ -4,7 +4,6 @@ from ledger.compartments.holders import Holders, envelope_of
 from node.api.calls.checkpoints import ReceiptsRequest
 from node.api.calls.members import CannotRequest
 from node.api.request import send
-from node.app.core.interaction import notify
 from node.app.core.session import Session
 from node.client.sealed_access import Mine
 from node.text.i18n import _
@@ -41,9 +40,3 @@ def withdrawal_notices(session: Session, decrypted: Mine, record: EntryId) -> li
         if names:
             notices.append(Notice(template.format(names=", ".join(sorted(set(names))))))
     return [*notices, Notice("", _("To take it off all disks, too: hamkor erase {id}").format(id=record.hex()[:7]))]
-
-
-def report_withdrawal(session: Session, decrypted: Mine, record: EntryId) -> None:
-    """Show the `withdrawal_notices` at once."""
-    for notice in withdrawal_notices(session, decrypted, record):
-        notify(notice)

@@ -291,7 +291,9 @@ def _confirm_map(
     if session.yes:
         return True
     if not can_ask():
-        raise UsageError("there is no terminal to confirm this on: give --yes, or a map of your own with --map")
+        raise UsageError(
+            "there is no terminal to confirm this on", hint=told("give --yes, or a map of your own with --map")
+        )
     if columns := ", ".join(f"{name} ({example[:_EXAMPLE_CHARS]})" for name, example in unread_examples):
         notify(Notice(_("NOT READ: {columns}. To have a column read, answer no.").format(columns=columns)))
     session.memory.readers_shown = _("Every agency will read it.")

@@ -109,7 +109,7 @@ class Gathered:
 
 
 def gathered(
-    session: Session, node: Node, status: StatusAnswer, *, since: str | None = None, limit: int | None = None
+    session: Session, node: ReadingNode, status: StatusAnswer, *, since: str | None = None, limit: int | None = None
 ) -> Gathered:
     """Load the inbox, with the news from the time `since` on, or else since the officer last looked.
 
@@ -125,7 +125,7 @@ def gathered(
         news_rows = [row for row in news_rows if row["type"] != "inject"]
     unsorted = {row["id"]: inbox_row(row, steps=[*filter(_is_worth_reading, row["steps"] or ())]) for row in news_rows}
     _add_waiting(inbox, node, request, unsorted)
-    inbox.own_entries = _own_entries(session, node) or set()
+    inbox.own_entries = node.own_entries or set()
     search_names = _match_saved_searches(session, node, inbox.answer.get("start", cursor))
     for row in unsorted.values():
         _add_news(inbox, row, search_names, unit)
@@ -214,7 +214,7 @@ def _deadline_ms(unit: AlertUnit | RfiUnit) -> int:
 
 
 def _load_news(
-    session: Session, node: Node, status: StatusAnswer, since: str | None, limit: int | None
+    session: Session, node: ReadingNode, status: StatusAnswer, since: str | None, limit: int | None
 ) -> tuple[Gathered, list[NewsRow]]:
     """Return an inbox whose groups are still empty, and the rows of the news.
 
@@ -239,7 +239,7 @@ def _load_news(
     inbox = Gathered(None if since else since_ms, answer["now_ms"], answer, sealed_facts=facts)
     inbox.lost, inbox.unlisted = answer.get("lost_steps", []), unlisted_count(answer)
     rows = [*answer["rows"]]
-    if _own_entries(session, node) is None:
+    if node.own_entries is None:
         inbox.closed = answer.get("closed", 0)
     elif missed := {arrival for arrival in unread if arrival <= cursor}:  # the key was locked at the last look
         rows += [row for row in rows_after(own_cursor) if row["arrival"] in missed]
@@ -252,11 +252,6 @@ def _load_news(
     is_incomplete = answer.get("must_run") or node.coverage.is_partial
     inbox.unopened = keyless.union(unread if inbox.closed else (), newly_keyed if is_incomplete else ())
     return inbox, rows
-
-
-def _own_entries(session: Session, node: Node) -> set[bytes] | None:
-    """Return `ReadingNode.own_entries`. The wrapper that the page puts around that node lacks it."""
-    return node.own_entries if isinstance(node, ReadingNode) else session.memory.own_rows
 
 
 def _load_sealed_facts(node: Node, officer_key: bytes | None, status: StatusAnswer) -> UnreadForAnswer:

@@ -40,8 +40,6 @@ def dispatch(args: argparse.Namespace, session: "Session | None" = None) -> int:
 
         end_where_unreadable(lambda: session.used_home / "store" if session and session.used_home else None)
     status: int = run.call(session, args) if isinstance(run, Adapter) else run(args)
-    if session is not None:
-        _last_words(session)
     if (render := sys.modules.get("node.cli.terminal.output")) is not None:
         render.tell_zone(quiet=sys.stdout.isatty() and _is_routine(getattr(args, "typed", "")))
     if session is not None and session.used_home is not None:
@@ -60,14 +58,6 @@ def _is_routine(command: str) -> bool:
     """Return whether officers type this command all day. The first screen has told them the time zone already."""
     row = COMMANDS.get(command.partition(" ")[0])
     return row is not None and row.group in ("look", "units")
-
-
-def _last_words(session: "Session") -> None:
-    """Print the notes that belong below the answer."""
-    from node.cli.terminal.output import note  # not above: not every command has a session
-
-    while session.memory.last_words:
-        note(session.memory.last_words.pop(0))
 
 
 def by_selector(args: argparse.Namespace, session: "Session | None" = None) -> None:

@@ -11,7 +11,6 @@ from node.cli.terminal.output import print_json, say
 from node.cli.terminal.prompter import print_notices
 from node.client import Node
 from node.text.i18n import _
-from node.text.notices import Notice
 
 _IDS_SHOWN_MAX: Final = 20
 
@@ -21,8 +20,6 @@ def print_written(session: Session, written: WriteResult) -> int:
     if written.ids:
         print_ids(session, written)
     print_notices(written.notices)
-    while session.memory.last_words:
-        notify(Notice(session.memory.last_words.pop(0)))
     print_delivery(session, written)
     return 1 if written.is_declined else 0
 

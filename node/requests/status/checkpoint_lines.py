@@ -1,9 +1,9 @@
 """The lines of `status` about what other nodes attest."""
 
-from collections.abc import Iterator, Mapping
-from typing import Any, Final
+from collections.abc import Iterator
+from typing import Final
 
-from node.api.calls.checkpoints import CheckpointRow, CountMismatch, NodeCheckpoints
+from node.api.calls.checkpoints import CheckpointAnswer, CheckpointRow, CountMismatch, NodeCheckpoints
 from node.api.calls.rows import Author
 from node.api.calls.status import DisagreeingNode, StatusAnswer
 from node.system.clock import wall_ms
@@ -27,7 +27,7 @@ _VERDICTS: Final = {
 _Lines = Iterator[tuple[str, Notice]]  # a label, and a sentence
 
 
-def verdict_text(checkpoint: Mapping[str, Any]) -> str:
+def verdict_text(checkpoint: CheckpointRow | CheckpointAnswer) -> str:
     """Say how a checkpoint compares with what this node holds."""
     return _(_VERDICTS[checkpoint["verdict"]])
 

@@ -4,9 +4,9 @@ The node collects the facts (`handler.py`), and the client turns them into sente
 the order in which they are shown, the most serious first. A node that runs an older version may lack any key.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
-from typing import Any, Final, Literal, cast
+from typing import Final, Literal
 
 from keys.translatable import joined
 from node.api.calls.status import StatusAnswer
@@ -51,7 +51,7 @@ class StatusFact:
     detail: _Explanation | None = None  # shown with -v
 
 
-def status_notices(answer: Mapping[str, Any], kind: LineKind, *keys: str) -> Iterator[tuple[str, Notice]]:
+def status_notices(answer: StatusAnswer, kind: LineKind, *keys: str) -> Iterator[tuple[str, Notice]]:
     """Yield the label and notice of each line of one kind, for the facts with these keys or else for all facts."""
     for fact in FACTS:
         explain, fact_value = getattr(fact, kind), answer.get(fact.key)
@@ -61,30 +61,29 @@ def status_notices(answer: Mapping[str, Any], kind: LineKind, *keys: str) -> Ite
                 yield label, sentence if isinstance(sentence, Notice) else Notice(sentence)
 
 
-def lines(answer: Mapping[str, Any], kind: LineKind, *keys: str) -> Iterator[tuple[str, str]]:
+def lines(answer: StatusAnswer, kind: LineKind, *keys: str) -> Iterator[tuple[str, str]]:
     """Yield the lines of `status_notices` as a terminal shows them, including the commands to type."""
     return ((label, notice.with_advice()) for label, notice in status_notices(answer, kind, *keys))
 
 
-def needs_somebody(answer: Mapping[str, Any]) -> bool:
+def needs_somebody(answer: StatusAnswer) -> bool:
     """Return whether any fact needs somebody's attention."""
     return bool(_alarming_facts(answer))
 
 
-def passes_check(answer: Mapping[str, Any]) -> bool:
+def passes_check(answer: StatusAnswer) -> bool:
     """Return whether the node runs, is certified, and needs no attention."""
     return bool(answer["running"] and answer.get("certified", True)) and not needs_somebody(answer)
 
 
-def always_fails(answer: Mapping[str, Any]) -> bool:
+def always_fails(answer: StatusAnswer) -> bool:
     """Return whether `status` exits with 1 even without `--check`."""
     return any(fact.always_fails for fact in _alarming_facts(answer))
 
 
-def _alarming_facts(answer: Mapping[str, Any]) -> list[StatusFact]:
-    status = cast("StatusAnswer", answer)
+def _alarming_facts(answer: StatusAnswer) -> list[StatusFact]:
     present_facts = [fact for fact in FACTS if answer.get(fact.key)]
-    return [fact for fact in present_facts if (fact.alarm(status) if callable(fact.alarm) else fact.alarm)]
+    return [fact for fact in present_facts if (fact.alarm(answer) if callable(fact.alarm) else fact.alarm)]
 
 
 def _value_line(label: str, template: str, command: str = "") -> _Explanation:
@@ -238,7 +237,7 @@ FACTS: Final = (
         lag=_unless_outdated(late_nodes),
         detail=agreement,
     ),
-    StatusFact("clock", alarm=lambda answer: is_off(answer["clock"]), trouble=cast("Any", clock_rows)),
+    StatusFact("clock", alarm=lambda answer: is_off(answer["clock"]), trouble=clock_rows),
     StatusFact("cut_off_ms", alarm=True, trouble=_explain_cut_off),
     StatusFact("open_forks", alarm=True, trouble=_explain_open_forks),
     StatusFact("capped_logs", alarm=needs_new_key, trouble=capped_in_use, detail=capped_before),
@@ -258,5 +257,5 @@ FACTS: Final = (
     StatusFact("files_only_here", note=_explain_files_only_here),
     StatusFact("not_heard", note=_explain_silent_nodes),
     StatusFact("long_logs", detail=long_logs),
-    StatusFact("teams", detail=cast("Any", team_rows)),
+    StatusFact("teams", detail=team_rows),
 )

@@ -9,6 +9,8 @@ from typing import Final
 
 from keys.errors import HamkorError
 from keys.locked_memory import awake_or_not_s
+from node.api.calls.logs import ArrivalsRequest
+from node.api.request import follow
 from node.client import open_node
 from node.home.layout import is_alive
 from node.web.core.shift import Workplace
@@ -69,6 +71,6 @@ class ChangeFeed:
                 with suppress(HamkorError):  # the screens say what is wrong with the node
                     if was_alive := is_alive(home):
                         with open_node(home) as node:
-                            for _arrival in node.follow("arrivals"):
+                            for _arrival in follow(node, ArrivalsRequest()):
                                 loop.call_soon_threadsafe(self.announce)
                 sleep(_RETRY_S)

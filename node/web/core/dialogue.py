@@ -1,34 +1,24 @@
-"""Stands in for the terminal while a command runs: keeps what it prints, and answers what it asks.
+"""The page's `Prompter`: it collects an action's notices, and answers its questions from the submitted form.
 
-At a question that has no answer yet the command stops, and the page shows buttons. The browser then sends the form
-again with the answer, and the command runs from its start. So nothing waits between two requests. An answer counts only
-for the very words that were shown: if the readers of a sealed record change meanwhile, the officer is asked again.
+At a question that has no answer yet, the action stops and the page shows buttons. The browser then sends the form again
+with the answer, and the action runs from its start, so nothing waits between two requests. An answer counts only for
+the exact text that was shown: if the readers of a sealed record change meanwhile, the officer is asked again.
 """
 
-import io
-import re
-import sys
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from collections.abc import Iterable, Mapping, Sequence
 from hashlib import sha256
-from typing import Final
 
-from node.app.core.interaction import Prompter, Unranked, prompting
-from node.cli.parsing.table import COMMANDS
+from node.app.core.interaction import Prompter, Unranked
 from node.text.i18n import _
 from node.text.notices import Notice
 
-_COMMAND: Final = re.compile(rf"\bhamkor (?:{'|'.join(COMMANDS)})\b|(?<!\S)--[a-z]")
-_BRACKETS: Final = re.compile(r" \([^()]*\)")
-_CLAUSE: Final = re.compile(r"(?=[;.] )")
-
 
 class UnansweredError(Exception):
-    """Stops a command at a question. It is no HamkorError, which commands catch.
+    """Stops an action at a question. It is not a HamkorError, because actions catch those.
 
-    options: the token to send back -> its words. lines: what the command printed before.
-    likeliest: the index of the option that Enter may take.
-    field: if the answer is a text, the name of its input, which starts out holding `initial`.
+    `options` maps the token to send back to each option's label. `lines` are the notices that precede the question.
+    `likeliest` is the index of the option that Enter selects. If the answer is a text, `field` names its input, which
+    starts out holding `initial`.
     """
 
     def __init__(
@@ -57,41 +47,21 @@ class Dialogue(Prompter):
     """
 
     def __init__(self, tokens: Iterable[str] = (), texts: Mapping[str, str] | None = None) -> None:
-        self.declined = False  # the last answer was a no
+        self.declined = False  # the last answer was no
         self._tokens = set(tokens)
         self._texts = dict(texts or {})
         self._text_questions = 0
         self._lines: list[str] = []
-        self._output = io.StringIO()
-
-    @contextmanager
-    def running(self) -> Iterator[None]:
-        """Take the terminal's place. The streams are the whole process's, so commands run in one thread."""
-        streams = sys.stdin, sys.stdout, sys.stderr
-        sys.stdin, sys.stdout, sys.stderr = io.StringIO(), self._output, self._output
-        try:
-            with prompting(self):
-                yield
-        finally:
-            sys.stdin, sys.stdout, sys.stderr = streams
 
     def take_lines(self) -> list[str]:
         """Return the notices that were given since the last call."""
-        self._collect_output()
         lines, self._lines = self._lines, []
         return lines
-
-    def _collect_output(self) -> None:
-        lines = self._output.getvalue().splitlines()
-        self._output.seek(0)
-        self._output.truncate()
-        self._lines += [without_commands(line.strip()) for line in lines if line.strip()]
 
     def is_present(self) -> bool:
         return True
 
     def notify(self, notice: Notice) -> None:
-        self._collect_output()
         self._lines += filter(None, map(str.strip, notice.text.splitlines()))
 
     def ask_text(self, question: str, initial: str = "") -> str:
@@ -111,6 +81,7 @@ class Dialogue(Prompter):
         return not self.declined
 
     def _answer(self, question: str, options: Sequence[str], likeliest: int | None) -> int:
+        """Return the index of the option whose button was pressed. Raises UnansweredError if none was."""
         lines = self.take_lines()
         digest = _digest(lines, question, options)
         tokens = {f"{digest}.{index}": option for index, option in enumerate(options)}
@@ -123,9 +94,3 @@ class Dialogue(Prompter):
 def _digest(lines: Sequence[str], question: str, options: Sequence[str]) -> str:
     """Return a short hash of everything that the person sees with a question."""
     return sha256(repr((lines, question, [*options])).encode()).hexdigest()[:16]
-
-
-def without_commands(sentence: str) -> str:
-    """A command's sentence without its advice on what to type. The first clause always stays."""
-    first, *rest = _CLAUSE.split(_BRACKETS.sub(lambda part: "" if _COMMAND.search(part[0]) else part[0], sentence))
-    return first + "".join(clause for clause in rest if not _COMMAND.search(clause))

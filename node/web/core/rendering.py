@@ -16,7 +16,7 @@ from node.app.teamwork.operations import operation_text
 from node.reports.html import cleaned
 from node.system.clock import wall_ms
 from node.text.access import reader_lines
-from node.text.audience import TextAudience, writing_for
+from node.text.audience import TextAudience
 from node.text.changes import difference_lines, step_told, take_differences
 from node.text.formatting import entry_note, moment, time_left, when, who_of
 from node.text.i18n import _, language
@@ -53,7 +53,6 @@ class PageAudience(TextAudience):
         notify(notice)
 
 
-@writing_for(PageAudience())
 def render(template: str, /, **values: object) -> str:
     """Return the HTML of a template."""
     return _environment().get_template(f"{template}.html").render(values)

@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import cached_property
-from typing import Any, Final
+from typing import Final
 from urllib.parse import parse_qsl
 
 from starlette.datastructures import FormData
@@ -14,31 +14,35 @@ from starlette.responses import HTMLResponse, JSONResponse, PlainTextResponse, R
 from keys.errors import HamkorError, UsageError
 from keys.locked_memory import awake_or_not_s
 from ledger.records.handling import strictest
+from node.api.calls.status import StatusAnswer, StatusRequest
 from node.api.masking import content_rows
+from node.api.request import send
 from node.app.core.results import WriteResult
+from node.app.core.session import Session
 from node.app.reading.delivery import delivery_notice
-from node.app.reading.reader import answer_map, open_reading
-from node.app.reading.status import sentence, troubles
+from node.app.reading.reader import ReadingNode
+from node.app.reading.status import status_notice, trouble_notices
 from node.client import Node
-from node.client.delivery import unsent_sentence
+from node.client.delivery import unsent_notice
 from node.requests.status.facts import needs_somebody
 from node.text.i18n import _, spoken
 from node.text.notices import notice_of
-from node.web.core.dialogue import Dialogue, UnansweredError, without_commands
+from node.web.core.dialogue import Dialogue, UnansweredError
 from node.web.core.gate import framed
 from node.web.core.rendering import render
 from node.web.core.shift import Shift, Workplace
 from node.web.core.signing import NoPassphraseError, PageSession
 from protocol.codec import Value
-from protocol.frame import Run
 
 STATUS_S: Final = 5.0
 _OWN_ADDRESS: Final = re.compile(r"/([a-z][a-z0-9/?=&]*)?")
-_ID: Final = re.compile("[0-9a-f]{10}")  # as commands print what they have written
 
 
 class PageCall:
-    """A request. `shift` and `session` are there once `begin` has succeeded. changes: the feed's count before it."""
+    """One HTTP request. `shift` and `session` exist once `begin` has succeeded.
+
+    `changes` is the count of the change feed when the request arrived.
+    """
 
     shift: Shift
     session: PageSession
@@ -50,10 +54,10 @@ class PageCall:
         self.path: str = request.scope["path"]
         self._changes = changes
         self._is_renewal = "x-renewal" in request.headers
-        self._answers: list[tuple[str, Any]] = []  # of the node, each with its request
+        self._answers: list[tuple[str, Value]] = []  # the node's, each with its request's name
 
     def begin(self) -> bool:
-        """Make the officer's session; False while the page is locked."""
+        """Create the officer's session for this request. Return False if the page is locked."""
         key, shift = self.workplace.key(), self.workplace.shift
         if key is None or shift is None:
             return False
@@ -67,74 +71,76 @@ class PageCall:
 
     @cached_property
     def form(self) -> FormData:
-        """The fields of a form. The names of those that are not a record's begin with a colon."""
+        """The submitted form. A field that is not part of a record has a name that begins with a colon."""
         text = "" if "x-name" in self.request.headers else self.body.decode(errors="replace")
         return FormData([*parse_qsl(text, keep_blank_values=True)])
 
     def fields(self, name: str) -> list[str]:
-        """Every value of a field."""
+        """Return every value of a form field, without surrounding space."""
         return [str(value).replace("\r\n", "\n").strip() for value in self.form.getlist(name)]
 
     def field(self, name: str) -> str:
-        """The last value of a field, or ""."""
+        """Return the last value of a form field, or an empty string."""
         return "".join(self.fields(name)[-1:])
 
     def number(self, name: str) -> int:
-        """A field that holds a number; 0 if it does not."""
+        """Return a form field as a number, or 0 if it is not one."""
         return int(text) if re.fullmatch("[0-9]{1,18}", text := self.field(name)) else 0
 
     def part(self, name: str) -> str:
-        """A part of the address, or "": of its path, else of its query."""
+        """Return a parameter from the path of the address, else from its query, else an empty string."""
         return str(self.request.path_params.get(name) or self.request.query_params.get(name, ""))
 
     @property
     def passphrase(self) -> bytes:
-        """The passphrase, with its spaces."""
+        """The submitted passphrase, including any spaces around it."""
         return str(self.form.get(":passphrase", "")).encode()
 
     def back(self, default: str = "/") -> str:
-        """The screen of this page to which the form asks to return."""
+        """Return the address to which the form asks to go back, if it is one of this page's."""
         return self.field(":back") if _OWN_ADDRESS.fullmatch(self.field(":back")) else default
 
     @cached_property
     def dialogue(self) -> Dialogue:
-        """What commands print and ask during this request."""
+        """The prompter that receives the notices and questions of this request's actions."""
         return Dialogue(self.fields(":answer"), {name: self.field(name) for name in self.form})
 
     # -- the node -----------------------------------------------------------------------------------
 
     @contextmanager
-    def reading(self) -> Iterator[Node]:
-        """The node, with what the officer's key opens. The screen will name the marks in its answers."""
-        with open_reading(self.session) as node:
-            yield _Recorded(node, self._answers)
+    def reading(self) -> Iterator[ReadingNode]:
+        """Open the node for reading with the officer's key. The screen's banner will name the marks in its answers."""
+        with self.session.node() as node:
+            yield _RecordingNode(self.session, node, self._answers)
 
-    def ask(self, op: str, **fields: Value) -> Any:
-        """One answer, for the purpose that was given for this screen."""
+    def ask(self, op: str, **fields: Value) -> Value:
+        """Answer a request for `send`, with the purpose that was given for this screen."""
         with self.reading() as node:
             return node.ask(op, **fields, **self.session.purpose())
 
     @cached_property
-    def status(self) -> dict[str, Value]:
+    def status(self) -> StatusAnswer:
         """The node's status. Screens share it until something arrives, and for a few seconds at most."""
         moment, shift = (self._changes, awake_or_not_s() // STATUS_S), self.shift
-        if shift.status_moment != moment:
+        if shift.status is None or shift.status_moment != moment:
             with self.session.node() as node:
-                status = answer_map(node.ask("status", with_sent=True))
-                shift.status, shift.unsent = status, unsent_sentence(node, status.pop("sent", None))
-            shift.status_moment = None if shift.unsent else moment  # a confirmation is no arrival
+                status = send(node, StatusRequest(with_sent=True))
+                unsent = unsent_notice(node, status.pop("sent", None), named=True)
+                shift.status, shift.unsent = status, unsent.text if unsent else ""
+            shift.status_moment = None if shift.unsent else moment  # a confirmation does not count as an arrival
         return shift.status
 
     # -- responses ----------------------------------------------------------------------------------
 
     def screen(self, name: str, *, renews: bool = True, **values: object) -> Response:
-        """A screen in its frame. What commands have printed so far stands below it."""
+        """Render a screen in its frame, with the notices so far below it. `renews` reloads it when entries arrive."""
         purpose, notices = self.session.why, []
         if not self._is_renewal:
             notices, self.shift.notices = self.shift.notices, []
             self.shift.purpose_address = self.shift.purpose_address if purpose else ""
         rows = [row for op, answer in self._answers for row in content_rows(op, answer) if row["marked"]]
-        left_out = [answer.get("marked_left_out", 0) for _op, answer in self._answers if isinstance(answer, dict)]
+        counts = [answer.get("marked_left_out") for _op, answer in self._answers if isinstance(answer, dict)]
+        left_out = [count for count in counts if isinstance(count, int)]
         return self.bare(
             name,
             200,
@@ -150,14 +156,14 @@ class PageCall:
         )
 
     def _node_state(self) -> list[tuple[str, bool]]:
-        """(sentence, whether it is an alarm) for the foot of a screen."""
+        """Return the lines on the node's state for the foot of a screen, each with whether it is an alarm."""
         status = self.status
-        alarms = [": ".join(line) for line in troubles(status)][:1] if needs_somebody(status) else []
+        alarms = [notice.text for notice in trouble_notices(status)][:1] if needs_somebody(status) else []
         alarms += filter(None, [self.shift.unsent])
-        return [(without_commands(sentence(status)), not status["peers"]), *((line, True) for line in alarms)]
+        return [(status_notice(status).text, not status["peers"]), *((line, True) for line in alarms)]
 
     def bare(self, name: str, status: int, mark: str = "", /, **values: object) -> Response:
-        """A screen for which the node is not asked."""
+        """Render a template with this HTTP status, without asking the node. `mark` goes into the banner."""
         query, exercise = self.request.url.query, self.workplace.home.exercise.replace("EXERCISE", _("EXERCISE"), 1)
         return HTMLResponse(
             render(
@@ -173,11 +179,11 @@ class PageCall:
         )
 
     def go(self, address: str) -> Response:
-        """Lead to another screen."""
+        """Return a response that sends the browser to another screen."""
         return JSONResponse({"go": address}) if self._wants_json else RedirectResponse(address, 303)
 
     def problem(self, text: str, status: int, lines: Sequence[str] = ()) -> Response:
-        """Say why a request failed."""
+        """Return a response that says why the request failed, in the form that the browser expects."""
         if self._wants_json:
             return JSONResponse({"dialog": render("dialog", problem=text, lines=lines)}, status)
         if self.request.headers.get("sec-fetch-dest") == "iframe":
@@ -185,39 +191,38 @@ class PageCall:
         return self.bare("problem", status, problem=text)
 
     def refusal(self, error: HamkorError) -> Response:
-        """The same for an error. Commands stay in its sentence where whoever looks after the node needs them."""
+        """Return the response for an error. A fault of the node keeps its advice, which an administrator needs."""
         lines = self.dialogue.take_lines()
         if isinstance(error, UsageError):
-            return self.problem(without_commands(notice_of(error).text), 422, lines)
+            return self.problem(notice_of(error).text, 422, lines)
         return self.problem(spoken(error.told), 503, lines)
 
     def not_found(self) -> Response:
-        """There is nothing at this address."""
+        """Return the response for an address at which there is nothing."""
         return self.problem(_("nothing on record here"), 404)
 
-    def run(self, command: Callable[[], object], address: Callable[[], str]) -> Response:
-        """Run a command that signs, then lead to an address; or show the command's question. Raises HamkorError."""
+    def run(self, action: Callable[[], WriteResult], address: Callable[[], str]) -> Response:
+        """Run an action that signs and then go to `address`, or show its question. A repeated form runs only once."""
         if earlier := self.shift.sent_forms.get(self.field(":once")):
             return self.go(earlier)
-        self.session.is_writing, alarms, outcome = True, [], None
+        self.session.is_writing, alarms, written = True, [], WriteResult()
         try:
-            outcome = command()
+            written = action()
         except (UnansweredError, NoPassphraseError, HamkorError) as stop:
             if not self.session.has_written:
-                return self._stopped(stop)
+                return self._respond_to_stop(stop)
             alarms.append((spoken(stop.told) if isinstance(stop, HamkorError) else str(stop), True))
         self.shift.status_moment = None
         self.shift.sent_forms.add(address(), self.field(":once"))
-        written = outcome if isinstance(outcome, WriteResult) else WriteResult()
         lines = [*self.dialogue.take_lines(), *(notice.text for notice in written.notices if notice.text)]
-        lines += map(without_commands, self.session.memory.last_words)
-        self.shift.notices = [*alarms, *((line, False) for line in lines if not _ID.fullmatch(line))]
+        self.shift.notices = [*alarms, *((line, False) for line in lines)]
         if written.ids:
             delivery = delivery_notice(self.session, written)
             self.shift.notices.insert(0, (delivery.text, delivery.is_alarm))
         return self.go(address())
 
-    def _stopped(self, stop: UnansweredError | NoPassphraseError | HamkorError) -> Response:
+    def _respond_to_stop(self, stop: UnansweredError | NoPassphraseError | HamkorError) -> Response:
+        """Return the dialog for what stopped an action: a question, a missing passphrase or a refusal."""
         if isinstance(stop, UnansweredError):
             return JSONResponse({"dialog": render("dialog", asked=stop, lines=stop.lines)})
         if isinstance(stop, NoPassphraseError):
@@ -229,22 +234,14 @@ class PageCall:
         return self.request.headers.get("accept") == "application/json"
 
 
-class _Recorded:
-    """A node whose answers are also put into a list."""
+class _RecordingNode(ReadingNode):
+    """A node for reading that also appends each answer, with its request's name, to `answers`."""
 
-    def __init__(self, node: Node, answers: list[tuple[str, Any]]) -> None:
-        self.running = node.running
-        self.coverage = node.coverage
-        self._node = node
+    def __init__(self, session: Session, node: Node, answers: list[tuple[str, Value]]) -> None:
+        super().__init__(session, node)
         self._answers = answers
 
     def ask(self, op: str, **fields: Value) -> Value:
-        answer = self._node.ask(op, **fields)
+        answer = super().ask(op, **fields)
         self._answers.append((op, answer))
         return answer
-
-    def submit(self, run: Run) -> Value:
-        return self._node.submit(run)
-
-    def follow(self, op: str, **fields: Value) -> Iterator[Value]:
-        return self._node.follow(op, **fields)

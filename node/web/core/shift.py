@@ -12,13 +12,15 @@ import subprocess
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, Final, Generic, TypeVar
+from typing import Final, Generic, TypeVar
 
 from keys.entropy import system_entropy
 from keys.errors import KeyFileError
 from keys.keyfile import COSTS, KeyOwner, read_cost, read_owner
 from keys.locked_memory import awake_or_not_s
 from keys.unlocked_key import OpenedKey, opened
+from node.api.calls.hits import HitsAnswer
+from node.api.calls.status import StatusAnswer
 from node.app.core.key_files import no_key_error
 from node.app.core.officer_keys import SHIFT_S, officer_keys, other_officer
 from node.app.core.session import Session
@@ -27,7 +29,6 @@ from node.system.subprocesses import python
 from node.text.i18n import language
 from node.web.core.key_process import open_privately
 from node.web.core.links import Entity
-from protocol.codec import Value
 
 _REMEMBERED_MAX: Final = 200  # of each kind
 _Item = TypeVar("_Item")
@@ -72,8 +73,8 @@ class Shift:
     purpose: str = ""
     purpose_address: str = ""  # the screen for which the purpose was given
     waiting: list[str] = field(default_factory=list)  # ids of what needs an answer
-    hit_views: dict[str, dict[str, Any]] = field(default_factory=dict)  # see `hit_news`
-    status: dict[str, Value] = field(default_factory=dict)  # these three: see `PageCall.status`
+    hit_views: dict[str, HitsAnswer] = field(default_factory=dict)  # see `read_hit_news`
+    status: StatusAnswer | None = None  # these three: see `PageCall.status`
     unsent: str = ""
     status_moment: tuple[int, float] | None = None
 

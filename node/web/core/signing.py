@@ -1,4 +1,4 @@
-"""The session that the page gives to commands. It signs through other processes, and never opens a key file itself."""
+"""The session that the page gives to actions. It signs through other processes, and never opens a key file itself."""
 
 from collections.abc import Callable, Sequence
 from pathlib import Path
@@ -18,17 +18,17 @@ from protocol.frame import Draft
 
 
 class NoPassphraseError(Exception):
-    """Stops a command until the passphrase is typed. Its text says what was wrong with the last one."""
+    """Stops an action until the passphrase is typed. Its text says what was wrong with the last one."""
 
 
 class PageSession(Session):
-    """The session of one request. passphrase: the one that came with it."""
+    """The session of one request, with the passphrase that came with it, if any."""
 
     def __init__(self, home: Home, shift: Shift, key: OpenedKey, passphrase: bytes | None) -> None:
         super().__init__(command="page", home_option=home.path, key_option=shift.path)
         self.memory.unlocked[shift.path] = key, shift.owner
         self.memory.exercise_named = True  # the banner does that
-        self.is_writing = False  # else it signs only notes of its own reading
+        self.is_writing = False  # otherwise it signs only the records of its own reading
         self.has_written = False  # once the action has signed a record or a step, it must not run again
         self._home = home
         self._shift = shift
@@ -42,7 +42,7 @@ class PageSession(Session):
         return self._home
 
     def unlock(self, path: Path, *_ranks: str) -> tuple[SigningKey, KeyOwner]:
-        """The key, by its passphrase, though it is open. Raises NoPassphraseError."""
+        """Return the key after checking its passphrase, even though it is already open. Raises NoPassphraseError."""
         if self._passphrase is None and (self._shift.shared or has_passphrase(path)):
             raise NoPassphraseError
         try:
@@ -62,7 +62,7 @@ class PageSession(Session):
         *,
         spaces: Sequence[bytes | None] = (),
     ) -> list[EntryId]:
-        """As every session; on a shared account only with the passphrase."""
+        """Sign as any session does. On a shared account, writing needs the passphrase every time."""
         if self._shift.shared and self.is_writing:
             signer = self.unlock(key_path)[0]
         ids = super().sign(node, signer, key_path, kind, drafts, progress, spaces=spaces)
@@ -70,7 +70,7 @@ class PageSession(Session):
         return ids
 
     def close(self) -> None:
-        """Close this request's connections to the key: the keeper takes only so many."""
+        """Close this request's connections to the key, since its keeper accepts only a few."""
         for key in (self._proven, self._key):
             if key is not None and key is not self._shift.private_key:
                 key.close()

@@ -6,6 +6,7 @@ from starlette.responses import Response
 
 from keys.errors import UsageError
 from ledger.hits.forms import read_selector
+from node.app.core.results import WriteResult
 from node.app.hits.ask import HitReport, ask_agencies, find_latest_report
 from node.app.hits.news import callback_phone
 from node.text.i18n import _
@@ -31,10 +32,11 @@ def ask(call: PageCall) -> Response:
     if words is None:
         return call.go("/")
 
-    def sign() -> None:
+    def sign() -> WriteResult:
         call.session.why = call.field("why")
         if not call.session.why:
             raise UsageError("{field}: this is needed", field=_("Why do you ask?"))
         ask_agencies(call.session, [read_selector(words)], phone=call.field("phone"))
+        return WriteResult()  # the search screen shows what was asked
 
     return call.run(sign, lambda: f"/found/{call.part('token')}")

@@ -28,7 +28,6 @@ from node.app.teamwork.reviews import load_due_records
 from node.app.teamwork.steps import unauthorised_step_warnings
 from node.requests.handlers.waiting import holder, pending_gives, units_owing
 from node.web.core.request import PageCall
-from node.web.screens.now import node_status
 
 _SETTLED_MAX: Final = 5  # rows that need nobody any more, until the officer asks for all
 _REVIEWS_MAX: Final = 20
@@ -83,7 +82,7 @@ def review(call: PageCall) -> Response:
 def handover(call: PageCall) -> Response:
     """Show the summary for the next shift."""
     since = call.part("since") if call.part("since") in _SHIFTS else _SHIFTS[0]
-    status = node_status(call)
+    status = call.status
     with call.reading() as node:
         summary = shift_summary(call.session, node, status, since)
         standing = standing_alerts(node, summary.unit)

@@ -7,12 +7,10 @@ from starlette.responses import Response
 
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.request import send
-from node.text.audience import writing_for
 from node.text.labels import type_label
 from node.text.record_state import days_of, state_word
 from node.text.summaries import row_text
 from node.web.core.links import KINDS, POINTS_MAX, Entity, LinkGraph
-from node.web.core.rendering import PageAudience
 from node.web.core.request import PageCall
 
 _LABEL_CHARS: Final = 16
@@ -26,7 +24,6 @@ def follow(call: PageCall) -> Response:
     return call.go(f"/links/{call.shift.charts.add(followed)}")
 
 
-@writing_for(PageAudience())
 def chart(call: PageCall) -> Response:
     """Show the records of every entity that was followed, and all the entities that those records name."""
     followed = call.shift.charts.get(call.part("token"))

@@ -114,6 +114,7 @@ def write(call: PageCall) -> Response:
     """Sign a new record with its files, and go to its screen."""
     session, (answers, lines) = call.session, _parse_form(call)
     questions, record = _list_questions(answers.type), ""
+    session.hit = "auto"  # as the terminal's form does without an option
     add_implied_answers(session, questions, answers)  # so that a question which they answer is not reported as open
 
     def sign() -> WriteResult:

@@ -6,9 +6,8 @@ from starlette.responses import Response
 
 from node.api.calls.records import ShowRequest
 from node.api.calls.seizures import StatsRequest
-from node.api.calls.status import StatusAnswer, StatusRequest
 from node.api.calls.teamwork import WaitingRequest
-from node.api.request import as_value, send
+from node.api.request import send
 from node.app.core.input_errors import digits
 from node.app.core.interaction import notify
 from node.app.reading.gaps import unread_notices
@@ -25,7 +24,7 @@ _NEWS_ROWS_MAX: Final = 12  # until the officer asks for all
 
 def now(call: PageCall) -> Response:
     """Show the Now screen."""
-    session, status = call.session, node_status(call)  # first, because a stopped node's store opens only once
+    session, status = call.session, call.status  # first, because a stopped node's store opens only once
     with call.reading() as node:
         drop_leftovers(session, node)
         inbox = gathered(session, node, status, limit=None if call.part("all") else _NEWS_ROWS_MAX)
@@ -51,17 +50,13 @@ def now(call: PageCall) -> Response:
     )
 
 
-def node_status(call: PageCall) -> StatusAnswer:
-    return StatusRequest().answer_from(as_value(call.status))
-
-
 def frame(call: PageCall) -> Response:
     """Show only the frame of a screen, to update its count of what waits.
 
     In an exercise the count stays as it is, because the request would count as a reading there.
     """
     if not call.workplace.home.exercise:
-        unit = own_unit(call.session, node_status(call))
+        unit = own_unit(call.session, call.status)
         with call.reading() as node:
             duties = load_duties(node, WaitingRequest(unit=unit, given=receiver_names(call.session, unit)))
         call.shift.waiting = [row["short"] for row in duties]
@@ -70,7 +65,7 @@ def frame(call: PageCall) -> Response:
 
 def mark_seen(call: PageCall) -> Response:
     """Mark the news as read, as far as the officer's screen showed it."""
-    status = node_status(call)
+    status = call.status
     with call.reading() as node:
         inbox = gathered(call.session, node, status, limit=1)
         mark_hits_seen(call, node)

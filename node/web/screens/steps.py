@@ -28,7 +28,6 @@ from node.text.i18n import _, noted
 from node.text.labels import label
 from node.web.core.request import PageCall
 from node.web.screens.files import attach_uploads
-from node.web.screens.now import node_status
 from protocol.codec import Value
 
 _TITLES: Final = {
@@ -69,7 +68,7 @@ class StepForm(NamedTuple):
 
 def offered_steps(call: PageCall, record: ShowAnswer) -> list[StepForm]:
     """Return a form for each step that the officer is offered on a record."""
-    steps = available_steps(record, unit=own_unit(call.session, node_status(call)), agency=call.shift.owner.agency)
+    steps = available_steps(record, unit=own_unit(call.session, call.status), agency=call.shift.owner.agency)
     return [StepForm(step, _(_TITLES[step]), _build_questions(record["type"], step)) for step in steps]
 
 
@@ -146,7 +145,7 @@ def _review(call: PageCall, id_: str) -> WriteResult:
     return keep_records(call.session, [id_], _require(call, "reason"))
 
 
-_ACTIONS: Final[Mapping[str, Callable[[PageCall, str], object]]] = {
+_ACTIONS: Final[Mapping[str, Callable[[PageCall, str], WriteResult]]] = {
     "attach": attach_uploads,
     "settle": _settle,
     "review": _review,

@@ -511,6 +511,7 @@ def test_record_is_news_once_when_its_key_comes_after_the_last_look(
     key = office.join("mia", "node", "new")
     new, helper = Asked(office, key), at("mia").reader
     node = SimpleNamespace(ask=lambda op, **f: new.reader.for_officer(f["key"]) if op == "unread_for" else new(op, **f))
+    node.own_entries = None
     node.coverage = Coverage()
     home = SimpleNamespace(exercise=False, of_account=tmp_path.joinpath, searches_path=tmp_path / "searches")
     session = SimpleNamespace(own_key=lambda: None, purpose=dict, home=home, memory=SessionMemory())

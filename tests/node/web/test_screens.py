@@ -17,7 +17,8 @@ from node.cli.views import questionnaire
 from node.client import connection, open_node
 from node.client.writing import write
 from node.system.clock import wall_ms
-from node.web.core.dialogue import Dialogue, UnansweredError, without_commands
+from node.text.notices import Notice
+from node.web.core.dialogue import Dialogue, UnansweredError
 from node.web.core.links import POINTS_MAX, Entity, LinkGraph
 from node.web.core.rendering import static_files
 from protocol.body import encode_record
@@ -336,9 +337,9 @@ def test_links_join_spellings_and_stop_when_full() -> None:
 
 def test_answer_counts_only_for_the_words_that_were_shown() -> None:
     def ask(readers: str, *tokens: str) -> bool:
-        with (dialogue := Dialogue(tokens)).running():
-            print(readers)
-            return dialogue.agree("Sign?", default=False)
+        dialogue = Dialogue(tokens)
+        dialogue.notify(Notice(readers))
+        return dialogue.agree("Sign?", default=False)
 
     with pytest.raises(UnansweredError) as stop:
         ask("oct")
@@ -346,8 +347,3 @@ def test_answer_counts_only_for_the_words_that_were_shown() -> None:
     assert ask("oct", yes)
     with pytest.raises(UnansweredError):
         ask("oct, sss", yes)
-
-
-def test_advice_for_the_terminal_is_left_out() -> None:
-    assert without_commands("closed: 3 (hamkor review); with --why TEXT they do") == "closed: 3"
-    assert without_commands("keldi; hamkor idora (oct) -- ha") == "keldi; hamkor idora (oct) -- ha"

@@ -1,7 +1,7 @@
 """`hamkor status`: report whether this node is healthy. `node/requests/status/facts.py` has the facts."""
 
 from collections.abc import Iterator, Mapping
-from typing import Any, Final
+from typing import Any, Final, cast
 
 from keys.unlocked_key import opened
 from node.api.calls.status import StatusAnswer, StatusRequest
@@ -41,7 +41,7 @@ def status(session: Session, *, verbose: bool, check: bool = False) -> int:
     session.used_home = None  # a problem with the disk is reported below
     needs_attention = needs_somebody(answer)
     rows = [*(troubles(answer) if needs_attention or verbose else lines(answer, "trouble"))]
-    rows += [*notes({**answer, "unlocked": open_key}), *(details(answer) if verbose else ())]
+    rows += [*opened_rows(open_key), *lines(answer, "note"), *(details(answer) if verbose else ())]
     for line in wrapped(sentence(answer, start_command(session.home_path)) + (":" if needs_attention else ""), room()):
         say(line)
     width = max((len(label) + 2 for label, _text in rows), default=0)
@@ -54,7 +54,7 @@ def status(session: Session, *, verbose: bool, check: bool = False) -> int:
 def notes(answer: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
     """Yield the label and text of what is good to know: the key under "unlocked", and the node's notes."""
     yield from opened_rows(answer.get("unlocked") or {})
-    yield from lines(answer, "note")
+    yield from lines(cast("StatusAnswer", answer), "note")
 
 
 def details(answer: StatusAnswer) -> Iterator[tuple[str, str]]:

@@ -1,0 +1,93 @@
+"""The rules that keep `node/app` usable by the terminal, the page and programs alike."""
+
+import ast
+import re
+from collections.abc import Iterator
+from dataclasses import is_dataclass
+from importlib import import_module
+from pathlib import Path
+
+import pytest
+
+from node.cli.parsing.table import COMMANDS
+from tests.support.catalogues import called, parsed, texts
+from tests.support.paths import ROOT
+
+SHARED = ("node/app", "node/api", "node/client", "node/reports", "node/requests", "node/text", "node/web")
+LAUNCHER = ROOT / "node/web/command.py"  # `hamkor page` itself is a command
+TERMINAL = re.compile(r"\bisatty\b|\bsys\.(stdin|stdout|stderr|exit)\b|^(print|input|redirect_stdout|SystemExit)$")
+TYPED_ADVICE = re.compile(rf"\bhamkor (?:{'|'.join(COMMANDS)})\b|(?<!\S)--[a-z]")
+
+
+def sources(*folders: str) -> list[Path]:
+    return sorted(path for folder in folders for path in (ROOT / folder).rglob("*.py") if path != LAUNCHER)
+
+
+def place(path: Path, node: ast.AST) -> str:
+    return f"{path.relative_to(ROOT)}:{node.lineno}"
+
+
+def terminal_uses(tree: ast.AST) -> list[ast.AST]:
+    names = (node for node in ast.walk(tree) if isinstance(node, ast.Name | ast.Attribute))
+    return [node for node in names if TERMINAL.search(ast.unparse(node))]
+
+
+def test_shared_code_neither_prints_nor_looks_for_a_terminal() -> None:
+    assert len(terminal_uses(ast.parse("print(1); sys.stderr = file; file.isatty(); page.print"))) == 3
+    assert [place(path, node) for path in sources(*SHARED) for node in terminal_uses(parsed(path))] == []
+
+
+def exit_statuses(tree: ast.AST) -> Iterator[ast.AST]:
+    """Yield the functions that take a session and return nothing but small constant numbers."""
+    for function in ast.walk(tree):
+        if isinstance(function, ast.FunctionDef) and "session" in [argument.arg for argument in function.args.args]:
+            returned = [ast.unparse(node) for node in ast.walk(function) if isinstance(node, ast.Return)]
+            if returned and all(re.fullmatch(r"return \d+( if .* else \d+)?", line) for line in returned):
+                yield function
+
+
+def test_no_action_returns_an_exit_status() -> None:
+    assert len([*exit_statuses(ast.parse("def find(session):\n    return 0 if session else 1"))]) == 1
+    assert [place(path, node) for path in sources("node/app") for node in exit_statuses(parsed(path))] == []
+
+
+def test_results_of_actions_are_frozen() -> None:
+    results = [
+        getattr(import_module(".".join(path.relative_to(ROOT).with_suffix("").parts)), node.name)
+        for path in sources("node/app")
+        for node in parsed(path).body
+        if isinstance(node, ast.ClassDef) and node.name.endswith(("Result", "Outcome"))
+    ]
+    assert len(results) >= 5
+    assert [result for result in results if not (is_dataclass(result) and result.__dataclass_params__.frozen)] == []
+
+
+def advice_in_sentences(tree: ast.AST) -> Iterator[ast.AST]:
+    """Yield each notice or usage error whose own sentence, which the page shows, names a command or an option."""
+    for node in ast.walk(tree):
+        if called(node) in ("Notice", "UsageError") and node.args and called(node.args[0]) != "with_advice":
+            sentences = [text for part in ast.walk(node.args[0]) if isinstance(part, ast.expr) for text in texts(part)]
+            if any(map(TYPED_ADVICE.search, sentences)):
+                yield node
+
+
+def test_advice_on_what_to_type_is_separate_from_the_sentence() -> None:
+    sample = 'Notice(_("closed; see hamkor review")); UsageError("give --why"); Notice("closed", "--why opens it")'
+    assert len([*advice_in_sentences(ast.parse(sample))]) == 2
+    paths = sources("node/app", "node/text", "node/web")
+    assert [place(path, node) for path in paths for node in advice_in_sentences(parsed(path))] == []
+
+
+@pytest.mark.parametrize("folder", ["node/app", "node/cli", "node/client", "node/reports", "node/web"])
+def test_requests_are_sent_as_classes_and_not_by_name(folder: str) -> None:
+    """`node.ask("find", ...)` would return an answer whose keys mypy cannot check."""
+    by_name = [
+        place(path, node)
+        for path in sources(folder)
+        for node in ast.walk(parsed(path))
+        if called(node) in ("ask", "follow")
+        and isinstance(node.func, ast.Attribute)
+        and node.args
+        and texts(node.args[0])
+    ]
+    assert by_name == []
