@@ -10,14 +10,16 @@ from keys.signing import SigningKey
 from ledger.compartments.ring import Ring
 from node.api.arguments import LIMIT_MAX
 from node.api.calls.sealed import UnreadForRequest
+from node.api.masking import hide_or_collect
 from node.api.request import send
 from node.app.core.session import Session
-from node.app.reading.sealed import note_or_hide
+from node.app.reading.sealed import note_reading
 from node.client import Node
 from node.client.sealed_access import Mine, fetch
 from node.requests.sealed.index import Opened
 from node.requests.sealed.merge import joined
 from protocol.codec import Value
+from protocol.ids import EntryId
 
 
 def following(
@@ -43,13 +45,12 @@ class _StreamDecryptor:
         self._node = node
         self._signer = signer
         self._request = request
-        self._latest_batch: Mine | None = None
+        self._arrivals: dict[EntryId, int] = {}  # of every entry that was fetched
         self._index: Opened | None = None
 
     def find_matches(self, arrivals: Collection[int]) -> Iterator[Value]:
         """Decrypt the entries with these arrivals, and yield those that match the watched query, oldest first."""
-        if self._index is None:  # new steps need their records, so decrypt the older entries first
-            self._decrypt(self._fetch_unread_arrivals() - set(arrivals))
+        self._decrypt_older(arrivals)
         count_before = self._decrypt(arrivals)
         # The stand-in purpose makes the index search marked records too. They are logged or hidden below.
         search = {**self._request, "op": "find", "after": count_before - 1, "limit": LIMIT_MAX, "why": "own"}
@@ -61,6 +62,7 @@ class _StreamDecryptor:
         """Return the row of a sealed log entry decrypted, or unchanged if this key cannot decrypt it."""
         if arrival not in self._fetch_unread_arrivals():
             return row
+        self._decrypt_older([arrival])
         self._decrypt([arrival])
         views = self._answer({"op": "entries", "ids": [row["id"]]})
         log_page = joined({"op": "log"}, {"entries": [row]}, {"answer": views})
@@ -68,10 +70,13 @@ class _StreamDecryptor:
 
     def _disclose(self, rows: list[dict[str, Value]]) -> Iterator[Value]:
         """Yield the rows, after logging the reading of the marked ones or hiding them."""
-        if self._latest_batch is not None:
-            note_or_hide(
-                self._session, self._node, self._latest_batch, self._request, [row for row in rows if "marked" in row]
-            )
+        if records := hide_or_collect(self._request, [row for row in rows if "marked" in row]):
+            # A new step shows a record that may have come long ago, and the reading is sealed like that record.
+            arrivals = sorted(self._arrivals[record] for record in records & self._arrivals.keys())
+            is_all_fetched = len(arrivals) == len(records)
+            sealed = fetch(self._session.home, self._node, arrivals if is_all_fetched else None)
+            command, why = str(self._request["command"]), str(self._request["why"])
+            note_reading(self._session, self._node, Mine(sealed, Ring(self._signer)), records, command, why)
         yield from rows
 
     def _answer(self, question: Mapping[str, Value]) -> dict[str, Value]:
@@ -84,11 +89,16 @@ class _StreamDecryptor:
         """Return the arrivals of the entries that the node cannot read and this key may."""
         return set(send(self._node, UnreadForRequest(key=self._signer.public))["arrivals"])
 
+    def _decrypt_older(self, arrivals: Collection[int]) -> None:
+        """At the first call, decrypt all entries but these. A new step needs its record, which has its mark."""
+        if self._index is None:
+            self._decrypt(self._fetch_unread_arrivals() - set(arrivals))
+
     def _decrypt(self, arrivals: Collection[int]) -> int:
         """Fetch and decrypt the entries with these arrivals. Return how many entries come before them in the index."""
         sealed = fetch(self._session.home, self._node, sorted(arrivals))
         ring = Ring(self._signer)
-        self._latest_batch = Mine(sealed, ring)
+        self._arrivals |= {arrived.entry.id: arrived.arrival for arrived in sealed.entries}
         if self._index is None:
             self._index = sealed.decrypt(ring)
             return 0

@@ -159,6 +159,29 @@ def test_who_follows_a_node_that_cannot_read_sees_what_their_own_key_opens(offic
     assert seen <= records | comments
 
 
+@pytest.mark.parametrize("op", ["watch", "log"])
+def test_follower_who_is_shown_an_older_marked_record_signs_the_reading(office: Office, op: str) -> None:
+    word = f"Eskibelgi{op}"
+    record = write(office, f"{word} eski", "--to", "unit-0", "--yes", "handling.tlp=AMBER")
+
+    def follow() -> None:
+        with reading_at(office, 1, 2) as node:
+            rows = node.follow(op, why="Kuzatuv uchun", command=op, **({"words": word} if op == "watch" else {}))
+            next(row for row in rows if word in str(row))
+
+    def is_shown() -> bool:  # a new step brings the record into the stream
+        office.write(0, "comment", record, f"{word} izoh", by=0)
+        return not watching.is_alive()
+
+    def purposes() -> set[str]:
+        return {row["why"] for row in json.loads(office.run(0, "consultations", record, "--json")[1])["rows"]}
+
+    watching = Thread(target=follow, daemon=True)
+    watching.start()
+    until(is_shown, 60, "the follower is shown the record")
+    until(lambda: "Kuzatuv uchun" in purposes(), 20, "the reading is logged")
+
+
 def test_fields_with_several_values_are_told_to_whose_key_opens_them(office: Office) -> None:
     told = write(office, "Ziddiyatlik", "--to", "unit-0", "--yes")
     with office.apart():
