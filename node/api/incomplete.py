@@ -1,66 +1,62 @@
-"""Flags answers from a lagging search index, so that nobody takes "none known here" as final.
+"""Mark answers that may be incomplete, so that nobody takes "nothing found" as final.
 
-The node says beside such an answer how many entries are missing, and why. The command line shows the answer, says so on
-standard error, and ends with a status of its own, which is neither "found" nor "nothing known".
+If the search index lags, the node sends a note with each answer that says how many entries were not searched, and why.
+The command line shows the answer, warns on standard error, and exits with `STATUS`, which means neither "found" nor
+"not found".
 
-The same note goes with an answer while entries are still on their way over a slow link. Then only `find` ends with that
-status.
+The node also sends a note while entries are still on their way over a slow link. In that case only `find` exits with
+`STATUS`. The wording of both warnings is in `node/text/coverage.py`.
 """
 
-from collections.abc import Mapping
 from dataclasses import dataclass, replace
-from typing import ClassVar, Final
+from typing import TYPE_CHECKING, ClassVar, Final, cast
 
 from keys.errors import IndexBehindError
 from node.api.table import row_of
-from node.text.i18n import _, spoken
-from node.text.notices import Notice
 from protocol.codec import Value
+
+if TYPE_CHECKING:
+    from node.api.calls.rows import IncomingEntries
+    from node.api.calls.search import IndexLag
+
+STATUS: Final = IndexBehindError.exit_code
 
 
 @dataclass(frozen=True, slots=True)
 class Partial:
-    """An answer for which `missing` entries were not searched. why: what keeps the index from them, if known.
-
-    coming: what peers hold and this node has not got yet (`Driver.coming`).
-    """
+    """An answer that may be incomplete, with the reasons."""
 
     value: Value
-    missing: int
-    why: str = ""
-    coming: Value = None
+    missing: int  # how many entries were not searched
+    why: str = ""  # why the index lacks them, if that is known
+    coming: Value = None  # what peers have and this node has not received yet (`Driver.coming`)
 
     def notes(self) -> dict[str, Value]:
-        """All that is sent with the answer. Older programs read "behind" alone."""
+        """Return the notes to send with the answer. Older programs read only "behind"."""
         notes = {"behind": self.beside() if self.missing else None, "coming": self.coming}
         return {name: note for name, note in notes.items() if note is not None}
 
     def beside(self) -> dict[str, Value]:
-        """The note that is sent with the answer."""
+        """Return the note about the lagging index."""
         return {"missing": self.missing, "why": self.why}
 
 
 def with_missing(op: object, answer: Value, missing: int, why: str) -> "Value | Partial":
-    """The answer to `op`, which says how many entries were not searched, where there is a place for it."""
-    asked = row_of(op)
-    if asked.counts and isinstance(answer, dict):
+    """Add to the answer to `op` how many entries were not searched, if that kind of answer reports it."""
+    spec = row_of(op)
+    if spec.counts and isinstance(answer, dict):
         answer = {**answer, "not_searched": missing}
-    return Partial(answer, missing, why) if missing and asked.answers else answer
+    return Partial(answer, missing, why) if missing and spec.answers else answer
 
 
 def with_coming(op: object, answer: "Value | Partial", coming: dict[str, Value]) -> "Value | Partial":
-    """The answer to `op`, with the note that entries are still to come if they could change it."""
-    asked = row_of(op)
-    if not (asked.index and asked.answers and asked.subject and not asked.action):
+    """Add to the answer to `op` that more entries are on their way, if they could change it."""
+    spec = row_of(op)
+    if not (spec.index and spec.answers and spec.subject and not spec.action):
         return answer
     partial = answer if isinstance(answer, Partial) else Partial(answer, 0)
-    value = {**partial.value, "coming": coming} if asked.counts and isinstance(partial.value, dict) else partial.value
+    value = {**partial.value, "coming": coming} if spec.counts and isinstance(partial.value, dict) else partial.value
     return replace(partial, value=value, coming=coming)
-
-
-def told_behind(beside: Mapping[str, Value]) -> str:
-    """Return the sentence that says how many entries the index lacks, and why."""
-    return _lag_notice(beside).with_advice()
 
 
 class Coverage:
@@ -69,49 +65,26 @@ class Coverage:
     observers: ClassVar[list["Coverage"]] = []  # these also learn of every gap; only `node.compat` adds one
 
     def __init__(self) -> None:
-        self._behind: Mapping[str, Value] | None = None
-        self._coming: Mapping[str, Value] | None = None
+        self.behind: IndexLag | None = None
+        self.coming: IncomingEntries | None = None
 
     def add(self, behind: Value, coming: Value = None) -> None:
         """Record the notes that came with an answer: what the index lacks, and what peers have yet to send."""
         for coverage in (self, *self.observers):
             if isinstance(behind, dict):
-                coverage._behind = behind  # noqa: SLF001
+                coverage.behind = cast("IndexLag", behind)
             if isinstance(coming, dict):
-                coverage._coming = coming  # noqa: SLF001
+                coverage.coming = cast("IncomingEntries", coming)
 
     def clear(self) -> None:
-        self._behind = self._coming = None
+        self.behind = self.coming = None
 
     @property
     def is_lagging(self) -> bool:
         """Whether an answer came from an index that lacks entries."""
-        return self._behind is not None
+        return self.behind is not None
 
     @property
     def is_partial(self) -> bool:
         """Whether any answer may be incomplete, also because entries are still on their way."""
-        return self.is_lagging or self._coming is not None
-
-    def warning(self) -> Notice | None:
-        """Return the warning that not everything was searched, or None if everything was."""
-        if self._coming is None:
-            return None if self._behind is None else _lag_notice(self._behind)
-        from node.text.transfers import coming_text  # imported late: every command loads this file
-
-        fetching = _("not all searched: {why}").format(why=coming_text(self._coming))
-        return _with_cause(fetching, self._behind or {})
-
-
-def _lag_notice(behind: Mapping[str, Value]) -> Notice:
-    text = _("not all searched: the search index lacks {count} of the entries held here")
-    return _with_cause(text.format(count=behind.get("missing")), behind)
-
-
-def _with_cause(text: str, behind: Mapping[str, Value]) -> Notice:
-    """Add to a warning why the index lags, if the node has said."""
-    cause = spoken(str(behind.get("why") or ""))
-    return Notice(f"{text}; {cause}" if cause else text)
-
-
-STATUS: Final = IndexBehindError.exit_code
+        return self.is_lagging or self.coming is not None

@@ -29,7 +29,6 @@ from protocol.limits import (
 
 if TYPE_CHECKING:  # a client only signs, so it should not load the code that admits entries
     from ledger.entries.ingest import Outcome
-    from ledger.entries.ledger import CommitResult, Ledger
     from node.api.calls.imports import ImportAnswer
 
 _HEADER_BYTES = 400  # a generous estimate of an entry's size without its body and refs
@@ -186,13 +185,6 @@ def submit_answer(outcome: "Outcome") -> SubmitAnswer:
     if outcome.set_aside or outcome.forks or outcome.diverged:
         raise AdmissionError("moved", "the log has moved on since the entry was prepared; prepare it again")
     return {"admitted": sum(stretch.count for stretch in outcome.new), "duplicates": outcome.duplicates}
-
-
-def commit_bundle(ledger: "Ledger", path: str) -> "CommitResult":
-    """Admit the bundle in a file wholly or not at all; the caller applies the result. See `Import.commit`."""
-    from node.home.bundle_import import Import  # imported late: most clients read no bundles
-
-    return Import(path).commit(ledger)
 
 
 def import_answer(outcome: "Outcome") -> "ImportAnswer":

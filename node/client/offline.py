@@ -155,7 +155,8 @@ class Direct:
         return {"answering": 0, "silent": [], "resting": [], "not_heard": self.desk.absent()}
 
     def on_import(self, request: ImportRequest) -> ImportAnswer:
-        from node.api.submit import commit_bundle, import_answer
+        from node.api.submit import import_answer
+        from node.home.bundle_import import commit_bundle
 
         commit = commit_bundle(self.ledger, request.path)
         self._apply(commit)

@@ -15,15 +15,14 @@ from keys.errors import BusyError, KeyFileError, MarkError
 from keys.mark import Mark, mark_path
 from keys.signing import PublicKey, SigningKey
 from keys.translatable import told
-from node.api.calls.writing import PrepareRequest
+from node.api.calls.writing import ClockDoubt, PrepareRequest
 from node.api.errors import not_understood
-from node.api.request import as_value, send
+from node.api.request import send
 from node.api.submit import BATCH_MAX, batch_size, naming, pending_runs, refuse_other_network, remember, salted
 from node.client.connection import Node
 from node.system.clock import wall_ms
 from node.text.clock_warnings import hold
 from protocol.acts import word_for
-from protocol.codec import Value
 from protocol.entry import EntryId, NetworkId, Place
 from protocol.frame import Draft, Run, dated, sign_run
 
@@ -156,7 +155,7 @@ class _NextPosition:
     acts: tuple[EntryId, ...]
     whole: bool  # the node has caught up with another node, or there is no other
     now_ms: int  # by this machine's clock
-    doubt: Value  # a reason to distrust that clock, or None: see `node.text.clock_warnings.hold`
+    doubt: ClockDoubt | None  # a reason to distrust that clock, or None: see `node.text.clock_warnings.hold`
     awaited: str = ""  # why the node is still getting a lost store back, if it is
 
 
@@ -175,7 +174,7 @@ def _fetch_next_position(node: Node, key: PublicKey, kind: str, capabilities: Se
         }:
             place = Place(key, seq, EntryId(prev) if prev is not None else None)
             act_ids = tuple(EntryId(act) for act in acts if isinstance(act, bytes))
-            clock_doubt = as_value(prepared.get("clock"))
+            clock_doubt = prepared.get("clock")
             awaited = prepared.get("awaited") or ""
             return _NextPosition(
                 place, NetworkId(network_id), time_ms, act_ids, is_caught_up, now_ms, clock_doubt, awaited

@@ -1,6 +1,7 @@
 """The released functions that kept, for the whole process, the warning that an answer was incomplete."""
 
 from node.api.incomplete import Coverage
+from node.text.coverage import coverage_warning
 from protocol.codec import Value
 
 Coverage.observers[:] = [Coverage()]
@@ -16,6 +17,6 @@ def is_partial() -> bool:
 
 def heard() -> str:
     """Return the warning about all answers since the last call, or "" if they were complete."""
-    warning = Coverage.observers[0].warning()
+    warning = coverage_warning(Coverage.observers[0])
     Coverage.observers[0].clear()
     return warning.with_advice() if warning else ""

@@ -144,6 +144,11 @@ class Import:
             raise MadeWayError("somebody waited; the import begins anew")
 
 
+def commit_bundle(ledger: Ledger, path: str) -> CommitResult:
+    """Admit the bundle in a file wholly or not at all; the caller applies the result. See `Import.commit`."""
+    return Import(path).commit(ledger)
+
+
 def _adds_something(outcome: Outcome) -> bool:
     return bool(outcome.new or outcome.late or outcome.forks or outcome.beside)
 

@@ -4,7 +4,7 @@ from typing import TypedDict
 
 from node.api.calls.rows import FieldValue, SilentNode
 from node.api.calls.search import SearchMatch
-from node.api.calls.seizures import StatsRow, UncountedItems
+from node.api.calls.seizures import StatsRow, UncountedDrugs
 
 
 class ReportTotals(StatsRow):
@@ -76,14 +76,12 @@ ReportRfi = TypedDict(
 )
 
 
-class DoubleCounts(TypedDict):
+class DoubleCounts(UncountedDrugs):
     """How far seizures that were reported twice affect the figures."""
 
     same: int  # second reports, which are not counted
     possibly: int  # pairs of reports that may be of one seizure, and are both counted
     compared: int  # how many reports were compared, if that was not all; else 0
-    uncounted: list[UncountedItems]
-    uncompared: int
 
 
 class ReportContent(TypedDict):

@@ -5,13 +5,14 @@ result lists the nodes that are not heard from, since they may know more.
 """
 
 import re
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from datetime import datetime
 from decimal import Decimal, InvalidOperation
 from html import escape
-from typing import Any, Final
+from typing import Final
 
 from node.api.calls.rows import FieldValue, SilentNode
+from node.api.calls.seizures import StatsRow
 from node.reports.content import (
     AgencyTotals,
     DoubleCounts,
@@ -149,7 +150,8 @@ def _nothing_known(unheard: Sequence[str], _: Translate) -> str:
 def map_figure(report: ReportContent, _: Translate) -> str:
     """Return the map of regions with its caption."""
     totals = report.get("regions") or {}
-    regions = {code: map_region(code, totals.get(code) or {}, _) for code in MAP_REGIONS}
+    names = {code: row.get("name", "") for code, row in totals.items()}
+    regions = {code: map_region(code, totals.get(code), names.get(code, ""), _) for code in MAP_REGIONS}
     svg = region_map(regions, lambda mass: mass_text(mass, _), _)
     note = _("Schematic map: borders are drawn roughly. Darker is more mass; the figure in a box counts seizures.")
     lines = [note]
@@ -159,9 +161,10 @@ def map_figure(report: ReportContent, _: Translate) -> str:
     return f"<figure>{svg}<figcaption>{escaped(' '.join(lines))}</figcaption></figure>"
 
 
-def map_region(code: str, row: Mapping[str, Any], _: Translate) -> Region:
-    """Return a region for the map, given its row of statistics with its "name" added."""
-    name, count, mass = cleaned(row.get("name") or code), int(row.get("count") or 0), _grams(row.get("mass_g"))
+def map_region(code: str, row: StatsRow | None, name: str, _: Translate) -> Region:
+    """Return a region for the map. `row` is None if nothing was seized there; `code` stands in for an empty `name`."""
+    name = cleaned(name or code)
+    count, mass = (_count(row), _grams(row.get("mass_g"))) if row else (0, Decimal(0))
     message = _("{count} seizures").format(count=count)
     return Region(name, count, mass, f"{name}: {message}, {mass_text(mass, _)} ({_exact_mass_text(mass, _)})")
 
@@ -420,7 +423,7 @@ def _translate_code(code: object, _: Translate) -> str:
     return _(str(code)) if code else ""
 
 
-def _count(row: ReportTotals | None) -> int:
+def _count(row: StatsRow | None) -> int:
     return int(row.get("count") or 0) if row else 0
 
 

@@ -1,15 +1,20 @@
 """Sentences about who can read sealed entries, and who is waiting for keys."""
 
 import shlex
-from collections.abc import Iterator, Mapping
-from typing import Any, Final
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Final
 
 from node.text.i18n import _
+
+if TYPE_CHECKING:
+    from node.api.calls.rows import Author, KeysAwaited, SealedAccess
+    from node.api.calls.sealed import CrossedListChange, ListChange
+    from node.api.calls.status import SoleReader
 
 _IDS_SHOWN: Final = 6
 
 
-def reader_lines(view: Mapping[str, Any]) -> Iterator[str]:
+def reader_lines(view: "SealedAccess") -> Iterator[str]:
     """Yield two lists: the present readers of a sealed record, and former readers, who keep what they had."""
     yield _("read it, and what is written next:")
     for row in view["readers"]:
@@ -18,12 +23,13 @@ def reader_lines(view: Mapping[str, Any]) -> Iterator[str]:
         yield f"  {row['reader']}: {', '.join(row['people']) or '-'}" + (f" ({'; '.join(ways)})" if ways else "")
     if view.get("former"):
         yield _("have left, and keep what they had:")
-        for row in view["former"]:
-            reason = _("key {key} has ended").format(key=row["key"][:8]) if row["ended"] else _("no longer a reader")
-            yield f"  {_name_person(row)}: {reason}"
+        for person in view["former"]:
+            ended = _("key {key} has ended").format(key=person["key"][:8])
+            reason = ended if person["ended"] else _("no longer a reader")
+            yield f"  {_name_person(person)}: {reason}"
 
 
-def awaited_text(awaited: Mapping[str, Any]) -> str:
+def awaited_text(awaited: "KeysAwaited") -> str:
     """Say that the keys of some sealed entries have not reached their reader yet, and what will bring them."""
     if awaited["helpers"]:
         text = _("sealed entries for you: {count}; their key comes when {names} runs and is linked")
@@ -34,14 +40,14 @@ def awaited_text(awaited: Mapping[str, Any]) -> str:
     return text.format(count=awaited["count"], names=" / ".join((awaited["helpers"] or awaited["people"])[:3]))
 
 
-def sole_reader_text(row: Mapping[str, Any]) -> str:
+def sole_reader_text(row: "SoleReader") -> str:
     """Warn that some sealed entries would be lost with one person's key."""
     ids = ", ".join(entry_id[:7] for entry_id in row["ids"][:_IDS_SHOWN]) + (", …" if row["count"] > _IDS_SHOWN else "")
     text = _("sealed entries that only {name} can still open: {count} ({ids}). To hand one on: hamkor tell ID --to WHO")
     return text.format(name=row["name"], count=row["count"], ids=ids)
 
 
-def crossing_text(row: Mapping[str, Any]) -> str:
+def crossing_text(row: "CrossedListChange") -> str:
     """Say that one person added a reader to a list while another removed them, and how to settle it."""
     text = _(
         "{list}: {adder} added {reader} while {remover} removed them. The removal holds. To settle it, give"
@@ -56,7 +62,7 @@ def crossing_text(row: Mapping[str, Any]) -> str:
     )
 
 
-def list_change_text(row: Mapping[str, Any]) -> str:
+def list_change_text(row: "ListChange") -> str:
     """Say that somebody put this officer on a list of readers, or took them off it."""
     if row["added"]:
         text = _("{name} put you on the list {list}: you read all that was written for it")
@@ -65,6 +71,6 @@ def list_change_text(row: Mapping[str, Any]) -> str:
     return text.format(name=_name_person(row["author"]), list=row["list"])
 
 
-def _name_person(author: Mapping[str, Any]) -> str:
+def _name_person(author: "Author") -> str:
     """Return an author's agency and name, or the beginning of the key if it is not certified."""
-    return f"{author['agency']} {author['name']}" if author["name"] else str(author["key"][:12])
+    return f"{author['agency']} {author['name']}" if author["name"] else author["key"][:12]

@@ -1,11 +1,16 @@
 """Describe a change in words: "heroin 24.350 → 24.410 kg", "suspects: + Karimov Olim"."""
 
 from collections.abc import Iterator, Mapping
-from typing import Any, Final
+from typing import TYPE_CHECKING, Final
 
 from node.text.i18n import _
 from node.text.labels import amount_shown, code_label, item_told, label, set_text, step_sentence, value_text
 from protocol.codec import Value
+
+if TYPE_CHECKING:
+    from node.api.calls.news import NewsStep
+    from node.api.calls.rows import EntryView, Fields, RecordRow
+    from node.api.calls.teamwork import CustodyStep
 
 _DERIVED: Final = frozenset({"mass_g", "mass_from"})  # these fields are computed from the amount
 
@@ -80,24 +85,24 @@ def dropped(before: Mapping[str, Value], after: Mapping[str, Value]) -> dict[str
     return losses
 
 
-def step_told(step: Mapping[str, Any], record: Mapping[str, Any]) -> str:
+def step_told(step: "EntryView", record: "RecordRow") -> str:
     """Return the whole text of a step.
 
     Another agency's correction or retraction is marked as proposed (SPEC.md 10.1).
     """
-    agencies = {(entry.get("author") or {}).get("agency") for entry in (step, record)}
+    agencies = {entry["author"]["agency"] for entry in (step, record)}
     if step["type"] in ("amend", "retract") and len(agencies) > 1:
         return f"[{_('proposed')}] {set_text(step['fields']) or step_sentence(step['type'], step['fields'])}"
     return step_sentence(step["type"], step["fields"])
 
 
-def take_differences(step: Mapping[str, Any]) -> list[str]:
+def take_differences(step: "EntryView | NewsStep") -> list[str]:
     """Return `difference_lines` for a step that takes an exhibit and has the giving step's fields under "given"."""
     give_fields = step.get("given") if step["type"] == "take" else None
-    return difference_lines(give_fields, step["fields"]) if give_fields else []
+    return difference_lines(give_fields, step["fields"]) if isinstance(give_fields, dict) and give_fields else []
 
 
-def difference_lines(given: Mapping[str, Value], taken: Mapping[str, Value]) -> list[str]:
+def difference_lines(given: "Fields | CustodyStep", taken: "Fields | CustodyStep") -> list[str]:
     """Say how an exhibit's seal and mass differed between the step that gave it and the step that took it."""
     from ledger.records.workflow import differences  # imported late: `find` has to start fast
 

@@ -1,7 +1,7 @@
 """Warnings and refusals for a clock that contradicts the ledger (`ledger/entries/clock_check.py`)."""
 
-from collections.abc import Iterator, Mapping
-from typing import Any, Final
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Final
 
 from keys import translatable
 from keys.errors import ClockError
@@ -10,6 +10,10 @@ from node.text.formatting import span, when
 from node.text.i18n import _, noted, spoken
 from node.text.notices import Notice
 from protocol.limits import CLOCK_FIRST_MS, CLOCK_OFF_MS, CLOCK_WRONG_MS
+
+if TYPE_CHECKING:
+    from node.api.calls.status import ClockStatus, StatusAnswer, WrongClockNode
+    from node.api.calls.writing import ClockDoubt
 
 _CONTRADICTIONS: Final = {
     "charter": noted("this machine's clock says {now}, but this network was founded on {known}"),
@@ -20,22 +24,22 @@ _CONTRADICTIONS: Final = {
 }
 
 
-def told(doubt: Mapping[str, Any], now_ms: int) -> str:
+def told(doubt: "ClockDoubt", now_ms: int) -> str:
     """Say why the clock seems wrong, with both times."""
     return spoken(_describe_doubt(doubt, now_ms))
 
 
-def _describe_doubt(doubt: Mapping[str, Any], now_ms: int) -> str:
+def _describe_doubt(doubt: "ClockDoubt", now_ms: int) -> str:
     """Return the reason to distrust the clock as a message that is not translated yet."""
     template = _CONTRADICTIONS.get(doubt["why"], _CONTRADICTIONS["quiet"])
     return translatable.told(template, now=when(now_ms), known=when(doubt["known_ms"]))
 
 
-def hold(doubt: object, now_ms: int, *, insisted: bool) -> None:
+def hold(doubt: "ClockDoubt | None", now_ms: int, *, insisted: bool) -> None:
     """Check the clock before a person signs, and warn the audience if it is merely suspicious.
 
-    `doubt` is the node's `ClockDoubt`, or None if it has none or runs an older version. `insisted` means that the
-    person vouches for the clock.
+    `doubt` is None if the node has none or runs an older version. `insisted` means that the person vouches for
+    the clock.
 
     Raises:
         ClockError: the clock cannot be right.
@@ -68,12 +72,12 @@ def _refusal(reason: str) -> ClockError:
     return ClockError("{why}; nothing was signed", why=reason, hint=hint)
 
 
-def is_off(clock: Mapping[str, Any]) -> bool:
+def is_off(clock: "ClockStatus") -> bool:
     """Return whether the ledger or the linked nodes contradict this machine's clock."""
     return bool(clock["waits"] or clock["alone"] or clock.get("outvoted"))
 
 
-def clock_rows(answer: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
+def clock_rows(answer: "StatusAnswer") -> Iterator[tuple[str, str]]:
     """Yield the label and text of each line of `status` about a wrong clock. Older nodes report none."""
     clock = answer.get("clock")
     if not clock:
@@ -94,7 +98,7 @@ def clock_rows(answer: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
             yield _("CLOCK"), text
 
 
-def _describe_node_clock(node: Mapping[str, Any], *, is_own_clock_wrong: bool) -> str:
+def _describe_node_clock(node: "WrongClockNode", *, is_own_clock_wrong: bool) -> str:
     """Say what is wrong with a node's clock or with the dates in its log; "" if our own wrong clock explains it."""
     ahead_ms, log_lead = node["ahead_ms"], span(node["log_ahead_ms"])
     if ahead_ms is not None and abs(ahead_ms) > CLOCK_OFF_MS:

@@ -1,17 +1,19 @@
 """Sentences about the drugs that figures lack because only one report of a joint seizure counts (SPEC.md 10.2)."""
 
-from collections.abc import Mapping
-from typing import Any, Final
+from typing import TYPE_CHECKING, Final
 
 from node.text.audience import notice_text
 from node.text.i18n import _
 from node.text.labels import item_text
 from node.text.notices import Notice
 
+if TYPE_CHECKING:
+    from node.api.calls.seizures import StatsAnswer, UncountedDrugs
+
 _LISTED_MAX: Final = 5
 
 
-def uncounted_notices(stats: Mapping[str, Any]) -> list[Notice]:
+def uncounted_notices(stats: "StatsAnswer | UncountedDrugs") -> list[Notice]:
     """Name the drugs that are not counted, report by report, with the command that gets them counted."""
     text = _("NOT COUNTED: {drugs}. Report {report} names it, but this joint seizure is counted by report {counted}.")
     advice = _("An officer of {agency} can add it: hamkor fix {counted}")
@@ -23,12 +25,12 @@ def uncounted_notices(stats: Mapping[str, Any]) -> list[Notice]:
     return [*notices, *map(Notice, _count_unlisted(len(rows)) + _describe_uncompared(stats))]
 
 
-def uncounted_lines(stats: Mapping[str, Any]) -> list[str]:
+def uncounted_lines(stats: "StatsAnswer | UncountedDrugs") -> list[str]:
     """Return `uncounted_notices` as lines of text."""
     return [notice_text(notice) for notice in uncounted_notices(stats)]
 
 
-def uncounted_notes(stats: Mapping[str, Any]) -> list[str]:
+def uncounted_notes(stats: "StatsAnswer | UncountedDrugs") -> list[str]:
     """Name the drugs that are not counted, for a printed report, which has no ids."""
     text = _(
         "Not counted, because only the second report of a joint seizure names it: {drugs}. "
@@ -39,7 +41,7 @@ def uncounted_notes(stats: Mapping[str, Any]) -> list[str]:
     return ([text.format(drugs=listing)] if drugs else []) + _describe_uncompared(stats)
 
 
-def _describe_uncompared(stats: Mapping[str, Any]) -> list[str]:
+def _describe_uncompared(stats: "StatsAnswer | UncountedDrugs") -> list[str]:
     text = _("Sealed second reports: {count}. Their drugs count only if the unsealed report names them, too.")
     return [text.format(count=stats["uncompared"])] if stats.get("uncompared") else []
 

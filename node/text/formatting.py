@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Final
 
 from keys.translatable import joined
 from node.text.audience import audience
@@ -10,10 +10,14 @@ from node.text.i18n import _, spoken
 from protocol.zone import written
 
 if TYPE_CHECKING:
+    from node.api.calls.any_row import AnyAuthoredRow
+    from node.api.calls.operating import QuietLink
+    from node.api.calls.rows import EntryView, Maskable, SilentNode
+    from node.api.calls.teamwork import RfiUnit
     from protocol.codec import Value  # help uses this module, so it must load nothing slow
 
 
-def when(time_ms: "Value") -> str:
+def when(time_ms: object) -> str:
     """Format a time in Uzbekistan's zone, to the minute. Anything but a number is "never"."""
     if not isinstance(time_ms, int):
         return _("never")
@@ -21,7 +25,7 @@ def when(time_ms: "Value") -> str:
     return written(time_ms)
 
 
-def last_heard(item: Mapping[str, Any]) -> str:
+def last_heard(item: "SilentNode | QuietLink") -> str:
     """Say when a node was last heard from."""
     if item["heard_ms"] is None:
         return _("{name}: not heard yet").format(name=item["name"])
@@ -69,7 +73,7 @@ def span(time_ms: int) -> str:
     return message.format(hours=hours, minutes=minutes)
 
 
-def time_left(unit: Mapping[str, Any], now_ms: int) -> str:
+def time_left(unit: "RfiUnit", now_ms: int) -> str:
     """Say how long a unit still has to answer a question, or how late it is; "" once it has answered."""
     if unit["state"] in ("replied", "refused"):
         return ""
@@ -83,7 +87,7 @@ def time_left(unit: Mapping[str, Any], now_ms: int) -> str:
     )
 
 
-def who_of(item: Mapping[str, Any]) -> str:
+def who_of(item: "AnyAuthoredRow") -> str:
     """Return the author of a row as "agency/unit name"."""
     author = item.get("author")
     if not isinstance(author, Mapping):
@@ -95,7 +99,7 @@ def who_of(item: Mapping[str, Any]) -> str:
     return _one_line(f"{place} {author.get('name') or ''}").rstrip()
 
 
-def place_of(item: Mapping[str, Any]) -> str:
+def place_of(item: "AnyAuthoredRow") -> str:
     """Return the author of a row as "agency/unit". If the author has no unit, the name or key stands in for it."""
     author = item.get("author")
     if not isinstance(author, Mapping):
@@ -105,24 +109,17 @@ def place_of(item: Mapping[str, Any]) -> str:
     )
 
 
-def entry_note(entry: Mapping[str, Any]) -> str:
+def entry_note(entry: "EntryView") -> str:
     """Return the translated sentence that describes an entry without fields; "" for other entries."""
     return spoken(joined(entry.get("told")) or str(entry.get("note") or ""))
 
 
-def masked_text(row: Mapping[str, Any]) -> str:
+def masked_text(row: "Maskable") -> str:
     """Return the placeholder for a marked record's hidden content; "" if the row is not masked."""
     if not row.get("masked"):
         return ""
     text = _("marked {mark}: --why shows it") if audience().can_type_commands else _("marked {mark}")
     return text.format(mark=row.get("marked"))
-
-
-def gist(hit: Mapping[str, Any]) -> str:
-    """Return `summary_text`."""
-    from node.text.labels import summary_text  # imported late: help needs none of it
-
-    return summary_text(hit)
 
 
 def bytes_as_hex(value: object) -> str:

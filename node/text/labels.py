@@ -8,15 +8,18 @@ import re
 from collections.abc import Mapping
 from datetime import datetime
 from functools import lru_cache
-from typing import Any, Final
+from typing import TYPE_CHECKING, Final
 
 from ledger.search.language.gazetteer import region_codes, region_name, substance_codes, substance_name
 from node.text.audience import shows_codes
-from node.text.field_lines import lines_of
+from node.text.field_lines import fields_of, lines_of
 from node.text.i18n import _, language, noted
 from protocol.codec import Value
 from protocol.schema import resolve, type_names, type_schema
 from protocol.zone import ZONE
+
+if TYPE_CHECKING:
+    from node.api.calls.any_row import AnyRecordRow, AnyTypedRow
 
 LABELS: Final[Mapping[str, str]] = {
     "answer": noted("answer"), "reason": noted("reason"), "remark": noted("remark"), "text": noted("text"),
@@ -165,7 +168,7 @@ def step_label(name: str) -> str:
     return _(_STEPS.get(name, name))
 
 
-def entry_type_text(row: Mapping[str, Any]) -> str:
+def entry_type_text(row: "AnyTypedRow") -> str:
     """Return the type of a record or step, or the kind of any other entry, in the reader's words."""
     name = str(row.get("type") or row.get("kind"))
     if shows_codes():
@@ -335,13 +338,13 @@ def in_words(summary: str) -> str:
     )
 
 
-def summary_text(hit: Mapping[str, Any]) -> str:
+def summary_text(hit: "AnyRecordRow") -> str:
     """Return a row's summary in the reader's words. Plates come first, so that a narrow line does not cut them off.
 
     It starts from the node's summary, because the rows of news and boards do not have the record's fields.
     """
     type_name = str(hit.get("type"))
-    vehicles = (hit.get("fields") or {}).get("vehicles")
+    vehicles = fields_of(hit).get("vehicles")
     plates = [plate for plate in vehicles if isinstance(plate, str)] if isinstance(vehicles, list) else []
     summary = in_words(str(hit.get("summary") or "")).removeprefix(f"{type_name}, ")
     kinds = () if shows_codes() else _kind_codes(type_name)

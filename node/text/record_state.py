@@ -4,30 +4,35 @@
 """
 
 from collections.abc import Mapping
-from typing import Any
+from typing import TYPE_CHECKING
 
 from ledger.records.field_values import message_of, time_ms
 from node.text.audience import notice_text
+from node.text.field_lines import fields_of
 from node.text.formatting import when
 from node.text.i18n import _, spoken
 from node.text.notices import Notice
 from protocol.schema import happened
 from protocol.zone import written
 
-_Row = Mapping[str, Any]
+if TYPE_CHECKING:
+    from node.api.calls.any_row import AnyRecordRow
+    from node.api.calls.records import HistoryAnswer, ShowAnswer
+    from node.api.calls.rows import Authored, EntryView, FieldValue, RecordRow, RelatedAlert, Validity
+    from node.api.calls.search import SearchMatch
 
 
-def has_ended(row: _Row) -> bool:
+def has_ended(row: "Validity") -> bool:
     """Return whether a record was retracted, cancelled or replaced, or has expired."""
     return bool(row.get("retracted") or row.get("ended_ms") or _binding_successor(row))
 
 
-def is_alert_in_force(match: _Row) -> bool:
+def is_alert_in_force(match: "SearchMatch") -> bool:
     """Return whether a search match is an alert on which somebody still has to act."""
     return match["type"] == "alert" and not has_ended(match) and match["fields"].get("kind") != "cancel"
 
 
-def state_word(row: _Row) -> str:
+def state_word(row: "Validity") -> str:
     """Return CANCELLED, REPLACED, RETRACTED or EXPIRED, translated; "" while the record is in force."""
     successor = _binding_successor(row)
     if successor is not None:
@@ -37,7 +42,7 @@ def state_word(row: _Row) -> str:
     return _("EXPIRED") if row.get("ended_ms") else ""
 
 
-def state_sentences(row: _Row, now_ms: int) -> list[str]:
+def state_sentences(row: "RecordRow | HistoryAnswer", now_ms: int) -> list[str]:
     """Say when, by whom and why a record has ended.
 
     If it has not, report other agencies' cancellations and updates, which do not end it.
@@ -61,14 +66,14 @@ def state_sentences(row: _Row, now_ms: int) -> list[str]:
     return sentences
 
 
-def clock_notices(entry: _Row) -> list[Notice]:
+def clock_notices(entry: "EntryView") -> list[Notice]:
     """Say if an entry's header has another date than the entry, because its writer's clock was once ahead."""
     header_ms = entry.get("header_ms")
     text = _("its log is dated {time} there: the writer's clock had been ahead before")
     return [Notice(text.format(time=when(header_ms)))] if header_ms else []
 
 
-def exposure_notices(entry: _Row) -> list[Notice]:
+def exposure_notices(entry: "EntryView | ShowAnswer") -> list[Notice]:
     """Warn if a record is marked for few readers and yet not sealed, or if its agency has hidden its text."""
     notices = []
     is_for_few = {"RED", "AMBER+STRICT"} & set(str(entry.get("marked")).split())
@@ -79,7 +84,7 @@ def exposure_notices(entry: _Row) -> list[Notice]:
     return notices
 
 
-def review_notices(entry: _Row) -> list[Notice]:
+def review_notices(entry: "EntryView | ShowAnswer") -> list[Notice]:
     """Warn if a record's review is due (SPEC.md 10.3)."""
     if not entry.get("due"):
         return []
@@ -91,7 +96,7 @@ def review_notices(entry: _Row) -> list[Notice]:
     return [Notice(text.format(day=when(entry.get("review_ms"))[:10]), command=command, is_alarm=True)]
 
 
-def fault_notices(entry: _Row) -> list[Notice]:
+def fault_notices(entry: "ShowAnswer") -> list[Notice]:
     """Say if some steps on a record have no effect, or if the record of a step has not arrived."""
     notices = []
     if count := entry.get("left_out"):
@@ -109,12 +114,12 @@ def ground_text(ground: str | None) -> str:
     return spoken(GROUNDS_TOLD[ground]) if ground else _("taken back")
 
 
-def message(row: _Row) -> str:
+def message(row: "AnyRecordRow") -> str:
     """Return the whole text of an alert or a question, or "" for any other record.
 
     An alert's text begins by saying if it is an exercise, a test, an update or a cancellation.
     """
-    fields: Mapping[str, Any] = row.get("fields") or row  # the row of a board has the fields among its own keys
+    fields: Mapping[str, FieldValue] = fields_of(row) or row  # a board's row has the fields among its own keys
     text = str(row.get("message") or message_of(str(row.get("type")), fields))
     if row.get("type") != "alert" or not text:
         return text
@@ -127,10 +132,10 @@ def message(row: _Row) -> str:
     return f"{prefix}: {text}" if prefix else text
 
 
-def days_of(row: _Row) -> tuple[str, str]:
+def days_of(row: "AnyRecordRow") -> tuple[str, str]:
     """Return the day of a record's event and the day when it was written. The second is "" if they are the same."""
     day_written = written(row["time_ms"])[:10]
-    stated_time = row.get("happened") or happened(row.get("fields") or {})
+    stated_time: FieldValue = row.get("happened") or happened(fields_of(row))
     if (at_ms := time_ms(stated_time)) is not None:
         day = written(at_ms)[:10]
     else:
@@ -138,7 +143,7 @@ def days_of(row: _Row) -> tuple[str, str]:
     return day, "" if day == day_written else day_written
 
 
-def sender(row: _Row) -> str:
+def sender(row: "Authored | HistoryAnswer") -> str:
     """Return the unit of a row's author, or the agency if the author has no unit."""
     return str(row["author"]["unit"] or row["author"]["agency"] or "?")
 
@@ -148,12 +153,12 @@ def clock_time(at_ms: int, now_ms: int) -> str:
     return written(at_ms).removeprefix(written(now_ms)[:11])
 
 
-def _binding_successor(row: _Row) -> _Row | None:
+def _binding_successor(row: "Validity") -> "RelatedAlert | None":
     """Return the alert by which this alert's own agency has cancelled or replaced it."""
     return next((alert for alert in row.get("followed_by") or () if alert.get("binding")), None)
 
 
-def _quote_alert(alert: _Row, now_ms: int) -> str:
+def _quote_alert(alert: "RelatedAlert", now_ms: int) -> str:
     """Return the time, sender, id and text of an alert."""
     text = alert["text"]
     if alert.get("masked"):

@@ -1,7 +1,7 @@
 """A record in one line, as every list shows it at a terminal and on the page."""
 
-from collections.abc import Mapping, Sequence
-from typing import Any, Final
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Final
 
 from node.text.entities import people_in
 from node.text.formatting import masked_text
@@ -9,15 +9,19 @@ from node.text.i18n import _
 from node.text.labels import code_label, summary_text
 from node.text.record_state import message
 
+if TYPE_CHECKING:
+    from node.api.calls.any_row import AnyRecordRow
+    from node.api.calls.rows import EntryView, Fields
+
 _PEOPLE_MAX: Final = 6
 
 
-def row_text(row: Mapping[str, Any]) -> str:
+def row_text(row: "AnyRecordRow") -> str:
     """Return the whole text of an alert or a question, and the summary of any other record."""
     return masked_text(row) or message(row) or summary_text(row)
 
 
-def row_marks(row: Mapping[str, Any], *, with_ended: bool = False) -> list[str]:
+def row_marks(row: "AnyRecordRow", *, with_ended: bool = False) -> list[str]:
     """Return a word for each thing that is unsettled in a row, or that limits it.
 
     `with_ended` adds "retracted" and "expired", by which scripts filter.
@@ -30,8 +34,9 @@ def row_marks(row: Mapping[str, Any], *, with_ended: bool = False) -> list[str]:
         (with_ended and row.get("retracted"), _("retracted")),
         (with_ended and row.get("ended_ms"), _("expired")),
     ]
-    status = "ok" if "units" in row else row.get("status", "ok")  # on the board of alerts, it is the alert's own field
-    return ([] if status == "ok" else [_(str(status))]) + [word for is_set, word in flags if is_set]
+    status = row.get("status", "ok")
+    is_ok = status == "ok" or "units" in row  # on the board of alerts, "status" is the alert's own field
+    return ([] if is_ok else [_(str(status))]) + [word for is_set, word in flags if is_set]
 
 
 def people_text(people: Sequence[str], line: str) -> str:
@@ -42,7 +47,7 @@ def people_text(people: Sequence[str], line: str) -> str:
     return "; ".join([*unnamed[:_PEOPLE_MAX], *ending])
 
 
-def detail_lines(fields: Mapping[str, Any], query: str, line: str) -> list[str]:
+def detail_lines(fields: "Fields", query: str, line: str) -> list[str]:
     """Return what a record's `line` leaves out: its people and region, and the sentence that matches `query`."""
     from node.text.matches import matched_text  # imported late: a script needs none of it
 
@@ -51,7 +56,7 @@ def detail_lines(fields: Mapping[str, Any], query: str, line: str) -> list[str]:
     return [*filter(None, (people_and_region, matched_text(query, fields, f"{line} {people_and_region}")))]
 
 
-def printable_fields(entry: Mapping[str, Any]) -> dict[str, Any]:
+def printable_fields(entry: "EntryView") -> "Fields":
     """Return an entry's fields without the key of an attached sealed file, which must not be displayed."""
     fields = entry.get("fields") or {}
     if entry.get("type") != "attach":

@@ -1,12 +1,16 @@
 """Describe joint teams."""
 
-from collections.abc import Iterable, Mapping
-from typing import Any
+from collections.abc import Iterable
+from typing import TYPE_CHECKING
 
 from node.text.i18n import _
 
+if TYPE_CHECKING:
+    from node.api.calls.members import TeamRow
+    from node.api.calls.status import LedgerStatus
 
-def team_lines(rows: Iterable[Mapping[str, Any]]) -> list[str]:
+
+def team_lines(rows: Iterable["TeamRow"]) -> list[str]:
     """Return a line for each agency's definition of a team."""
     return [
         _("{unit}: {agencies} (as {agency} says)").format(
@@ -16,7 +20,7 @@ def team_lines(rows: Iterable[Mapping[str, Any]]) -> list[str]:
     ]
 
 
-def team_rows(answer: Mapping[str, Any]) -> list[tuple[str, str]]:
+def team_rows(answer: "LedgerStatus") -> list[tuple[str, str]]:
     """Return the label and text of the lines of `status` on the teams that this node's own agency has defined."""
     owner = answer.get("node")
     own_teams = [team for team in answer.get("teams") or () if owner and team["by"] == owner.get("agency")]

@@ -1,11 +1,15 @@
 """Sentences about slow links: what is still to come, and how long that takes."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from decimal import Decimal
-from typing import Any, Final
+from typing import TYPE_CHECKING, Final
 
 from node.text.formatting import span
 from node.text.i18n import _
+
+if TYPE_CHECKING:
+    from node.api.calls.operating import PeerRow
+    from node.api.calls.rows import IncomingEntries
 
 SLOW_RATE: Final = 128_000  # bytes a second: 1 Mbit/s
 _WORTH_MENTIONING_S: Final = 20  # a faster transfer is not mentioned
@@ -24,7 +28,7 @@ def megabytes(size_bytes: int, places: int = 2) -> Decimal:
     return round(Decimal(size_bytes) / 1_000_000, places)
 
 
-def coming_text(coming: Mapping[str, Any]) -> str:
+def coming_text(coming: "IncomingEntries") -> str:
     """Say how much of the ledger is here during a download, and when the rest will be."""
     progress = _("{count} of {all} entries are here").format(
         count=coming["here"], all=coming["here"] + coming["entries"]
@@ -34,13 +38,13 @@ def coming_text(coming: Mapping[str, Any]) -> str:
     return f"{progress}; " + (_("the rest is on its way") if coming["linked"] else _("the rest waits for a link"))
 
 
-def file_times(size_bytes: int, peers: Sequence[Mapping[str, Any]]) -> Iterator[str]:
+def file_times(size_bytes: int, peers: Sequence["PeerRow"]) -> Iterator[str]:
     """Say how long a file takes over each slow link, the slowest first. `peers` are the rows of the request "peers"."""
     linked_peers = [peer for peer in peers if peer["up"]] or peers
     slow_links = sorted(
-        (peer["rate"], peer["name"])
+        (rate, peer["name"])
         for peer in linked_peers
-        if 0 < (peer.get("rate") or 0) * _WORTH_MENTIONING_S < size_bytes
+        if 0 < (rate := peer.get("rate") or 0) * _WORTH_MENTIONING_S < size_bytes
     )
     for rate, name in slow_links[:_PEERS_SHOWN]:
         size = max(megabytes(size_bytes, 1), Decimal("0.1"))

@@ -56,11 +56,11 @@ PACKAGES: dict[str, set[str]] = {  # which other packages of its layer a package
     "node.engine": set(),
     "node.system": {"node.engine"},  # the clock gives the engine its type `Now`
     "node.package": {"node.system"},
-    "node.text": {"node.system"},
+    "node.text": {"node.system", "node.api"},  # it describes the rows of answers
     "node.home": {"node.system", "node.text", "node.files"},
     "node.files": {"node.system", "node.text"},
     "node.transport": {"node.system", "node.text", "node.home"},
-    "node.api": BASICS,
+    "node.api": set(),
     "node.requests": BASICS,
     "node.reports": BASICS,
     "node.daemon": BASICS | {"node.engine", "node.transport", "node.requests", "node.files"},

@@ -23,6 +23,12 @@ class Author(TypedDict):
     claims: NotRequired[str]  # a unit in its certificate that belongs to another agency
 
 
+class Authored(TypedDict):
+    """Any row that names its author."""
+
+    author: Author
+
+
 class SilentNode(TypedDict):
     """A node that cannot be reached now, so its latest entries may be missing here."""
 

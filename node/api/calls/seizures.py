@@ -23,7 +23,14 @@ class UncountedItems(TypedDict):
     report: str  # short ids
     counted: str
     agency: str  # of the report that is counted
-    items: list[dict[str, str]]  # "substance", "amount" and "unit", as far as they are given
+    items: list[Fields]  # "substance", "amount" and "unit", as far as they are given
+
+
+class UncountedDrugs(TypedDict):
+    """The two keys of a `StatsAnswer` on drugs that its figures may lack, as a report repeats them."""
+
+    uncounted: list[UncountedItems]
+    uncompared: int
 
 
 class StatsAnswer(SealedCoverage):

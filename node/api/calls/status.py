@@ -101,7 +101,7 @@ class StatusAnswer(LedgerStatus):
     peers: int
     unwell: list[FailedPart]
     disagreements: list[DisagreeingNode]
-    clock: ClockStatus
+    clock: NotRequired[ClockStatus]  # older nodes do not report it
     # Only if the node holds sealed entries:
     sole_readers: NotRequired[list[SoleReader]]
     crossed_lists: NotRequired[list[CrossedListChange]]

@@ -15,9 +15,8 @@ from node.app.forms.parse_values import place_text
 from node.app.forms.questions import Answers, Question
 from node.app.forms.regions import regions_named
 from node.app.reading.reader import open_reading
-from node.text.formatting import gist
 from node.text.i18n import _
-from node.text.labels import item_told
+from node.text.labels import item_told, summary_text
 from node.text.record_state import days_of
 from protocol.zone import ZONE
 
@@ -72,7 +71,7 @@ def menu(session: Session, question: Question, answers: Answers) -> list[tuple[s
     """Return (answer, label) for each answer that can be picked from a list. Other answers can still be typed."""
     if question.name == "record":
         seizures = _find_recent_seizures(session)
-        return [(match["id"], f"{days_of(match)[0]}  {gist(match)}") for match in seizures]
+        return [(match["id"], f"{days_of(match)[0]}  {summary_text(match)}") for match in seizures]
     if question.name == "object" and (seizure_ids := answers.values.get("record")):
         with open_reading(session) as node:
             view = send(node, ShowRequest(prefix=str(seizure_ids[0]), **session.purpose()))

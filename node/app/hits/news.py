@@ -6,7 +6,7 @@ What they have seen is stored beside their key, as hashes that do not reveal a t
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from hashlib import sha256
-from typing import Any, Final
+from typing import Final
 
 from keys.errors import BusyError, UsageError
 from node.api.calls.hits import HitAskerRow, HitsAnswer, HitsRequest, HitTargetRow
@@ -32,7 +32,7 @@ class HitNews:
 
 
 def read_hit_news(
-    session: Session, node: Node, *, since_ms: int | None = None, cache: dict[str, Any] | None = None
+    session: Session, node: Node, *, since_ms: int | None = None, cache: dict[str, HitsAnswer] | None = None
 ) -> HitNews:
     """Return the targets that have a new call or asker, or whose last answer has just come.
 

@@ -1,10 +1,10 @@
 """Notices about what an answer leaves out, so that nobody takes a short or empty list as the whole truth."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from typing import Final
 
 from node.api.arguments import COUNTED_MAX, LIMIT_MAX
-from node.api.calls.rows import SealedCoverage, SilentNode
+from node.api.calls.rows import Maskable, SealedCoverage, SilentNode
 from node.api.calls.status import StatusRequest
 from node.api.request import send
 from node.client import Node
@@ -38,7 +38,7 @@ def left_out_notices(count: int) -> list[Notice]:
     return [Notice(text, _("--why TEXT includes them"))] if count else []
 
 
-def masked_notices(rows: Iterable[Mapping[str, object]]) -> list[Notice]:
+def masked_notices(rows: Iterable[Maskable]) -> list[Notice]:
     """Say how many rows are marked, and therefore listed without their content."""
     count = sum(1 for row in rows if row.get("masked"))
     text = _("marked, and shown without their content: {count}").format(count=count)

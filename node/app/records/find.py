@@ -3,7 +3,7 @@
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, Final, cast
+from typing import Final
 
 from keys.errors import LocalError, UsageError
 from keys.files import replace_file
@@ -63,7 +63,7 @@ def search(
     answer = send(node, FindRequest(words=query, limit=limit, total=total, partly=partly, **session.purpose()))
     matches = [row for row in answer["hits"] if "fits" not in row]
     note_subjects(session, query, matches)
-    add_awaited(session, node, cast("Any", answer))
+    add_awaited(session, node, answer)
     if refuses_unknown and not matches and ":" in query:
         from node.app.reading.suggestions import refuse_unknown  # imported late: only selectors need it
 

@@ -20,6 +20,7 @@ from node.home import Home
 from node.home.lost_store import complete
 from node.requests.handlers.stick import leave_met_note
 from node.requests.views.boards import receipts_due
+from node.requests.views.rows import doubt_row
 from node.system.clock import wall_ms
 from node.text.clock_warnings import told
 from protocol.body import encode_step
@@ -79,7 +80,7 @@ def _sign_and_commit(home: Home, ledger: Ledger, signer: SigningKey, drafts: lis
     mark.refuse_lost()
     clock_doubt = doubt(ledger, me, now_ms)
     if clock_doubt is not None and clock_doubt.sure:
-        raise ClockError(told(clock_doubt._asdict(), now_ms))
+        raise ClockError(told(doubt_row(clock_doubt), now_ms))
     for run in pending_runs(mark):
         if run.end > ledger.heads.get(me).size:
             _commit(ledger, run)  # signed before a crash, never admitted

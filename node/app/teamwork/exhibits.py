@@ -6,7 +6,7 @@ the exhibit. The second takes the result of the first, and signs.
 
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
-from typing import Any, NewType, cast
+from typing import NewType
 
 from keys.errors import UsageError
 from node.api.calls.teamwork import CustodyRequest, CustodyStep, ExhibitRow, RecordsRequest
@@ -104,7 +104,7 @@ def take_exhibit(
     give = handover.give
     take = stated_fields(give=give["id"], seal_no=condition.seal_no, net_mass_g=condition.mass_g) | dict(fields)
     take = fill_step("evidence", "take", take, wall_ms())
-    if not session.json and (differences := difference_lines(cast("Any", give), take)):
+    if not session.json and (differences := difference_lines(give, take)):
         for difference in differences:
             notify(Notice(difference, is_alarm=True))
         if can_ask() and not session.yes and not agreed(_("Take it over with this difference on record?")):

@@ -172,7 +172,7 @@ def start_of(since: str, now_ms: int) -> int:
 def clock_of(row: InboxRow | RfiRow, now_ms: int) -> str:
     """Return how long is left for a question's most urgent missing answer, or "" if all units have answered."""
     open_units = sorted((unit for unit in row["units"] if unit["unit"] in units_owing(row)), key=_deadline_ms)
-    return time_left(open_units[0], now_ms) if open_units else ""
+    return time_left(cast("RfiUnit", open_units[0]), now_ms) if open_units else ""
 
 
 def owed_sentence(row: AlertRow | RfiRow, now_ms: int) -> str:

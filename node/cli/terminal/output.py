@@ -8,12 +8,12 @@ import json
 import os
 import re
 import sys
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from datetime import UTC, datetime
 from decimal import Decimal
 from shutil import get_terminal_size
 from textwrap import wrap
-from typing import Any, Final, TextIO
+from typing import TYPE_CHECKING, Final, TextIO
 
 from keys.errors import LocalError
 from node.system.clock import wall_ms
@@ -22,6 +22,10 @@ from node.text.formatting import _one_line, bytes_as_hex, fit, safe
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.zone import ZONE, ZONE_NAME
+
+if TYPE_CHECKING:
+    from node.api.calls.any_row import AnyTypedRow
+    from node.api.calls.rows import FieldValue
 
 _CELL_CHARS_MAX: Final = 60
 _CELL_CHARS_MIN: Final = 10  # no column is narrowed below this
@@ -112,7 +116,7 @@ def height() -> int:
     return max(10, get_terminal_size().lines - 1) if sys.stdout.isatty() else _PIPE_CHARS
 
 
-def type_shown(row: Mapping[str, Any]) -> str:
+def type_shown(row: "AnyTypedRow") -> str:
     """Return the type of a record or entry in the reader's words, on one line."""
     from node.text.labels import entry_type_text  # imported late: help needs none of it
 
@@ -227,7 +231,7 @@ def field_shown(name: str) -> str:
     return _one_line(name if shows_codes() else label(name))
 
 
-def value_shown(name: str, value: Any) -> str:
+def value_shown(name: str, value: "FieldValue") -> str:
     """Return a field's value in the reader's words. A script gets a text as it is, and anything else as JSON."""
     from node.text.labels import code_label  # imported late: help needs none of it
 

@@ -8,18 +8,22 @@ In a pipe a record is one line, for programs that count or search lines.
 
 import sys
 from collections.abc import Mapping, Sequence
-from typing import Any, Final
+from typing import TYPE_CHECKING, Final
 
 from ledger.records.field_values import names
-from node.api.calls.rows import EntryView, RecordRow
+from node.api.calls.rows import EntryView, FieldValue, RecordRow
 from node.api.calls.search import SearchMatch
 from node.cli.terminal.output import bold, hanging, red, room, say_lines, type_shown
 from node.system.clock import wall_ms
 from node.text.changes import step_told, take_differences
+from node.text.field_lines import fields_of
 from node.text.formatting import fit, place_of, when
 from node.text.i18n import _
 from node.text.record_state import clock_time, days_of, message, sender, state_sentences
 from node.text.summaries import detail_lines, row_marks, row_text
+
+if TYPE_CHECKING:
+    from node.api.calls.any_row import AnyRecordRow
 
 _TEXT_CHARS_MIN: Final = 30  # in a narrower space, a summary is wrapped, not cut
 _PLACE_CHARS: Final = 24
@@ -51,9 +55,9 @@ def warning_lines(warnings: Sequence[str], indent: int) -> list[str]:
     return [line for text in warnings for line in hanging(" " * indent, text, indent + 2, red)]
 
 
-def report_text(row: Mapping[str, Any]) -> str:
+def report_text(row: "AnyRecordRow") -> str:
     """Return an intelligence report's plates, number and text. It is "" for other records, and in a pipe."""
-    fields: Mapping[str, Any] = row.get("fields") or row  # a row of news has these fields among its own keys
+    fields: Mapping[str, FieldValue] = fields_of(row) or row  # a row of news has these fields among its own keys
     narrative = str(fields.get("narrative") or "")
     if row.get("type") != "intel" or not narrative or not sys.stdout.isatty():
         return ""

@@ -12,6 +12,7 @@ from node.api.incomplete import STATUS
 from node.cli.parsing.adapter import Adapter, session_of
 from node.cli.parsing.table import COMMANDS
 from node.cli.toplevel.errors import fail
+from node.text.coverage import coverage_warning
 from node.text.i18n import spoken
 
 if TYPE_CHECKING:
@@ -47,7 +48,7 @@ def dispatch(args: argparse.Namespace, session: "Session | None" = None) -> int:
 
         if why := why_closed(session.used_home):
             fail(spoken(why), status)
-    if session is None or status not in (0, 1, STATUS) or (warning := session.coverage.warning()) is None:
+    if session is None or status not in (0, 1, STATUS) or (warning := coverage_warning(session.coverage)) is None:
         return status
     status = STATUS if session.coverage.is_lagging else status
     session.coverage.clear()  # a command that runs another in its session must not repeat the warning

@@ -1,9 +1,8 @@
 """Print an entry or a record, as one line or as a page."""
 
 import sys
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from textwrap import wrap
-from typing import Any, cast
 
 from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import EntryView, Fields, FieldValue, FieldVersion, ProposedChange, SealedAccess
@@ -78,7 +77,7 @@ def _print_with_fields(entry: EntryView, indent: str) -> None:
         say(f"{indent}  {field_shown(name)}: {text}")
 
 
-def entry_head(entry: Mapping[str, Any], indent: str = "") -> None:
+def entry_head(entry: EntryView, indent: str = "") -> None:
     """Print an entry's type, author and time, and any warnings about it."""
     for sentence in state_sentences(entry, wall_ms()):
         say_lines(hanging(indent, sentence, len(indent) + 4, red))
@@ -107,7 +106,7 @@ def entry_head(entry: Mapping[str, Any], indent: str = "") -> None:
     if (text := entry_note(entry)) and not is_decrypted:
         say(f"{indent}  {text}")
     if isinstance(access, dict):
-        _print_readers(cast("SealedAccess", access), indent)
+        _print_readers(access, indent)
     _print_notices(review_notices(entry), indent)
 
 

@@ -1,11 +1,11 @@
 """Print what an answer leaves out. `node/app/reading/gaps.py` decides what there is to say."""
 
 import sys
-from collections.abc import Iterable, Mapping
-from typing import Any
+from collections.abc import Iterable, Sequence
+from typing import TYPE_CHECKING
 
 from node.api.arguments import LIMIT_MAX
-from node.api.calls.rows import SealedCoverage
+from node.api.calls.rows import Maskable, SealedCoverage, SilentNode
 from node.app.reading import gaps
 from node.cli.terminal.output import note, print_json
 from node.cli.terminal.prompter import print_notices
@@ -13,20 +13,24 @@ from node.client import Node
 from node.text.i18n import _
 from node.text.notices import Notice
 
+if TYPE_CHECKING:
+    from node.api.calls.search import FindAnswer
+    from node.api.calls.seizures import StatsAnswer
+
 
 def tell_unread(answer: SealedCoverage) -> None:
     print_notices(gaps.unread_notices(answer))
 
 
-def tell_left_out(answer: Mapping[str, Any]) -> None:
+def tell_left_out(answer: "FindAnswer | StatsAnswer") -> None:
     print_notices(gaps.left_out_notices(answer.get("marked_left_out") or 0))
 
 
-def tell_masked(rows: Iterable[Mapping[str, object]]) -> None:
+def tell_masked(rows: Iterable[Maskable]) -> None:
     print_notices(gaps.masked_notices(rows))
 
 
-def tell_cut(shown: int, total: Any, *, counted: bool = False, more: str | None = None) -> None:
+def tell_cut(shown: int, total: int | None, *, counted: bool = False, more: str | None = None) -> None:
     print_notices(gaps.cut_notices(shown, total, counted=counted, more=more))
 
 
@@ -36,7 +40,7 @@ def tell_limit(count: int, limit: int) -> None:
         note(_("the newest {count}; more: --limit {more}").format(count=count, more=min(limit * 5, LIMIT_MAX)))
 
 
-def tell_nothing(node: Node, missing: Any = None, *, as_json: bool = False) -> None:
+def tell_nothing(node: Node, missing: Sequence[SilentNode] | None = None, *, as_json: bool = False) -> None:
     """Say that nothing was found, and which nodes are not heard from.
 
     Unless `missing` lists them, the node is asked.
@@ -57,6 +61,6 @@ def print_not_found(notices: Iterable[Notice], *, as_json: bool) -> int:
     return 1
 
 
-def tell_missing(missing: Any) -> None:
+def tell_missing(missing: Sequence[SilentNode] | None) -> None:
     """Print the nodes that are not heard from, and since when."""
     print_notices(gaps.unheard_notices(missing or (), is_brief=sys.stderr.isatty()))

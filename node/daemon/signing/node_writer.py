@@ -34,6 +34,7 @@ from node.requests.audit_log.journal import SEARCH, ReadingJournal
 from node.requests.handlers.next_entry import alone
 from node.requests.views.boards import RECEIPTED, receipts_due
 from node.requests.views.checkpoint_writer import draft_alarms, draft_checkpoint, is_due, last_ms
+from node.requests.views.rows import doubt_row
 from node.system.clock import now, wall_ms
 from node.text.clock_warnings import told
 from protocol.body import encode_address, encode_consultation, encode_search, encode_step
@@ -256,7 +257,7 @@ class OwnLog:
             if clock_doubt is None or not clock_doubt.sure:
                 break
             if not self._clock_doubt:
-                self._clock_doubt = told(clock_doubt._asdict(), now_ms)
+                self._clock_doubt = told(doubt_row(clock_doubt), now_ms)
                 log.error("this node signs nothing by this clock", extra={"why": self._clock_doubt})
             await trio.sleep(_CLOCK_S)
         self._clock_doubt = ""

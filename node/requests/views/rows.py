@@ -6,7 +6,7 @@ tests/node/api/test_answers.py checks it against a real node.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, TypedDict, cast
+from typing import TYPE_CHECKING, TypedDict, cast, overload
 
 from ledger.records import view
 
@@ -63,6 +63,10 @@ def history_rows(ledger: Ledger, creation: Operation, steps: Sequence[Operation]
     return cast("list[HistoryRow]", view.history_view(ledger, creation, steps))
 
 
+@overload
+def doubt_row(doubt: Doubt) -> ClockDoubt: ...
+@overload
+def doubt_row(doubt: None) -> None: ...
 def doubt_row(doubt: Doubt | None) -> ClockDoubt | None:
     """Return a reason to distrust a clock as it appears in answers."""
     return None if doubt is None else {"why": doubt.why, "known_ms": doubt.known_ms, "wrong": doubt.wrong}

@@ -25,6 +25,7 @@ from node.app.reading.status import status_notice, trouble_notices
 from node.client import Node
 from node.client.delivery import unsent_notice
 from node.requests.status.facts import needs_somebody
+from node.text.coverage import coverage_warning
 from node.text.i18n import _, spoken
 from node.text.notices import notice_of
 from node.web.core.dialogue import Dialogue, UnansweredError
@@ -149,7 +150,7 @@ class PageCall:
             renews=renews and not purpose,
             purpose=purpose,
             notices=notices,
-            unsearched=unsearched.text if (unsearched := self.session.coverage.warning()) else "",
+            unsearched=unsearched.text if (unsearched := coverage_warning(self.session.coverage)) else "",
             gaps=[*dict.fromkeys(self.dialogue.take_lines())],
             state=self._node_state(),
             **values,

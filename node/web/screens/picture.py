@@ -1,14 +1,14 @@
 """The commander's screen: seizures and operations on a map, figures, and the report to print."""
 
 from decimal import Decimal
-from typing import Any, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from markupsafe import Markup
 from starlette.responses import HTMLResponse, Response
 
 from ledger.records.workflow import area
 from ledger.search.language.gazetteer import region_name, substance_name
-from node.api.calls.seizures import StatsRequest, StatsRow
+from node.api.calls.seizures import StatsAnswer, StatsRequest, StatsRow
 from node.api.calls.teamwork import OperationsRequest
 from node.api.request import send
 from node.app.core.interaction import notify
@@ -48,9 +48,7 @@ def picture(call: PageCall) -> Response:
     for notice in (*unheard_notices(outcome.answer["not_heard"]), *outcome.gap_notices):
         notify(notice)
     rows = {row["key"]: row for row in answers["region"]["rows"]}
-    regions = {
-        code: map_region(code, {**rows.get(code, {}), "name": region_name(code, language())}, _) for code in MAP_REGIONS
-    }
+    regions = {code: map_region(code, rows.get(code), region_name(code, language()), _) for code in MAP_REGIONS}
     places = [area({"window": row["window"], "area": row["area"]}) for row in operations]
     pins = {number: (place.longitude, place.latitude) for number, place in enumerate(places, 1) if place}
     months = answers["month"]["rows"]
@@ -73,7 +71,7 @@ def report(call: PageCall) -> Response:
     return HTMLResponse(page, headers=framed("default-src 'none'; style-src 'unsafe-inline'"))
 
 
-def figures(answer: Any, by: str) -> list[FigureRow]:
+def figures(answer: StatsAnswer, by: str) -> list[FigureRow]:
     """Return the rows of an answer to "stats" with translated names and formatted amounts."""
     largest_mass = max((Decimal(row["mass_g"]) for row in answer["rows"]), default=0) or 1
     name = {"region": region_name, "substance": substance_name}.get(by)

@@ -17,8 +17,8 @@ from keys.keyfile import read_owner
 from keys.mark import Mark
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
-from node.api.submit import commit_bundle
 from node.cli import main
+from node.home.bundle_import import commit_bundle
 from tests.support.shell import SECRET, Shell, free_port
 
 pytestmark = pytest.mark.live

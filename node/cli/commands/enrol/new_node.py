@@ -18,7 +18,6 @@ from keys.translatable import told
 from ledger.authority.evaluate import Authority
 from node.api.calls.imports import ImportAnswer, ImportRequest
 from node.api.request import send
-from node.api.submit import commit_bundle
 from node.app.core.files import write_key
 from node.app.core.input_errors import misuse
 from node.app.core.interaction import agreed, can_ask
@@ -28,6 +27,7 @@ from node.cli.terminal.output import note, say
 from node.client import open_node
 from node.home import Home, open_home
 from node.home.addresses import EVERY_INTERFACE, PORT, address_of, host_and_port
+from node.home.bundle_import import commit_bundle
 from node.home.layout import SETTINGS, Settings, create_home, dialable, peer_id, write_settings
 from node.home.lost_store import renew
 from node.system.interfaces import machine_hosts

@@ -1,7 +1,5 @@
 """`hamkor show`: show a record's current state, and what happened to it."""
 
-from typing import Any, cast
-
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.records.show import load_entry
@@ -31,7 +29,7 @@ def show(session: Session, *, id_: str) -> int:
     elif "gone" in entry:
         from node.cli.commands.access.erased import gone_page  # imported late: it is rarely needed
 
-        gone_page(cast("Any", entry))
+        gone_page(entry)
     elif (
         entry["kind"] == "record" and (entry.get("fields") or entry.get("withdrawn")) and entry["status"] != "malformed"
     ):

@@ -3,14 +3,13 @@
 import sys
 import time
 from dataclasses import replace
-from typing import Any, Final, cast
+from typing import Final
 
 from keys.errors import LocalError
 from node.api.calls.news import NewsRequest
 from node.api.calls.records import ShowRequest
 from node.api.calls.search import SearchMatch, WatchRequest
 from node.api.calls.status import StatusRequest
-from node.api.incomplete import told_behind
 from node.api.request import follow, send
 from node.app.core.interaction import can_ask
 from node.app.core.session import Session
@@ -24,6 +23,7 @@ from node.cli.views.news_lines import closed_sentence, news_line, news_lines, pr
 from node.client import Node
 from node.system.clock import wall_ms
 from node.system.systemd import start_command
+from node.text.coverage import told_behind
 from node.text.i18n import _
 
 _POLL_S: Final = 1
@@ -47,7 +47,7 @@ def watch(session: Session, *, words: list[str]) -> int:
             note(_("new records that match {words} are shown here; Ctrl-C stops").format(words=query))
         for event in follow(node, WatchRequest(words=query, tell_behind=True, **session.purpose())):
             if "behind" in event:
-                note(told_behind(cast("Any", event["behind"])))
+                note(told_behind(event["behind"]))
             elif session.json:
                 print_json(event)
             else:

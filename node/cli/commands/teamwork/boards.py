@@ -55,12 +55,12 @@ def print_board(session: Session, request: NodeRequest[_Board], print_rows: Call
             return 0 if rows else 1
         tell_unread(board)
         if not rows:
-            tell_nothing(node, missing=board.get("not_heard"))
+            tell_nothing(node, missing=board["not_heard"])
     if rows:
         tell_masked(rows)
         print_rows(board)
-        tell_missing(board.get("not_heard"))
-    tell_cut(len(rows), board.get("total"), counted=True, more="")
+        tell_missing(board["not_heard"])
+    tell_cut(len(rows), board["total"], counted=True, more="")
     return 0 if rows else 1
 
 

@@ -2,7 +2,7 @@
 
 import argparse
 from pathlib import Path
-from typing import Any, cast
+from typing import Any
 
 from node.api.calls.teamwork import CustodyAnswer, CustodyMove, CustodyRequest
 from node.app.core.interaction import Unranked, can_ask, choose
@@ -147,5 +147,5 @@ def _print_move(move: CustodyMove) -> None:
     if take is None:
         say_row("        " + red(_("pending: not taken yet")))
         return
-    for difference in difference_lines(cast("Any", give), cast("Any", take)):
+    for difference in difference_lines(give, take):
         say_row("        " + red(difference))

@@ -5,7 +5,7 @@ import sys
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from pathlib import Path
-from typing import Final, NotRequired, TypedDict, cast
+from typing import Final, TypedDict, cast
 
 from keys.errors import UsageError
 from keys.keyfile import read_owner
@@ -20,7 +20,7 @@ from ledger.search.language.moments import span
 from ledger.search.marked_records import record_marks
 from ledger.search.stolen_keys import Change, changed_records, entries_of
 from node.api.calls.members import KeyStanding
-from node.api.calls.rows import Author, EntryView, FieldValue
+from node.api.calls.rows import Author, EntryView, FieldValue, Maskable
 from node.api.masking import hide
 from node.app.core.interaction import Unranked, can_ask, choose
 from node.app.core.results import WriteResult
@@ -80,7 +80,7 @@ class SignedSummary(TypedDict):
     newest: list[EntryView]
 
 
-class ChangedRecordRow(TypedDict):
+class ChangedRecordRow(Maskable):
     """A record that would change if the key were revoked."""
 
     id: str
@@ -89,8 +89,6 @@ class ChangedRecordRow(TypedDict):
     gone: bool  # the record itself would be void
     steps: int  # how many of its steps would be void
     fields: dict[str, dict[str, FieldValue]]  # each changed field's value "now" and "then"
-    marked: str
-    masked: NotRequired[bool]
 
 
 class ProposedCutoff(TypedDict):

@@ -1,0 +1,36 @@
+"""Warnings that an answer may be incomplete, because the search index lags or entries are still on their way."""
+
+from typing import TYPE_CHECKING
+
+from node.text.i18n import _, spoken
+from node.text.notices import Notice
+
+if TYPE_CHECKING:
+    from node.api.calls.search import IndexLag
+    from node.api.incomplete import Coverage
+
+
+def coverage_warning(coverage: "Coverage") -> Notice | None:
+    """Return the warning that not everything was searched, or None if everything was."""
+    if coverage.coming is None:
+        return None if coverage.behind is None else _lag_notice(coverage.behind)
+    from node.text.transfers import coming_text  # imported late: every command loads this file
+
+    text = _("not all searched: {why}").format(why=coming_text(coverage.coming))
+    return _with_cause(text, coverage.behind)
+
+
+def told_behind(beside: "IndexLag") -> str:
+    """Return the sentence that says how many entries the index lacks, and why."""
+    return _lag_notice(beside).with_advice()
+
+
+def _lag_notice(lag: "IndexLag") -> Notice:
+    text = _("not all searched: the search index lacks {count} of the entries held here")
+    return _with_cause(text.format(count=lag.get("missing")), lag)
+
+
+def _with_cause(text: str, lag: "IndexLag | None") -> Notice:
+    """Add to a warning why the index lags, if the node has said."""
+    cause = "" if lag is None else spoken(str(lag.get("why") or ""))
+    return Notice(f"{text}; {cause}" if cause else text)
