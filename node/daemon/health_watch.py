@@ -1,4 +1,4 @@
-"""Looks at this node's own health, and has the engine tell linked nodes when it changes (SPEC.md 6)."""
+"""Checks this node's own health, and makes the engine tell connected nodes when it changes (SPEC.md 6)."""
 
 from contextlib import suppress
 from typing import Final
@@ -15,30 +15,30 @@ from node.requests.views.clocks import clock_view
 from node.system.clock import wall_ms
 from node.text.clock_warnings import is_off
 
-_LOOK_S: Final = 10.0  # between looks, or the interval of sync if that is shorter
-_HEARD_S: Final = 3600.0  # between notes of who is linked, while entries arrive: a power cut leaves no time for one
+_POLL_S: Final = 10.0  # between checks, unless the sync interval is shorter
+_SAVE_PEERS_S: Final = 3600.0  # between saves of who is connected, since a power cut leaves no time for one
 
 
 async def watch_health(driver: Driver) -> None:
-    """Keep linked nodes told, and keep what they tell. Writes nothing while nothing changes."""
-    noted_s, arrival = trio.current_time(), driver.ledger.arrival()
-    said: object = None
+    """Tell peers when this node's health changes, and save what they say of theirs. Runs forever."""
+    saved_s, arrival = trio.current_time(), driver.ledger.arrival()
+    hellos: object = None
     while True:
         if driver.ledger.room is not None and driver.ledger.room.full:
-            with suppress(HamkorError):  # `status` tells of a commit that fails
-                await driver.ask(lambda request: Submitted(request, ()))  # only a commit measures the room again
+            with suppress(HamkorError):  # `status` reports a commit that fails
+                await driver.ask(lambda request: Submitted(request, ()))  # only a commit measures the free space again
         driver.feed(TroublesChanged(own_troubles(driver)))
-        before, said = said, {key: peer.runs for key, peer in driver.engine.peers.items()}
-        if said != before:
+        previous_hellos, hellos = hellos, {key: peer.runs for key, peer in driver.engine.peers.items()}
+        if hellos != previous_hellos:
             driver.fleet.keep_hellos()
-        if arrival != driver.ledger.arrival() and trio.current_time() > noted_s + _HEARD_S:
-            noted_s, arrival = trio.current_time(), driver.ledger.arrival()
+        if arrival != driver.ledger.arrival() and trio.current_time() > saved_s + _SAVE_PEERS_S:
+            saved_s, arrival = trio.current_time(), driver.ledger.arrival()
             driver.note_heard()
-        await trio.sleep(min(_LOOK_S, driver.home.settings.sync_interval_s))
+        await trio.sleep(min(_POLL_S, driver.home.settings.sync_interval_s))
 
 
 def own_troubles(driver: Driver) -> frozenset[str]:
-    """The parts of this node that need somebody, by their words in SPEC.md 6."""
+    """Return the parts of this node that need attention, by their names in SPEC.md 6."""
     home, ledger = driver.home, driver.ledger
     parts = {
         "disk": driver.engine.failure or why_closed(home.path),
@@ -53,7 +53,7 @@ def own_troubles(driver: Driver) -> frozenset[str]:
 
 
 def own_clock(driver: Driver) -> ClockStatus:
-    """What speaks against this clock and those of peers."""
+    """Return the evidence that this node's clock, or a peer's, is wrong."""
     linked = {key: peer.ahead_ms for key, peer in driver.engine.peers.items()}
     view = clock_view(driver.ledger, driver.signer.public, wall_ms(), linked)
     return {**view, "waits": False} if driver.own.clock_is_right else view

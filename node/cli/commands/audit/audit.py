@@ -53,7 +53,6 @@ _COPIED: Final = noted(
 
 
 def declare(parser: Parser) -> None:
-    """The arguments of `audit`."""
     runs(parser, audit, "hamkor audit ledger.bundle --charter charter")
     list_of(parser, "sources", Path, "FILE_OR_HOME", text=_("several are audited one by one, then compared"))
     parser.add_argument("--charter", type=Path, required=True, metavar="FILE")
@@ -83,26 +82,26 @@ def audit(
     html: Path | None,
     key: Path | None,
 ) -> int:
-    """`audit`: exit 0 sound, 1 faulty, 2 unreadable, 130 when it was interrupted."""
+    """Run `hamkor audit`. Return 0 if the ledger is sound, 1 if faulty, 2 if unreadable, and 130 if interrupted."""
     try:
         trusted = verify_charter(decode_charter_file(handed(charter, "charter")))
         for path in (csv, html):
             if path is not None and path.exists():
                 raise LocalError("{path} exists already; nothing was changed", path=path)
-        work = _Work(session, trusted, sources=sources, resume=resume, key=key, since=since)
+        audit_run = _AuditRun(session, trusted, sources=sources, resume=resume, key=key, since=since)
     except HamkorError as error:
-        return _unreadable(session, error)
+        return _report_unreadable(session, error)
     try:
-        report = work.run()
+        report = audit_run.run()
         if csv is not None:
             write_new(csv, audit_csv(report))
         if html is not None:
             write_new(html, audit_page(report, trusted.network))
     except KeyboardInterrupt:
-        return work.interrupted()
+        return audit_run.interrupted()
     except HamkorError as error:
-        work.save()
-        return _unreadable(session, error)
+        audit_run.save()
+        return _report_unreadable(session, error)
     if session.json:
         print_json(report)
     else:
@@ -110,15 +109,15 @@ def audit(
     return 0 if report["verdict"] == "sound" else 1
 
 
-def _unreadable(session: Session, error: HamkorError) -> int:
+def _report_unreadable(session: Session, error: HamkorError) -> int:
     if session.json:
         print_json({"verdict": "unreadable", "why": str(error)})
     note(f"hamkor: {_('unreadable: {why}').format(why=' '.join(spoken(error.told).split()))}")
     return UNREADABLE
 
 
-class _Work:
-    """One audit, of one source or several, that may be interrupted."""
+class _AuditRun:
+    """One audit of one or several sources, which can be interrupted and resumed."""
 
     def __init__(
         self,
@@ -139,19 +138,19 @@ class _Work:
                 read_file(resume, JOURNAL_BYTES_MAX, "what an interrupted audit left"), charter.network_id
             )
         self._bar, self._name = ProgressBar(), ""
-        self._damaged: dict[str, str] = {}  # source -> how it came to be so, where that is nobody's fault
+        self._damaged: dict[str, str] = {}  # source -> the cause of its damage, if that is nobody's fault
         self._saved = perf_counter()
-        reader = None if key is None else _readers_key(session, key=key)
-        self._options = Options(on_all_cores, self._journal, _mark(since), self._tell, reader)
+        reader = None if key is None else _unlock_reader_key(session, key=key)
+        self._options = Options(on_all_cores, self._journal, _parse_since(since), self._show_progress, reader)
 
     def run(self) -> dict[str, object]:
-        """The report, as it is printed with --json."""
+        """Audit each source, compare them, and return the report as --json prints it."""
         with ExitStack() as stack:
             compared: list[Compared] = []
             for path in self._sources:
                 self._bar.clear()
                 self._bar, self._name = ProgressBar(), f"{path.name}: " if len(self._sources) > 1 else ""
-                if path.is_dir() and was_copied_open(_store(path)) and not _can_be_read(_store(path)):
+                if path.is_dir() and was_copied_open(_store_path(path)) and not _can_be_read(_store_path(path)):
                     raise StorageError(_COPIED)
                 source = _open_source(path, self._charter, stack)
                 try:
@@ -161,22 +160,23 @@ class _Work:
                 compared.append(Compared(str(path), audited, source.ids_at))
                 if not audited.report.sound and (why := _why_damaged(path)):
                     self._damaged[str(path)] = why
-            whole = [source for source in compared if source.name not in self._damaged]  # what others lack is no fault
-            together = compare(whole) if len(whole) > 1 else Comparison((), (), 0, 0)
+            # what a damaged source lacks is not a fault
+            intact = [source for source in compared if source.name not in self._damaged]
+            together = compare(intact) if len(intact) > 1 else Comparison((), (), 0, 0)
         self._bar.clear()
-        if self._is_ours():
+        if self._is_own_resume_file():
             with suppress(OSError):
                 self._resume.unlink(missing_ok=True)  # the audit is complete
-        found = _as_json(compared, together, self._resume_notes())
-        reports = found["sources"] if len(compared) > 1 else [found]
+        summary = _as_json(compared, together, self._resume_notes())
+        reports = summary["sources"] if len(compared) > 1 else [summary]
         assert isinstance(reports, list)
         for report in reports:
             if report["source"] in self._damaged:
                 report["damaged"] = self._damaged[report["source"]]
-        return found
+        return summary
 
     def interrupted(self) -> int:
-        """Save the progress, and say how to resume."""
+        """Save the progress, say how to resume, and return the exit status."""
         self._bar.clear()
         if self.save():
             message = _("interrupted; what was checked is kept: give --resume {file} to go on")
@@ -184,10 +184,10 @@ class _Work:
         return INTERRUPTED
 
     def save(self) -> bool:
-        """Save the progress. A full disk does not stop the audit."""
+        """Save the progress in the resume file, and return whether that worked. A full disk does not stop the audit."""
         if not self._journal.met:
             return False
-        if self._resume.exists() and not self._is_ours():
+        if self._resume.exists() and not self._is_own_resume_file():
             note("hamkor: " + _("{file} is another file, and stays as it is").format(file=self._resume))
             return False
         try:
@@ -198,68 +198,73 @@ class _Work:
             return False
         return True
 
-    def _is_ours(self) -> bool:
+    def _is_own_resume_file(self) -> bool:
         with suppress(OSError), self._resume.open("rb") as file:
             return file.read(len(JOURNAL_MAGIC)) == JOURNAL_MAGIC
         return False
 
-    def _tell(self, entries: int, part: float) -> None:
+    def _show_progress(self, entries: int, part: float) -> None:
+        """Update the progress bar, and save the progress every 30 seconds."""
         self._bar.show(part, f"{self._name}{entries} {_('entries')}")
         if perf_counter() - self._saved > _SAVE_EVERY_S:
             self._saved = perf_counter()
             self.save()
 
     def _resume_notes(self) -> tuple[Finding, ...]:
+        """Return a note if stretches that were checked before the interruption have changed since."""
         lost = self._journal.lost()
         if not lost:
             return ()
-        found = told(
+        description = told(
             "{lost} of the {count} stretches that were checked before are not here as they were",
             lost=lost,
             count=len(self._journal.known),
         )
-        means = told("the source has grown, or was changed since; what is here was checked anew")
-        return (Finding("resumed", None, None, None, found, "", means),)
+        meaning = told("the source has grown, or was changed since; what is here was checked anew")
+        return (Finding("resumed", None, None, None, description, "", meaning),)
 
 
-def _readers_key(session: Session, *, key: Path) -> SigningKey:
-    """The key in --key. That of a node may have no passphrase, and then none is asked for."""
+def _unlock_reader_key(session: Session, *, key: Path) -> SigningKey:
+    """Unlock the key in --key. A node's key may have no passphrase, and then none is asked for."""
     if read_owner(key).rank == "node" and session.passphrase_fd is None:
         with suppress(KeyFileError):
             return load_key_file(key, b"")[0]
     return session.unlock(key, "officer", "node", "admin")[0]
 
 
-def _mark(since: str | None) -> CheckpointName | None:
+def _parse_since(since: str | None) -> CheckpointName | None:
     """Parse --since: the beginning of an id, or a file with a signed note."""
     if since is None or (not Path(since).is_file() and set(since) <= set("0123456789abcdef")):
         return since
     return read_note(read_file(Path(since), NOTE_BYTES_MAX, "a signed note"))
 
 
-def _store(path: Path) -> Path:
-    """The store of a home, or the folder itself."""
+def _store_path(path: Path) -> Path:
+    """Return the store of a home, or `path` itself if it is not a home."""
     return path / "store" if (path / SETTINGS).exists() else path
 
 
 def _can_be_read(store: Path) -> bool:
+    """Return whether a store can be read in full. A child process tries, since a torn store can crash LMDB."""
     command, environment = python("ledger.storage.read_check", str(store))
-    done = subprocess.run(command, env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False)
-    return done.returncode == 0
+    process = subprocess.run(
+        command, env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False
+    )
+    return process.returncode == 0
 
 
 def _why_damaged(path: Path) -> str:
-    """A known innocent cause of a source's faults, such as a bad copy; else ""."""
+    """Return a known innocent cause of a source's faults, such as a bad copy, or "" if there is none."""
     if path.is_dir():
-        return _COPIED if was_copied_open(_store(path)) else ""
+        return _COPIED if was_copied_open(_store_path(path)) else ""
     with path.open("rb") as file:
         return DAMAGED if is_damaged(file) else ""
 
 
 def _open_source(path: Path, charter: Charter, stack: ExitStack) -> BundleSource | StoreSource:
-    """A home, the folder of a store, or a bundle. Raises LocalError, FormatError or HomeError."""
+    """Open a home, a store's folder or a bundle for auditing. Raises LocalError, FormatError or HomeError."""
     if path.is_dir():
-        storage = open_lmdb(_store(path), readonly=True)
+        storage = open_lmdb(_store_path(path), readonly=True)
         stack.callback(storage.close)
         view, _settled = stack.enter_context(settled_view(Home(path), storage))  # a home whose node runs may be behind
         layout = view.get("meta", b"format") or b""
@@ -268,17 +273,17 @@ def _open_source(path: Path, charter: Charter, stack: ExitStack) -> BundleSource
         return StoreSource(view, charter)
     try:
         file = stack.enter_context(path.open("rb"))
-        known = is_bundle(file)
+        is_bundle_file = is_bundle(file)
         file.seek(0)
     except OSError as error:
         raise LocalError("{path} cannot be read: {strerror}", path=path, strerror=error) from None
-    if not known:
+    if not is_bundle_file:
         raise FormatError("{path} is neither a hamkor bundle nor a home", path=path)
     return BundleSource(file, charter)
 
 
 def _as_json(compared: Sequence[Compared], together: Comparison, more: tuple[Finding, ...]) -> dict[str, object]:
-    """The JSON result: one source's report, or each source's report and the findings of their comparison."""
+    """Return one source's report as JSON values, or each source's report and the findings of their comparison."""
     if len(compared) == 1:
         report = compared[0].audited.report
         report = replace(report, notes=(*report.notes, *more), note_count=report.note_count + len(more))
@@ -292,6 +297,6 @@ def _as_json(compared: Sequence[Compared], together: Comparison, more: tuple[Fin
         "sources": [{"source": source.name, **source.audited.report.to_json()} for source in compared],
         "faults": [fault.to_json() for fault in together.faults],
         "fault_count": together.fault_count,
-        "notes": [item.to_json() for item in notes],
+        "notes": [finding.to_json() for finding in notes],
         "note_count": together.note_count + len(more),
     }
