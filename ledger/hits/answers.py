@@ -165,10 +165,10 @@ class Answerer:
     def _evaluate_blinds(
         self, agency: str, present_key: DeskKey, newly_admitted: set[EntryId], now_ms: int
     ) -> list[Evaluation]:
-        """Evaluate the blinds of the agency's questions under each key of this desk whose questions overlap them.
+        """Apply this desk's secret keys to the blinded targets in an agency's questions, one batch at a time.
 
-        `newly_admitted` has the ids of the questions that the same entry answers for the first time. The work is
-        limited to one batch.
+        A question is evaluated under each key whose own questions overlap it in time. Those in `newly_admitted`, which
+        the same entry answers for the first time, are evaluated under `present_key`.
         """
         pending = [
             (self._open_questions[question_id], present_key.name)

@@ -100,6 +100,7 @@ def _maintainer() -> str:
 
 
 def _put(source: Path, target: Path, mode: int = 0o644) -> None:
+    """Copy a file to `target` with these permissions, creating its folders."""
     target.parent.mkdir(parents=True, exist_ok=True)
     copyfile(source, target)
     target.chmod(mode)

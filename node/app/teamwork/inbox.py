@@ -255,7 +255,10 @@ def _load_news(
 
 
 def _load_sealed_facts(node: Node, officer_key: bytes | None, status: StatusAnswer) -> UnreadForAnswer:
-    """Ask which entries that the node cannot open are for the officer, and for which the keys have not come yet."""
+    """Ask which entries that the node cannot decrypt are for the officer, and which of those still lack keys.
+
+    Without an officer's key, it asks the same for the node's own key, which `status` names.
+    """
     own_node = status.get("node")
     key = officer_key or (bytes.fromhex(own_node["key"]) if own_node else None)
     return send(node, UnreadForRequest(key=key)) if key else {"arrivals": []}

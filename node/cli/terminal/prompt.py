@@ -28,6 +28,7 @@ def line(prompt: str, typed: str = "") -> str:
 
 
 def _read_line(prompt: str, typed: str) -> str:
+    """Show `prompt` and read one line, with `typed` already filled in for editing. Raises EOFError."""
     # standard output is redirected, and the prompt must not go there
     if not (sys.stdin.isatty() and sys.stdout.isatty()):
         sys.stderr.write(safe(prompt))

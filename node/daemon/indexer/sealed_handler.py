@@ -62,7 +62,7 @@ class Answering:
                 self._stream.sendall(framed({"number": number, "error": error_value(error)}))
 
     def _answer(self, question: dict[str, Value]) -> Mapping[str, object]:
-        """Catch up with the new entries for a short while, and then answer the question."""
+        """Answer one of the daemon's questions about sealed entries, after briefly catching up with new entries."""
         until_ns = now().mono_ns + _FOLLOW_NS
         while self.follow() and now().mono_ns < until_ns:
             continue

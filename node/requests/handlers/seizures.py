@@ -74,7 +74,7 @@ def questions(sources: Sources, request: SeizureQuestionsRequest) -> SeizureQues
 
 
 def _load_brief(sources: Sources, record: bytes) -> SeizureBrief | None:
-    """Return the main facts of a seizure; None if the record is not a seizure, or is retracted or marked."""
+    """Return the main facts of a seizure, or None if the record is no seizure, is retracted or has a handling mark."""
     for type_name, entry, document in sources.index.documents(sources.ledger, [record]):
         if type_name == "seizure" and document.retracted is None and not document_mark(document):
             return {

@@ -42,7 +42,7 @@ class OpenRecords:
         return self._record_of.get(entry, entry)
 
     def thread(self, record: EntryId) -> list[Arrived]:
-        """Return a record and its steps that count and are in its compartment; [] unless the record counts."""
+        """Return the entry of a record and its valid steps in the same compartment, or [] if the record is invalid."""
         first = self.items.get(record)
         if first is None or first.disputed or first.entry.kind != "record":
             return []

@@ -27,7 +27,10 @@ def hit_line(call: PageCall, words: str) -> HitLine | None:
 
 
 def ask(call: PageCall) -> Response:
-    """Ask about the words of a search. This does not wait, because the search screen shows the answers as they come."""
+    """Sign a hit/no-hit question to the other agencies about a search's words, and return to the search screen.
+
+    This does not wait, because that screen shows the answers as they come.
+    """
     words = call.shift.searches.get(call.part("token"))
     if words is None:
         return call.go("/")
